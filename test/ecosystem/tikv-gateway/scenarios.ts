@@ -80,6 +80,8 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await Promise.all(others);
     assert.equal(await run(connection, 'UPDATE account SET money = money + 1 WHERE id = 9'), 1);
     await run(connection, 'UPDATE account SET money = money - 1 WHERE id = 9');
+    // The transfers that died began later than the holder, so their locks outlive its own.
+    await ask(connection, 'SELECT id FROM account USE INDEX () FOR UPDATE');
     await checkSum(connection);
     await dies.start();
     assert.equal(await transfer(dies, database, 5, 0), 5);
