@@ -20,6 +20,7 @@ const leftOut: Readonly<Record<string, readonly (readonly [start: string, reason
 export function reasonToSkip(file: string): string | undefined {
   if (columnsOfTests === undefined) return undefined;
   if (file.startsWith('files')) return 'that server reads and writes no files';
+  if (file === 'merge-tables') return 'tables of the MERGE engine cannot be opened, so they get no copies';
   const hasPartitions = file.startsWith('partition') || file === 'placement-policies';
   return hasPartitions ? 'tables with partitions have no columnar copies' : undefined;
 }
