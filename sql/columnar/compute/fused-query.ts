@@ -13,6 +13,7 @@ import {
   type MemoryTracker,
   type Operator,
   SqlError,
+  sqlErrors,
 } from '../../../engine/index.ts';
 import type { TableView } from '../../../tikv-lite/index.ts';
 import { compileWatched, currentWatch } from '../../executor/compile-plan.ts';
@@ -91,6 +92,8 @@ export interface FusedParts {
   viewOf(scan: PhysicalScan): TableView;
   /** Most rows of one answer. */
   readonly batchRows: number;
+  /** What its loops may hold, if the statement's quota allows it. */
+  readonly loopBytes: number;
   /** Plans that no loop computes. */
   factoryOf(plan: PhysicalPlan): OperatorFactory;
   /** The same plan, itself without a loop. */
@@ -126,7 +129,7 @@ class FusedQuery implements Operator {
   #hasAnswered = false;
   /** Goes on where no loop does. */
   #instead: Operator | undefined;
-  #memory: HeldMemory;
+  readonly #memory: HeldMemory;
   /** Rows that need not be grouped, as a join above has no partner for their group. */
   readonly #spared = new Map<PhysicalPlan, Step>();
   /** EXPLAIN ANALYZE. */
@@ -138,13 +141,12 @@ class FusedQuery implements Operator {
     this.#plan = plan;
     this.#parts = parts;
     this.#context = context;
-    this.#memory = new HeldMemory(context.evaluation.memory);
+    this.#memory = new HeldMemory(context.evaluation.memory, parts.loopBytes);
   }
 
   async open(): Promise<void> {
     await this.close();
     this.#hasAnswered = false;
-    this.#memory = new HeldMemory(this.#context.evaluation.memory);
   }
 
   async next(): Promise<Batch | null> {
@@ -344,13 +346,16 @@ const OUT_OF_MEMORY = 1037;
 /** What the loops of one query hold, given back all at once. */
 class HeldMemory implements MemoryTracker {
   readonly #tracker: MemoryTracker;
+  readonly #limitBytes: number;
   #bytes = 0;
 
-  constructor(tracker: EvaluationContext['memory']) {
+  constructor(tracker: EvaluationContext['memory'], limitBytes: number) {
     this.#tracker = tracker;
+    this.#limitBytes = limitBytes;
   }
 
   consume(bytes: number): void {
+    if (this.#bytes + bytes > this.#limitBytes) throw sqlErrors.outOfMemory(bytes);
     this.#tracker.consume(bytes);
     this.#bytes += bytes;
   }

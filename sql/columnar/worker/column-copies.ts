@@ -33,6 +33,8 @@ export interface BatchSizes {
   readonly blockRows?: number;
   /** Of one answer. */
   readonly batchRows?: number;
+  /** What the loops of a query hold at most, below its quota; then operators go on, which can spill. */
+  readonly loopBytes?: number;
 }
 
 export interface CopiesOptions extends BatchSizes {
@@ -191,7 +193,7 @@ export class ColumnCopies implements ColumnarCopies {
   }
 
   compilerAt(ts: Ts, nodes?: NodeCalls): PlanCompiler {
-    const { batchRows = BATCH_ROWS } = this.#options;
+    const { batchRows = BATCH_ROWS, loopBytes = Number.POSITIVE_INFINITY } = this.#options;
     const views = new Map<TableId, TableView>();
     const viewOf = (table: TableInfo): TableView => {
       const known = views.get(table.id);
@@ -213,6 +215,7 @@ export class ColumnCopies implements ColumnarCopies {
       return compileFused(plan, {
         viewOf: (scan) => viewOf(scan.table),
         batchRows,
+        loopBytes,
         factoryOf: (part) => compileWith(compiler, () => compilePlan(part)),
         whole: () => compileWith(compiler, whole),
       });

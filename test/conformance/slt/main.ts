@@ -4,7 +4,7 @@
  * Runs every `.test` file below the directories against Shoal (started for the run in a temporary directory) or the
  * server of `--url`, and prints a line per file, the kinds of failure with counts, and `N passed, N failed` records.
  * `--columns` (instead of `--url`) gives every table its columnar copy and lets queries read nothing else; with
- * `--small-batches` the copies have blocks and batches of two rows.
+ * `--small-batches` the copies have blocks and batches of two rows, with `--spilling` sorts, joins and groups go through files.
  * Exit code 1 when a record failed, or with `--min-percent` when fewer than P per cent of the records passed.
  */
 
@@ -14,6 +14,7 @@ import { parseArgs } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { startColumnarServer } from '../../sql/columnar/columnar-server.ts';
 import { columnarProgram } from '../../sql/support/columns.ts';
+import { SPILLING_VARIABLES } from '../../sql/support/sql-harness.ts';
 import { startServer } from '../../support/server-process.ts';
 import { type Failure, runFile } from './run-file.ts';
 
@@ -25,6 +26,7 @@ const { values: flags, positionals } = parseArgs({
     'min-percent': { type: 'string' },
     columns: { type: 'boolean', default: false },
     'small-batches': { type: 'boolean', default: false },
+    spilling: { type: 'boolean', default: false },
   },
 });
 
@@ -56,8 +58,9 @@ async function main(): Promise<number> {
     console.error(`no .test file below ${positionals.join(', ')}`);
     return 2;
   }
+  const mode = flags.spilling ? 'spilling' : flags['small-batches'] ? 'small-batches' : 'usual';
   const columnar = flags.columns
-    ? await startColumnarServer(undefined, columnarProgram(flags['small-batches']))
+    ? await startColumnarServer(undefined, columnarProgram(mode), flags.spilling ? SPILLING_VARIABLES : {})
     : undefined;
   const server = flags.url === undefined && columnar === undefined ? await startServer() : undefined;
   const url = columnar === undefined ? (flags.url ?? server?.url ?? '') : `mysql://root@127.0.0.1:${columnar.port}`;

@@ -8,7 +8,7 @@ import { SqlError, textFunction } from '../../../engine/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
 import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-harness.ts';
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
-import { SqlHarness } from '../support/sql-harness.ts';
+import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
 import { type CaseRecord, FILES, okLine, parseCases, rowLines } from './case-file.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'cases');
@@ -45,7 +45,7 @@ async function callLines(sql: Cases, text: string): Promise<readonly string[]> {
 }
 
 /** Rows that went through files come in another order where none was asked for. */
-const isSpilling = process.env['SHOAL_TEST_SPILL'] === '1' || columnsOfTests !== undefined;
+const isSpilling = testsSpill || columnsOfTests !== undefined;
 const inAnyOrder = (lines: readonly string[]): readonly string[] => (isSpilling ? [...lines].sort() : lines);
 
 /** Somebody whose SQL cases these are: a session, or one that reads columns only. */
@@ -57,7 +57,7 @@ async function open(files: string): Promise<Cases> {
   if (columnsOfTests === undefined) {
     return SqlHarness.open(undefined, undefined, { secure_file_priv: `${files}${sep}` }, realOutsideFiles);
   }
-  columnar ??= openColumnarHarness(columnsOfTests === '2');
+  columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
   return (await columnar).open();
 }
 

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { pause, realEnv, realProcesses } from '../../../base/index.ts';
-import type { ColumnarSettings } from '../../../sql/index.ts';
+import type { ColumnarSettings, SqlOptions } from '../../../sql/index.ts';
 import { rowsOf, type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { helperSettings } from '../support/helpers.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
@@ -24,6 +24,7 @@ export interface ColumnarServer extends SqlServer {
 export async function startColumnarServer(
   known?: Store,
   settings?: Partial<ColumnarSettings>,
+  variables: SqlOptions['variables'] = {},
 ): Promise<ColumnarServer> {
   const store = known ?? (await openMemoryStore());
   const failures: string[] = [];
@@ -31,6 +32,7 @@ export async function startColumnarServer(
   const server = await startSqlServer(undefined, {
     storage: store.storage,
     cluster: store.cluster,
+    variables,
     columnar: {
       feed: store.feed,
       processes: realProcesses,
@@ -51,7 +53,7 @@ export async function startColumnarServer(
     directory,
     again: async () => {
       await stop();
-      return startColumnarServer(store, settings);
+      return startColumnarServer(store, settings, variables);
     },
     close: async () => {
       await stop();

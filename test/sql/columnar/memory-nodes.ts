@@ -84,7 +84,7 @@ export async function startSeveralNodes(count: number, areBatchesSmall = false):
   const temporaryDirectory = `${tmpdir()}/shoal-nodes-${process.pid}`;
   const columnar = {
     feed: store.feed,
-    ...columnarProgram(areBatchesSmall),
+    ...columnarProgram(areBatchesSmall ? 'small-batches' : 'usual'),
     heapMegabytes: MEGABYTES,
     copiesMegabytes: MEGABYTES,
     onFailure: (table: string, reason: string) => void failures.push(`${table}: ${reason}`),

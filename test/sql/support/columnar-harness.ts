@@ -5,9 +5,16 @@ import { join } from 'node:path';
 import { realEnv } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { openSql, type Session } from '../../../sql/index.ts';
-import { columnarProgram, copyAllTables, mayMakeTables, OWN_DATABASES, readsRowsRightly } from './columns.ts';
+import {
+  type ColumnsMode,
+  columnarProgram,
+  copyAllTables,
+  mayMakeTables,
+  OWN_DATABASES,
+  readsRowsRightly,
+} from './columns.ts';
 import { openMemoryStore } from './memory-store.ts';
-import { SqlHarness, type SqlResult } from './sql-harness.ts';
+import { SPILLING_VARIABLES, SqlHarness, type SqlResult } from './sql-harness.ts';
 
 const ONLY_COLUMNS = 1815;
 const MEGABYTES = 512;
@@ -24,7 +31,7 @@ export interface ColumnarHarness {
   close(): Promise<void>;
 }
 
-export async function openColumnarHarness(areBatchesSmall: boolean): Promise<ColumnarHarness> {
+export async function openColumnarHarness(mode: ColumnsMode): Promise<ColumnarHarness> {
   const store = await openMemoryStore();
   const failures: string[] = [];
   const layer = await openSql({
@@ -33,10 +40,10 @@ export async function openColumnarHarness(areBatchesSmall: boolean): Promise<Col
     cluster: store.cluster,
     version: '0.1.0',
     systemTimeZone: 'UTC',
-    variables: {},
+    variables: mode === 'spilling' ? SPILLING_VARIABLES : {},
     columnar: {
       feed: store.feed,
-      ...columnarProgram(areBatchesSmall),
+      ...columnarProgram(mode),
       heapMegabytes: MEGABYTES,
       copiesMegabytes: MEGABYTES,
       temporaryDirectory: join(tmpdir(), `shoal-columns-${process.pid}`),

@@ -1,6 +1,7 @@
 /**
  * The SQL corpus over columnar copies: every table gets its copy, queries may read nothing else. `SHOAL_TEST_COLUMNS=1` has the
- * SQL cases run so, `--columns` the sqllogictest files; `SHOAL_TEST_COLUMNS=2` with blocks and batches of two rows.
+ * SQL cases run so, `--columns` the sqllogictest files; `SHOAL_TEST_COLUMNS=2` with blocks and batches of two rows, and together
+ * with `SHOAL_TEST_SPILL=1` they go through files.
  */
 
 import { join } from 'node:path';
@@ -29,12 +30,17 @@ export function isLeftOut(file: string, sql: string): boolean {
   return columnsOfTests !== undefined && leftOut[file]?.some(([start]) => sql.startsWith(start)) === true;
 }
 
-/** What runs beside the server. */
-export function columnarProgram(areBatchesSmall: boolean): Pick<ColumnarSettings, 'processes' | 'script'> {
-  const script = areBatchesSmall
-    ? join(import.meta.dirname, 'small-batches.js')
-    : join(import.meta.dirname, '..', '..', '..', 'cli', 'helper.js');
-  return { processes: realThreads, script };
+const PROGRAMS = {
+  usual: join('..', '..', '..', 'cli', 'helper.js'),
+  'small-batches': 'small-batches.js',
+  spilling: 'loops-without-memory.js',
+} as const;
+
+export type ColumnsMode = keyof typeof PROGRAMS;
+
+/** What runs beside the server. To spill, the server needs `SPILLING_VARIABLES`, too. */
+export function columnarProgram(mode: ColumnsMode): Pick<ColumnarSettings, 'processes' | 'script'> {
+  return { processes: realThreads, script: join(import.meta.dirname, PROGRAMS[mode]) };
 }
 
 export type Ask = (sql: string) => Promise<readonly (readonly (string | null)[])[]>;

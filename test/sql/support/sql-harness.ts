@@ -17,9 +17,10 @@ export interface SqlResult {
   readonly info: string;
 }
 
-/** `SHOAL_TEST_SPILL=1`: operators hold next to nothing in memory. */
-const variablesOfTests =
-  process.env['SHOAL_TEST_SPILL'] === '1' ? { sort_buffer_size: 1, join_buffer_size: 1, tmp_table_size: 1 } : {};
+/** Operators hold next to nothing in memory. */
+export const SPILLING_VARIABLES = { sort_buffer_size: 1, join_buffer_size: 1, tmp_table_size: 1 };
+export const testsSpill = process.env['SHOAL_TEST_SPILL'] === '1';
+const variablesOfTests = testsSpill ? SPILLING_VARIABLES : {};
 
 export class SqlHarness {
   readonly session: Session;
