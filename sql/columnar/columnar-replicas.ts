@@ -24,7 +24,7 @@ import { ReadDesk } from '../offload/read-desk.ts';
 import type { ColumnarStatus, CopyStatus } from '../session/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
 import { decodeCopied, tableOfFiles } from './copy-frames.ts';
-import { FIRST_RETRY_MS, LOOK_MS, MAX_RETRY_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
+import { FIRST_RETRY_MS, LINGER_MS, LOOK_MS, MAX_RETRY_MS, STEADY_MS, STOPPING_MS, TRIM_MS } from './limits.ts';
 import type { NodeTable } from './nodes/node-status.ts';
 import { type Share, shareText } from './share.ts';
 import { TableCopy } from './table-copy.ts';
@@ -78,6 +78,8 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #automatic: AutomaticTables | undefined;
   readonly #trims: Rounds;
   #host: HelperHost | undefined;
+  /** Ends the process that has no copies. */
+  #lingering: TimerHandle | undefined;
   #lastNumber = 0;
   #processes = 0;
   #isClosed = false;
@@ -147,7 +149,8 @@ export class ColumnarReplicas implements ColumnarStatus {
     for (const table of wanted.values()) {
       if (!this.#copies.has(table.id) && !this.#failures.has(table.id)) this.#make(table, 0);
     }
-    if (wanted.size === 0) this.#endProcess();
+    if (wanted.size > 0) this.#keepProcess();
+    else if (this.#host !== undefined) this.#lingering ??= this.#env.timers.after(LINGER_MS, () => this.#endProcess());
   }
 
   /** Others have the copies: none are kept here. */
@@ -298,7 +301,13 @@ export class ColumnarReplicas implements ColumnarStatus {
     return host;
   }
 
+  #keepProcess(): void {
+    this.#lingering?.cancel();
+    this.#lingering = undefined;
+  }
+
   #endProcess(): void {
+    this.#keepProcess();
     const host = this.#host;
     this.#host = undefined;
     host?.kill();

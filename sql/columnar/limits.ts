@@ -21,6 +21,9 @@ export const STEADY_MS = 60_000;
 /** A query that does not stop takes the copies with it only after this time: they are dear. */
 export const STOPPING_MS = 60_000;
 
+/** The process stays for so long after its last copy: a table that is dropped is often made again, and a start takes most of a second. */
+export const LINGER_MS = 5000;
+
 /** Pairs of a page when a copy is made. */
 export const LOAD_PAIRS = 1024;
 

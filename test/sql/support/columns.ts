@@ -62,7 +62,7 @@ export async function copyAllTables(ask: Ask): Promise<void> {
   const endMs = realEnv.clock.monotonicMs() + PATIENCE_MS;
   while ((await ask(MISSING))[0]?.[0] !== '0') {
     if (realEnv.clock.monotonicMs() > endMs) throw new Error('a columnar copy did not become available');
-    await pause(realEnv.timers, 20);
+    await pause(realEnv.timers, 2);
   }
 }
 
