@@ -6,8 +6,11 @@
  */
 
 // A statement runs through a thousand functions, none of which is hot by itself: V8 compiles them after a quarter of the
-// work that it waits for by default, and the server is at its full speed so much earlier.
-process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
+// work that it waits for by default, and the server is at its full speed so much earlier. Stores and placement drivers have
+// few hot paths; there it would compile all that a split or an election runs through, on the cores that readers need.
+if (!['store', 'pd'].includes(process.argv[2] ?? '')) {
+  process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
+}
 
 process.env['UV_THREADPOOL_SIZE'] ??= '8';
 // What goes wrong is told by whoever asked, not by the library in passing.
