@@ -31,6 +31,7 @@ export interface ClusterView {
   readonly slowStore?: StoreId | undefined;
   /** When regions came of a split, as far as that is remembered. */
   readonly splits?: ReadonlyMap<RegionId, number> | undefined;
+  readonly lastSplitAtMs?: number | undefined;
   /** A fresh id; undefined when none is at hand at the moment. */
   takePeerId(): PeerId | undefined;
 }
@@ -44,10 +45,15 @@ export function hasHeardEnough({ regions }: ClusterView): boolean {
 
 /** After a split its stores have enough to do with the new regions; to move their leaders would make as much work again. */
 const YOUNG_MS = 10_000;
+/** Splits that follow each other so closely are steps of one; its first regions wait for the last, but not for ever. */
+const SPLIT_STEP_MS = 2000;
+const MAX_YOUNG_MS = 60_000;
 
-export function isYoung({ splits, nowMs }: ClusterView, regionId: RegionId): boolean {
+export function isYoung({ splits, lastSplitAtMs, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
-  return splitAtMs !== undefined && nowMs - splitAtMs < YOUNG_MS;
+  if (splitAtMs === undefined) return false;
+  const goesOn = lastSplitAtMs !== undefined && nowMs - lastSplitAtMs < SPLIT_STEP_MS;
+  return nowMs - splitAtMs < (goesOn ? MAX_YOUNG_MS : YOUNG_MS);
 }
 
 /** Serves, and keeps up with what it gets: a place for leaders. */

@@ -30,6 +30,7 @@ const MAX_PAUSE_MS = 5000;
 export interface ScheduleMemory {
   readonly operators: OperatorController;
   readonly splits: RecentSplits;
+  readonly lastSplitAtMs: number | undefined;
   /** Of the first tick; what was split before is not known. */
   readonly startedAtMs: number | undefined;
   readonly slowStore: StoreId | undefined;
@@ -41,6 +42,7 @@ export class Coordinator {
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new Map<RegionId, number>();
+  #lastSplitAtMs: number | undefined;
   /** Regions that changed lately are looked at before their turn comes. */
   readonly #suspects = new Set<RegionId>();
   #cursor: Key = MIN_KEY;
@@ -70,12 +72,14 @@ export class Coordinator {
     return {
       operators: this.operators,
       splits: this.#recentSplits,
+      lastSplitAtMs: this.#lastSplitAtMs,
       startedAtMs: this.#startedAtMs,
       slowStore: this.#slowStore,
     };
   }
 
   regionsSplit(regionIds: readonly RegionId[], nowMs: number): void {
+    this.#lastSplitAtMs = nowMs;
     for (const regionId of regionIds) {
       this.#recentSplits.delete(regionId);
       this.#recentSplits.set(regionId, nowMs);
@@ -94,7 +98,7 @@ export class Coordinator {
   /** What busy schedulers do next; the instructions to send. */
   feed(seen: ClusterView): RegionInstruction[] {
     this.#isHungry = false;
-    const view = { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits };
+    const view = this.#withMemory(seen);
     if (!hasHeardEnough(view)) return [];
     const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
     const begun = this.#schedulers
@@ -110,13 +114,17 @@ export class Coordinator {
   /** One round of checking and scheduling; the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
     this.#slowStore = this.#slowStores.look(seen);
-    const view = { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits };
+    const view = this.#withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
     if (hasHeardEnough(view)) {
       this.#patrol(view);
       this.#schedule(view);
     }
     return this.operators.tick(view);
+  }
+
+  #withMemory(seen: ClusterView): ClusterView {
+    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits, lastSplitAtMs: this.#lastSplitAtMs };
   }
 
   /** Operators that spread the regions; answers those that cannot be moved now. */

@@ -217,6 +217,8 @@ function moveApart(
   operators: OperatorController,
   { fits }: RegionFit,
 ): OperatorPlan | undefined {
+  // Without labels one place is as good as another.
+  if (fits.every(({ rule }) => placesOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
   if (placed.length < 2 || areFarApart(view, placed)) return undefined;
   const known = settledPlaces.get(view.stores) ?? new Set<string>();

@@ -38,3 +38,19 @@ test('leaders of regions that were just split stay for a while', async () => {
   assert.deepEqual(leaders(cluster), [REGIONS, 0, 0]);
   assert.ok(await world.run(10_000, () => Math.max(...leaders(cluster)) <= 43), `${leaders(cluster)}`);
 });
+
+test('they stay as long as the split goes on, but no longer than a minute', async () => {
+  const cluster = await start(3, 4);
+  const { world, driver } = cluster;
+  driver.reportBatchSplit(cluster.regions);
+  const goOn = async (seconds: number): Promise<void> => {
+    for (let i = 0; i < seconds; i++) {
+      await world.run(1000);
+      driver.reportBatchSplit(cluster.regions.slice(-2));
+    }
+  };
+  await goOn(55);
+  assert.deepEqual(leaders(cluster), [REGIONS, 0, 0]);
+  await goOn(20);
+  assert.ok(Math.max(...leaders(cluster)) <= 43, `${leaders(cluster)}`);
+});
