@@ -90,6 +90,11 @@ export class BackOff {
     if (waitedMs >= limitMs)
       throw new TransactionError('unavailable', `gave up after waiting ${Math.round(waitedMs)} ms for ${reason}`);
     const { firstMs, longestMs } = WAITS[kind];
+    if (kind === 'region-split' && !this.#nextMs.has(kind)) {
+      // The refusal said where to go.
+      this.#nextMs.set(kind, firstMs);
+      return;
+    }
     const isSlowed = BURDENS.has(kind) && this.#budget?.take() === false;
     const baseMs = isSlowed ? Math.max(longestMs, SLOWED_MS) : (this.#nextMs.get(kind) ?? firstMs);
     this.#nextMs.set(kind, Math.min(longestMs, baseMs * 2));

@@ -16,7 +16,14 @@ import {
   type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type PdClient, PdError, type PeerDescriptor, type Region, type RegionWithLeader } from '../../pd/index.ts';
+import {
+  compareEpochs,
+  type PdClient,
+  PdError,
+  type PeerDescriptor,
+  type Region,
+  type RegionWithLeader,
+} from '../../pd/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from '../kv/key-tree.ts';
 import { regionKeyOf, userRangeOf } from '../raftstore/region-keys.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
@@ -107,7 +114,9 @@ export class RegionCache implements KnownRegions {
       }
       case 'epoch-not-match':
         this.#forget(region);
-        for (const current of currentRegions) this.#add({ region: current, leader: sameStore(current, region) });
+        for (const current of currentRegions) {
+          if (!this.#knows(current)) this.#add({ region: current, leader: sameStore(current, region) });
+        }
         return;
       case 'region-not-found':
       case 'key-not-in-region':
@@ -118,6 +127,12 @@ export class RegionCache implements KnownRegions {
       default:
         return;
     }
+  }
+
+  /** All calls that were under way hear of the same split; what was learned of its parts since the first of them stays. */
+  #knows({ regionId, range, epoch }: Region): boolean {
+    const known = this.#byStart.get(userRangeOf(range).start)?.service.region;
+    return known?.regionId === regionId && compareEpochs(known.epoch, epoch) === 0;
   }
 
   #cached(key: Key): RemoteRegion | undefined {
