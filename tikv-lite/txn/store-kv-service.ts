@@ -50,6 +50,7 @@ export class StoreKvService implements KvService {
     method: M,
     args: RegionArguments<M>,
   ): Promise<RegionReply<M>> {
+    if (this.#isBeingElected(context.regionId)) await this.#host.untilStarted(context.regionId);
     const kv = this.#replica(context);
     if (context.staleRead === true || (context.replicaRead === true && !kv.isLeader))
       return pageOf(method, args, (await this.#readReplica(kv, context, method, args)) as RegionReply<M>);
@@ -82,6 +83,13 @@ export class StoreKvService implements KvService {
     const kv = this.#replica(context);
     await this.#regainLease(kv, context);
     return kv;
+  }
+
+  /** It was split off a region that is led here, and stands for election: no other replica could answer sooner. */
+  #isBeingElected(regionId: RegionId): boolean {
+    if (this.#host.region(regionId)?.isStarting !== true) return false;
+    const kv = this.#store.region(regionId);
+    return kv !== undefined && kv.leader === undefined;
   }
 
   /** Resolves when the leader may read. Whom the context means is looked at again, as that may take a while. */
