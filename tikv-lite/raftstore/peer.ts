@@ -338,6 +338,10 @@ export class Peer implements RegionAdmin, ReadingReplica, ProposingReplica {
     return { ...health, ...this.flow.take() };
   }
 
+  get requests(): number {
+    return this.flow.requests;
+  }
+
   takeFlow(): Flow | undefined {
     return this.flow.takeForStore();
   }

@@ -99,6 +99,8 @@ export interface RegionReplica extends RegionKv {
  * RegionError like `RegionKv.propose`; 'invalid-change' when the rules of raft or of the store forbid the change.
  */
 export interface RegionAdmin extends RegionReplica {
+  /** Reads and writes of this replica, so far. */
+  readonly requests: number;
   /**
    * Splits at region keys (ascending, inside the range); the original id keeps the rightmost part. Answers all resulting
    * regions in key order.

@@ -43,6 +43,10 @@ export class FlowMeter {
     return this.#uncheckedBytes;
   }
 
+  get requests(): number {
+    return this.#flow.readRequests + this.#flow.writeRequests;
+  }
+
   measured(bytes: number, keys: number): void {
     this.#approximateBytes = bytes;
     this.#approximateKeys = keys;

@@ -16,8 +16,9 @@ export const SNAPSHOT_TIMEOUT_MS = 15 * 60 * 1000;
 
 /** Regions that are split off in one step, which is one entry of the log. */
 export const SPLITS_PER_STEP = 8;
-/** How long stores rest between two steps, as a multiple of what the step took, and at most. */
-export const RESTS_PER_STEP = 4;
+/** How long stores rest between two steps, as a multiple of what the step took: of a region that nobody uses, and of one in use. */
+export const RESTS_PER_STEP = 2;
+export const RESTS_PER_STEP_IN_USE = 16;
 export const MAX_SPLIT_REST_MS = 1000;
 
 /** Commands of one BatchCommands stream that are not answered yet; beyond it the stream is not read. */

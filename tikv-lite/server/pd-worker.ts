@@ -139,7 +139,9 @@ export class PdWorker implements RegionObserver {
    * one who wants the split asks again.
    */
   requestSplit(region: Region, keys: readonly Key[]): Promise<readonly Region[]> {
-    return splitInSteps(region, keys, (part, some) => this.#split(part, some), this.#options);
+    const { clock, timers } = this.#options;
+    const requests = (): number => this.#store?.region(region.regionId)?.requests ?? 0;
+    return splitInSteps(region, keys, (part, some) => this.#split(part, some), { clock, timers, requests });
   }
 
   async #split(region: Region, keys: readonly Key[]): Promise<readonly Region[]> {

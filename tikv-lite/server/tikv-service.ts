@@ -131,7 +131,11 @@ function storeMethods(
         const ids = await pd.askBatchSplit(part, some.length);
         return await region.split(some.map((splitKey, at) => ({ splitKey, ...ids[at]! })));
       };
-      const regions = await splitInSteps(region.region, keys, split, { clock, timers });
+      const regions = await splitInSteps(region.region, keys, split, {
+        clock,
+        timers,
+        requests: () => region.requests,
+      });
       const messages = regions.map(regionToProto);
       return { regions: messages, left: messages[0], right: messages.at(-1), errors: [] };
     }),

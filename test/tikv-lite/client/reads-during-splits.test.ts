@@ -46,7 +46,8 @@ test('point reads stay fast while their region becomes four hundred', async () =
   const keys = Array.from({ length: ROWS - 1 }, (_, i) => regionKeyOf(keyOf(rowKey(i + 1))));
   const split = (region: Region, some: readonly Key[]): Promise<readonly Region[]> =>
     leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
-  const parts = splitInSteps(leader.region, keys, split, stores.cluster.node(leader.peer.storeId).machine);
+  const { clock, timers } = cluster.node(leader.peer.storeId).machine;
+  const parts = splitInSteps(leader.region, keys, split, { clock, timers, requests: () => leader.requests });
   assert.equal((await world.settle(parts)).length, ROWS);
   await world.run(1000);
   isOver = true;
@@ -54,4 +55,22 @@ test('point reads stay fast while their region becomes four hundred', async () =
   const [during, longest] = [at(0.99, times), Math.max(...times)];
   assert.ok(during <= 2 * before, `p99 ${during.toFixed(1)} ms, ${before.toFixed(1)} before`);
   assert.ok(longest < 200, `one took ${longest.toFixed(1)} ms`);
+});
+
+test('a region that nobody uses is split sooner than one in use', async () => {
+  const tookMs = async (isInUse: boolean): Promise<number> => {
+    const stores = await Stores.open({ seed: 5, stores: 3 });
+    const { world, cluster } = stores;
+    const leader = await stores.leaderAt(rowKey(0));
+    const keys = Array.from({ length: 80 }, (_, i) => regionKeyOf(keyOf(rowKey(i + 1))));
+    const split = (region: Region, some: readonly Key[]): Promise<readonly Region[]> =>
+      leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
+    const { clock, timers } = cluster.node(leader.peer.storeId).machine;
+    const beganMs = world.queue.nowMs;
+    const requests = (): number => (isInUse ? world.queue.nowMs : 0);
+    await world.settle(splitInSteps(leader.region, keys, split, { clock, timers, requests }));
+    return world.queue.nowMs - beganMs;
+  };
+  const [unused, inUse] = [await tookMs(false), await tookMs(true)];
+  assert.ok(3 * unused < inUse, `${unused.toFixed(0)} ms, ${inUse.toFixed(0)} in use`);
 });
