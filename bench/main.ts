@@ -1,5 +1,6 @@
 /** `npm run bench -- NAME [options]`: one entry for all benchmarks. */
 
+import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';
 import { runClusterBench } from './cluster/main.ts';
 import { runColumnar } from './columnar/main.ts';
@@ -18,6 +19,7 @@ import { runTimestampsBench } from './timestamps/main.ts';
 import { runTpch } from './tpch/main.ts';
 
 const benchmarks: Readonly<Record<string, (argv: readonly string[]) => Promise<number>>> = {
+  backup: runBackup,
   binlog: runBinlog,
   cluster: runClusterBench,
   columnar: runColumnar,
