@@ -84,8 +84,10 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
 
 type Finish = (value: DateTime, text: () => string, site: Site) => Datum;
 
+/** Spelled out, as a spread costs more than reading the date. */
 function storedDates({ context: { sqlMode } }: Site): DateRules {
-  return { ...LENIENT_DATES, invalidDates: sqlMode.allowInvalidDates, cutsFraction: sqlMode.timeTruncateFractional };
+  const { allowInvalidDates: invalidDates, timeTruncateFractional: cutsFraction } = sqlMode;
+  return { zeroDate: true, zeroInDate: true, invalidDates, cutsFraction };
 }
 
 function fromText(text: string, finish: Finish, site: Site): Datum {

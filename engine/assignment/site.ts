@@ -56,6 +56,7 @@ export function shown(value: Exclude<Datum, null>, text: string): string {
       (byte) => `\\x${byte.charCodeAt(0).toString(16).toUpperCase().padStart(2, '0')}`,
     );
   }
+  if (!/[\0\ud800-\udbff]/.test(text)) return text;
   const [beforeNul = ''] = text.split('\0', 1);
   return beforeNul.replace(/[\ud800-\udbff][\udc00-\udfff]/g, '?');
 }

@@ -209,7 +209,12 @@ export class Decimal {
 
 /** Decimal digits of an integer, 0 for zero. */
 export function digitCount(value: number | bigint): number {
-  if (value === 0) return 0;
+  if (typeof value === 'number') {
+    const size = Math.abs(value);
+    let digits = 0;
+    for (let bound = 1; bound <= size; bound *= 10) digits++;
+    return digits;
+  }
   const length = String(value).length;
   return value < 0 ? length - 1 : length;
 }
@@ -219,6 +224,8 @@ export function digitCount(value: number | bigint): number {
  * when there is none; exponents beyond what DECIMAL can hold saturate.
  */
 export function parseDecimalPrefix(text: string): { readonly value: Decimal | undefined; readonly length: number } {
+  const plain = plainDecimal(text);
+  if (plain !== undefined) return { value: plain, length: text.length };
   const match = /^[ \t\n\v\f\r]*([+-]?)(?:(\d+)(?:\.(\d*))?|\.(\d+))(?:[eE]([+-]?\d+))?/.exec(text);
   if (match === null) return { value: undefined, length: 0 };
   const [whole, sign, integer = '', afterInteger = '', bare = '', exponentText] = match;
@@ -229,6 +236,23 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
   if (sign === '-') coefficient = coefficient === 0 ? 0 : -coefficient;
   const value = applyExponent(coefficient, fraction.length - exponent);
   return { value, length: whole.length };
+}
+
+/** As files and clients write most numbers: a few digits, perhaps with a minus and a point, and nothing else. */
+function plainDecimal(text: string): Decimal | undefined {
+  const { length } = text;
+  if (length > 15) return undefined;
+  const first = text[0] === '-' ? 1 : 0;
+  let coefficient = 0;
+  let point = -1;
+  for (let at = first; at < length; at++) {
+    const digit = text.charCodeAt(at) - 48;
+    if (digit >= 0 && digit <= 9) coefficient = coefficient * 10 + digit;
+    else if (text[at] === '.' && point < 0 && at > first) point = at;
+    else return undefined;
+  }
+  if (length === first) return undefined;
+  return new Decimal(first === 1 ? 0 - coefficient : coefficient, point < 0 ? 0 : length - point - 1);
 }
 
 function applyExponent(coefficient: number | bigint, scale: number): Decimal {

@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import fc from 'fast-check';
 import { Decimal } from '../../../engine/index.ts';
+import { parseDecimalPrefix } from '../../../engine/types/decimal.ts';
 
 const dec = (text: string): Decimal => {
   const value = Decimal.parse(text);
@@ -81,4 +82,26 @@ test(`sums, products and order agree with bigints (seed ${seed})`, () => {
     }),
     { seed, numRuns: 300 },
   );
+});
+
+test('plain numbers are read as those with a blank in front', () => {
+  const texts = [
+    '0',
+    '-0',
+    '-0.00',
+    '007',
+    '12.',
+    '-12.50',
+    '999999999999999',
+    '0.0000000000001',
+    '.5',
+    '-',
+    '1.2.3',
+    '1-',
+  ];
+  for (const text of texts) {
+    const [plain, spaced] = [parseDecimalPrefix(text), parseDecimalPrefix(` ${text}`)];
+    assert.deepEqual(plain.value, spaced.value, text);
+    assert.equal(plain.length, Math.max(0, spaced.length - 1), text);
+  }
 });
