@@ -27,6 +27,7 @@ import {
   physicalChildren,
 } from '../../planner/physical-plan.ts';
 import { isKnownAggregate } from './aggregate-states.ts';
+import { columnAt, demandsOf } from './demands.ts';
 import { boxOf, formOf, Unfit, unboxTo, ValueList } from './form.ts';
 import { Groups } from './group-step.ts';
 import { JoinBuild, withoutTwins } from './join-step.ts';
@@ -37,8 +38,10 @@ import { isMarkedJoin, MarkedJoin } from './marked-join.ts';
 import { type ColumnShape, NumberRows } from './number-rows.ts';
 import { PackFilter } from './pack-filter.ts';
 import { numberRows, RowsSink } from './row-writer.ts';
+import { behind, keepPartners, projected } from './scanned-columns.ts';
+import { Sieve } from './sieve.ts';
 import { ColumnSource, RowsSource, typesOf } from './source.ts';
-import { drive, filterStep, type Pacing, projectStep, type Step, type Stream, withStep } from './stream.ts';
+import { drive, filterStep, type Pacing, projectStep, type Stream, withStep } from './stream.ts';
 import { columnsIn, type WantedColumns, wantedOfJoin, withColumnsIn } from './wanted-columns.ts';
 
 type FusedPlan =
@@ -131,7 +134,7 @@ class FusedQuery implements Operator {
   #instead: Operator | undefined;
   readonly #memory: HeldMemory;
   /** Rows that need not be grouped, as a join above has no partner for their group. */
-  readonly #spared = new Map<PhysicalPlan, Step>();
+  readonly #spared = new Map<PhysicalPlan, (stream: Stream) => Stream>();
   /** EXPLAIN ANALYZE. */
   readonly #watch: OperatorWatch | undefined;
 
@@ -256,48 +259,61 @@ class FusedQuery implements Operator {
     switch (plan.kind) {
       case 'scan': {
         const { conditions } = plan;
-        const filter = new PackFilter(plan, [...conditions, ...above], evaluation);
+        const demands = demandsOf(plan, [...conditions, ...above], evaluation);
+        const filter = new PackFilter(demands);
         if (this.#watch !== undefined) this.#watch.countFor(plan).packs = filter;
-        const source = new ColumnSource(plan, this.#parts.viewOf(plan), filter, evaluation.timeZone);
-        return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)] };
+        const view = this.#parts.viewOf(plan);
+        const sieve = new Sieve(view.blocks, demands);
+        const source = new ColumnSource(plan, view, filter, sieve, evaluation.timeZone);
+        const scanned = behind({ sieve, columns: plan.offsets.map((_, c) => columnAt(plan, c)) }, conditions);
+        return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)], scanned };
       }
       case 'filter': {
         const { conditions } = plan;
-        const below = withColumnsIn(wanted, conditions);
-        return withStep(await this.#stream(plan.child, below, conditions), filterStep(conditions, evaluation));
+        const stream = await this.#stream(plan.child, withColumnsIn(wanted, conditions), conditions);
+        return withStep(stream, filterStep(conditions, evaluation), behind(stream.scanned, conditions));
       }
       case 'project': {
         const { expressions } = plan;
-        return withStep(await this.#stream(plan.child, columnsIn(expressions)), projectStep(expressions, evaluation));
+        const stream = await this.#stream(plan.child, columnsIn(expressions));
+        return withStep(stream, projectStep(expressions, evaluation), projected(stream.scanned, expressions));
       }
-      case 'hash-join': {
-        const join = withoutTwins(plan);
-        const kept = wantedOfJoin(join, wanted);
-        const left = withColumnsIn(kept.left, join.leftKeys);
-        const right = withColumnsIn(kept.right, join.rightKeys);
-        if (isMarkedJoin(join)) {
-          const marked = new MarkedJoin(join, kept.left, evaluation, this.#memory);
-          await this.#drive(await this.#stream(plan.left, left), marked.sink);
-          const { marking } = marked;
-          if (marking !== undefined) await this.#drive(await this.#stream(plan.right, right), marking);
-          return marked.stream;
-        }
-        const build = new JoinBuild(join, kept.right, evaluation, this.#memory);
-        await this.#drive(await this.#stream(plan.right, right), build.sink);
-        const below = keysBelow(join);
-        const filter = below && build.filter(below.keys);
-        if (filter !== undefined) this.#spared.set(below!.groups, filter);
-        return withStep(await this.#stream(plan.left, left), build.step);
-      }
+      case 'hash-join':
+        return this.#join(withoutTwins(plan), wanted);
       case 'aggregate': {
         const groups = new Groups(plan, evaluation, this.#memory);
         const args = plan.aggregates.flatMap(({ descriptor }) => descriptor.args);
         const stream = await this.#stream(plan.child, columnsIn([...plan.groupBy, ...args]));
-        const filter = this.#spared.get(plan);
-        await this.#drive(filter === undefined ? stream : withStep(stream, filter), groups.sink);
+        await this.#drive(this.#spared.get(plan)?.(stream) ?? stream, groups.sink);
         return { source: new RowsSource(groups.finish()), steps: [] };
       }
     }
+  }
+
+  async #join(join: PhysicalHashJoin, wanted: WantedColumns): Promise<Stream> {
+    const { evaluation } = this.#context;
+    const { leftKeys, rightKeys } = join;
+    const kept = wantedOfJoin(join, wanted);
+    const leftStream = (): Promise<Stream> => this.#stream(join.left, withColumnsIn(kept.left, leftKeys));
+    const rightStream = (): Promise<Stream> => this.#stream(join.right, withColumnsIn(kept.right, rightKeys));
+    if (isMarkedJoin(join)) {
+      const marked = new MarkedJoin(join, kept.left, evaluation, this.#memory);
+      await this.#drive(await leftStream(), marked.sink);
+      const { marking, partners } = marked;
+      if (marking === undefined || partners === undefined) return marked.stream;
+      const right = await rightStream();
+      keepPartners(right.scanned, rightKeys, partners);
+      await this.#drive(right, marking);
+      return marked.stream;
+    }
+    const build = new JoinBuild(join, kept.right, evaluation, this.#memory);
+    await this.#drive(await rightStream(), build.sink);
+    const below = keysBelow(join);
+    if (below !== undefined) this.#spared.set(below.groups, (stream) => build.filter(stream, below.keys));
+    const left = await leftStream();
+    const { partners } = build;
+    if (partners !== undefined) keepPartners(left.scanned, leftKeys, partners);
+    return withStep(left, build.step, behind(left.scanned, [...leftKeys, ...join.conditions]));
   }
 
   async #drive(stream: Stream, sink: Parameters<typeof drive>[1]): Promise<void> {

@@ -12,9 +12,10 @@ import { type Form, NO_PLACE, Unfit } from './form.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';
 import type { KeyHash } from './key-hash.ts';
-import { type ColumnShape, shapeOf } from './number-rows.ts';
+import { type ColumnShape, isNarrow, shapeOf } from './number-rows.ts';
 import { RowsSink } from './row-writer.ts';
-import { newScope, type Sink, type Step } from './stream.ts';
+import { keepPartners } from './scanned-columns.ts';
+import { newScope, type Sink, type Step, type Stream, withStep } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
 import { hasClasses, ValueClasses } from './value-classes.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
@@ -82,24 +83,27 @@ export class JoinBuild {
     return (writer, columns, next) => this.#search(writer, columns, next, table, index);
   }
 
-  /**
-   * For a loop further down: leaves out rows whose `keys` nobody on the right side has. Some that nobody has may pass. Undefined
-   * where rows without a partner are wanted.
-   */
-  filter(keys: readonly Expression[]): Step | undefined {
+  /** The right side, once it is there; undefined where left rows without a partner are wanted. */
+  get partners(): JoinTable | undefined {
     const { type } = this.#plan;
-    const table = this.#sink.rows;
-    if ((type !== 'inner' && type !== 'semi') || table === undefined || table.count === 0) return undefined;
+    return type === 'inner' || type === 'semi' ? this.#sink.rows : undefined;
+  }
+
+  /** For a loop further down: leaves out rows whose `keys` nobody on the right side has. Some that nobody has may pass. */
+  filter(stream: Stream, keys: readonly Expression[]): Stream {
+    const table = this.partners;
+    if (table === undefined || table.count === 0) return stream;
+    keepPartners(stream.scanned, keys, table);
     const index = table.finish();
     const scope = newScope();
-    return (writer, columns, next) => {
+    return withStep(stream, (writer, columns, next) => {
       const terms = new TermWriter(writer, columns, this.#evaluation, scope);
       const found = keys.map((key, k) =>
         inFormOf(keyTerm(writer, terms.term(key), this.#classes[k]), table.shapes[k]!, writer),
       );
       writer.line(`if (!(${firstRow(writer, table.hash, found, index)} >= 0)) continue;`);
       next(columns);
-    };
+    });
   }
 
   #search(
@@ -209,7 +213,10 @@ export function firstRow(writer: KernelWriter, hash: KeyHash, keys: readonly Ter
     const from = writer.constant(index, 'first', () => first);
     // Neither NaN nor what lies between whole numbers is in there, or there it meets another key.
     const place = isExact ? `${code} - ${from}` : `(${code} - ${from}) >> ${shift}`;
-    return `((${table}[${place}] || 0) - 1)`;
+    if (!isNarrow(keys[0]!) || first !== (first | 0)) return `((${table}[${place}] || 0) - 1)`;
+    // To read beside an array costs more than to look first.
+    const at = writer.bind(place);
+    return `(${at} >= 0 && ${at} < ${table}.length ? ${table}[${at}] - 1 : -1)`;
   }
   const hashed = hash.write(
     writer,

@@ -1,7 +1,7 @@
 /** EXPLAIN ANALYZE of steps that share a loop: each counts its rows; time is that from the step's beginning to the loop's end. */
 
 import type { OperatorFigures, OperatorWatch } from '../../executor/watched-operator.ts';
-import { type Stream, type WatchedLoop, withStep } from './stream.ts';
+import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
 /** The step begins now. */
 export function watchedLoop(figures: OperatorFigures, watch: OperatorWatch): WatchedLoop {
@@ -18,9 +18,9 @@ export function watchedLoop(figures: OperatorFigures, watch: OperatorWatch): Wat
 }
 
 export function watchedStream(stream: Stream, figures: OperatorFigures, loop: WatchedLoop): Stream {
-  const counted = withStep(stream, (writer, columns, next) => {
+  const count: Step = (writer, columns, next) => {
     writer.line(`${writer.constant(figures, 'figures', () => figures)}.rows++;`);
     next(columns);
-  });
-  return { ...counted, watched: [...(stream.watched ?? []), loop] };
+  };
+  return { ...withStep(stream, count, stream.scanned), watched: [...(stream.watched ?? []), loop] };
 }

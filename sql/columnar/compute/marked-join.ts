@@ -61,6 +61,11 @@ export class MarkedJoin {
     };
   }
 
+  /** The left rows, once they are there: right ones without a partner among them are of no use. */
+  get partners(): JoinTable | undefined {
+    return this.#sink.rows;
+  }
+
   /** For the loop over the right side, afterwards; undefined where there is no left row. */
   get marking(): Sink | undefined {
     const table = this.#sink.rows;

@@ -14,6 +14,7 @@ import { type Form, formOf, NO_PLACE, type Places, Unfit, unboxTo } from './form
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';
 import type { PackFilter } from './pack-filter.ts';
+import type { Sieve } from './sieve.ts';
 import type { Columns, Term } from './term.ts';
 import { searchTexts } from './text-search.ts';
 
@@ -105,10 +106,12 @@ export class ColumnSource implements Source {
   readonly #blocks: readonly BlockView[];
   readonly #columns: readonly ScannedColumn[];
   readonly #filter: PackFilter;
+  readonly #sieve: Sieve;
 
-  constructor(plan: PhysicalScan, view: TableView, filter: PackFilter, zone: TimeZone) {
+  constructor(plan: PhysicalScan, view: TableView, filter: PackFilter, sieve: Sieve, zone: TimeZone) {
     this.#blocks = view.blocks;
     this.#filter = filter;
+    this.#sieve = sieve;
     this.#columns = plan.offsets.map((offset) => {
       const column = plan.table.columns[offset];
       return column === undefined ? handleColumn(view) : scannedColumn(column, view, zone);
@@ -125,11 +128,11 @@ export class ColumnSource implements Source {
         return LETTERS.indexOf(loading) + width;
       });
       const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
-      const { rows } = block;
-      const shared = { rows, columns, base: number * BLOCK_PLACES, layout: layout.join(' ') };
+      const shared = { columns, base: number * BLOCK_PLACES, layout: layout.join(' ') };
       for (const { from, to } of ranges) {
-        if (rows === undefined) yield { from, to, ...shared };
-        else yield { from: firstFrom(rows, from), to: firstFrom(rows, to), ...shared };
+        const present = block.rows?.subarray(firstFrom(block.rows, from), firstFrom(block.rows, to));
+        const rows = this.#sieve.sift(block, from, to, present);
+        yield rows === undefined ? { from, to, rows, ...shared } : { from: 0, to: rows.length, rows, ...shared };
       }
     }
   }

@@ -6,6 +6,7 @@
 
 import type { EvaluationContext, Expression } from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
+import type { ScannedColumns } from './scanned-columns.ts';
 import type { Source } from './source.ts';
 import { type Columns, TermWriter } from './term.ts';
 
@@ -15,6 +16,7 @@ export type Step = (writer: KernelWriter, columns: Columns, next: (columns: Colu
 export interface Stream {
   readonly source: Source;
   readonly steps: readonly Step[];
+  readonly scanned?: ScannedColumns | undefined;
   /** Told when the loop begins and when it is over. */
   readonly watched?: readonly WatchedLoop[];
 }
@@ -24,8 +26,9 @@ export interface WatchedLoop {
   ends(): void;
 }
 
-export function withStep(stream: Stream, step: Step): Stream {
-  return { ...stream, steps: [...stream.steps, step] };
+/** `scanned`: what is known of the columns behind the step. */
+export function withStep(stream: Stream, step: Step, scanned?: ScannedColumns): Stream {
+  return { ...stream, scanned, steps: [...stream.steps, step] };
 }
 
 let scopes = 0;

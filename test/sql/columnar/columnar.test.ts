@@ -128,6 +128,21 @@ describe('columnar copies of tables', () => {
     assert.equal(warning?.['Code'], 1815);
   });
 
+  const analyzed = async (sql: string): Promise<string> => {
+    await client.query("set tidb_isolation_read_engines = 'tiflash'");
+    const [row] = await rowsOf(client, `explain analyze ${sql}`);
+    await client.query('set tidb_isolation_read_engines = default');
+    return String(row?.['EXPLAIN']).replace(/\(cost=[^)]*\) |time=\S+ /g, '');
+  };
+
+  it('compares texts in one loop, and scans only rows that may have a partner', async () => {
+    const sql = "select count(*) as n from item i join sale s on s.item = i.id where i.name = 'TEA 4'";
+    const [{ n } = {}] = await answerOf(client, sql);
+    const text = await analyzed(sql);
+    assert.doesNotMatch(text, /loops=(?!1 )/);
+    assert.match(text, new RegExp(`scan on (s|sale) .*actual rows=${n} `));
+  });
+
   it('tells what its steps did, and what it left out', async () => {
     await client.query('create table event (id int primary key, at int)');
     const rows = Array.from({ length: 20_000 }, (_, i) => `(${i},${i >> 2})`);
@@ -136,16 +151,12 @@ describe('columnar copies of tables', () => {
     await untilAvailable(client);
     const sql = 'select at, count(*) as n from event where at between 10 and 12 and id > 0 group by at';
     assert.equal((await answerOf(client, sql)).length, 3);
-    await client.query("set tidb_isolation_read_engines = 'tiflash'");
-    const [analyzed] = await rowsOf(client, `explain analyze ${sql}`);
-    await client.query('set tidb_isolation_read_engines = default');
-    const text = String(analyzed?.['EXPLAIN']).replace(/\(cost=[^)]*\) |time=\S+ /g, '');
     assert.equal(
-      text,
+      await analyzed(sql),
       [
         '-> Group aggregate: count(0)  (actual rows=3 loops=1 engine=columnar)',
         '    -> Filter: ((event.at >= 10) and (event.at <= 12) and (event.id > 0))  (actual rows=12 loops=1 engine=columnar)',
-        '        -> Columnar scan on event  (actual rows=8192 loops=1 engine=columnar skipped=2/3 packs)',
+        '        -> Columnar scan on event  (actual rows=12 loops=1 engine=columnar skipped=2/3 packs)',
         '',
       ].join('\n'),
     );

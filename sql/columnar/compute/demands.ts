@@ -1,0 +1,104 @@
+/**
+ * What conditions ask of single columns of a scan, so that rows can be left out before a loop looks at them. Conditions that may warn
+ * are asked for every row, and so is what stands behind them.
+ */
+
+import {
+  type ColumnInfo,
+  compileExpression,
+  type Datum,
+  type EvaluationContext,
+  type Expression,
+  isPure,
+} from '../../../engine/index.ts';
+import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
+import type { PhysicalScan } from '../../planner/physical-plan.ts';
+import { isFixed } from './fixed.ts';
+import { besideNumbers } from './form.ts';
+import { conjuncts } from './stream.ts';
+
+/** One end of a range. NaN, which stands for NULL, lets nothing pass. */
+export interface Bound {
+  readonly number: number;
+  readonly isIncluded: boolean;
+}
+
+export type Demand = { readonly column: ColumnInfo } & (
+  | { readonly kind: 'range'; readonly low: Bound; readonly high: Bound }
+  | { readonly kind: 'members'; readonly members: readonly number[] }
+  /** Of a column of texts; NULL is asked about, too. */
+  | { readonly kind: 'text'; passes(text: Datum): boolean }
+);
+
+type Call = Extract<Expression, { kind: 'call' }>;
+
+const TURNED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
+const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
+const NO_ROW: readonly Datum[] = [];
+
+export function isQuiet(expression: Expression): boolean {
+  return compileExpression(expression).quiet;
+}
+
+/** `conditions`: of the scan's rows, in the order in which they are asked. */
+export function demandsOf(
+  plan: PhysicalScan,
+  conditions: readonly Expression[],
+  evaluation: EvaluationContext,
+): readonly Demand[] {
+  const demands: Demand[] = [];
+  for (const condition of conditions.flatMap(conjuncts)) {
+    if (!isQuiet(condition)) break;
+    const demand = condition.kind === 'call' ? demandOf(condition, plan, evaluation) : undefined;
+    if (demand !== undefined) demands.push(demand);
+  }
+  return demands;
+}
+
+/** Undefined for the hidden row id, and for a TIMESTAMP: it stands in UTC, and is compared in the session's zone. */
+export function columnAt({ table, offsets }: PhysicalScan, index: number): ColumnInfo | undefined {
+  const column = table.columns[offsets[index]!];
+  return column?.type.name === 'timestamp' ? undefined : column;
+}
+
+function demandOf(call: Call, plan: PhysicalScan, evaluation: EvaluationContext): Demand | undefined {
+  const { columns, evaluateRow } = compileExpression(call);
+  const [index] = columns;
+  const column = index === undefined || columns.length > 1 ? undefined : columnAt(plan, index);
+  if (index === undefined || column === undefined) return undefined;
+  const form = numberFormOf(column.type);
+  if (form !== undefined) return demandOfNumbers(call, column, form, evaluation);
+  if (column.type.class !== 'string' || !isPure(call)) return undefined;
+  const row = new Array<Datum>(index + 1).fill(null);
+  const passes = (text: Datum): boolean => {
+    row[index] = text;
+    const truth = evaluateRow(row, evaluation);
+    return truth !== null && truth !== 0;
+  };
+  return { column, kind: 'text', passes };
+}
+
+function demandOfNumbers(
+  { name, args }: Call,
+  column: ColumnInfo,
+  form: NumberForm,
+  evaluation: EvaluationContext,
+): Demand | undefined {
+  const [first, second] = args;
+  if (first === undefined || second === undefined) return undefined;
+  const numberOf = (fixed: Expression): number =>
+    besideNumbers(form, compileExpression(fixed).evaluateRow(NO_ROW, evaluation));
+  if (name === 'in') {
+    const items = args.slice(1);
+    const isPlain = first.kind === 'column' && items.every(isFixed);
+    return isPlain ? { column, kind: 'members', members: items.map(numberOf) } : undefined;
+  }
+  const [value, operator, fixed] = isFixed(first)
+    ? [second, TURNED[name], first]
+    : [first, TURNED[name] && name, second];
+  if (operator === undefined || value.kind !== 'column' || !isFixed(fixed)) return undefined;
+  const bound = { number: numberOf(fixed), isIncluded: operator.endsWith('=') };
+  const [low, high] = [operator.startsWith('<') ? NO_LOW : bound, operator.startsWith('>') ? NO_HIGH : bound];
+  return { column, kind: 'range', low, high };
+}

@@ -1,0 +1,95 @@
+/**
+ * Loops that choose places of a column of 32 bits. They have no branch that depends on a value, so they take the same time
+ * however the rows that pass are spread. Each writes the places that pass to `chosen`, which may be `places`, and answers their count.
+ */
+
+/** Of the places `from` to `to` − 1. */
+export function chooseBetween(
+  values: Int32Array,
+  from: number,
+  to: number,
+  least: number,
+  greatest: number,
+  chosen: Int32Array,
+): number {
+  let count = 0;
+  let at = from;
+  // Four at a time: what a turn of the loop costs is as much as a value.
+  for (; at + 4 <= to; at += 4) {
+    const a = values[at]!;
+    const b = values[at + 1]!;
+    const c = values[at + 2]!;
+    const d = values[at + 3]!;
+    chosen[count] = at;
+    count = (count + (+(a >= least) & +(a <= greatest))) | 0;
+    chosen[count] = at + 1;
+    count = (count + (+(b >= least) & +(b <= greatest))) | 0;
+    chosen[count] = at + 2;
+    count = (count + (+(c >= least) & +(c <= greatest))) | 0;
+    chosen[count] = at + 3;
+    count = (count + (+(d >= least) & +(d <= greatest))) | 0;
+  }
+  for (; at < to; at++) if (values[at]! >= least && values[at]! <= greatest) chosen[count++] = at;
+  return count;
+}
+
+/** Of the first `length` of `places`. */
+export function keepBetween(
+  values: Int32Array,
+  places: Int32Array,
+  length: number,
+  least: number,
+  greatest: number,
+  chosen: Int32Array,
+): number {
+  let count = 0;
+  for (let i = 0; i < length; i++) {
+    const at = places[i]!;
+    const value = values[at]!;
+    chosen[count] = at;
+    count = (count + (+(value >= least) & +(value <= greatest))) | 0;
+  }
+  return count;
+}
+
+/** `flags`: 1 or 0 for each value that there is, from `first` on. */
+export function chooseFlagged(
+  values: Int32Array,
+  from: number,
+  to: number,
+  first: number,
+  flags: Uint8Array,
+  chosen: Int32Array,
+): number {
+  let count = 0;
+  let at = from;
+  for (; at + 4 <= to; at += 4) {
+    chosen[count] = at;
+    count = (count + flags[(values[at]! - first) | 0]!) | 0;
+    chosen[count] = at + 1;
+    count = (count + flags[(values[at + 1]! - first) | 0]!) | 0;
+    chosen[count] = at + 2;
+    count = (count + flags[(values[at + 2]! - first) | 0]!) | 0;
+    chosen[count] = at + 3;
+    count = (count + flags[(values[at + 3]! - first) | 0]!) | 0;
+  }
+  for (; at < to; at++) if (flags[values[at]! - first] === 1) chosen[count++] = at;
+  return count;
+}
+
+export function keepFlagged(
+  values: Int32Array,
+  places: Int32Array,
+  length: number,
+  first: number,
+  flags: Uint8Array,
+  chosen: Int32Array,
+): number {
+  let count = 0;
+  for (let i = 0; i < length; i++) {
+    const at = places[i]!;
+    chosen[count] = at;
+    count = (count + flags[(values[at]! - first) | 0]!) | 0;
+  }
+  return count;
+}

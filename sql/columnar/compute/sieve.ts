@@ -1,0 +1,146 @@
+/**
+ * Rows of a scan that cannot pass its conditions, or have no partner in a join further up, are left out column by column before
+ * the loop sees them. The loop asks everything again of those that stay, so a sieve may let any row through, and uses only the
+ * meshes that hold back many rows of a sample, the finest first.
+ */
+
+import type { ColumnInfo } from '../../../engine/index.ts';
+import { type BlockView, type ColumnPart, NO_TEXT } from '../../../tikv-lite/index.ts';
+import type { Demand } from './demands.ts';
+import { chooseBetween, chooseFlagged, keepBetween, keepFlagged } from './selection.ts';
+
+/** What lets some values of one column through. */
+type Mesh = { readonly column: ColumnInfo } & (
+  | { readonly kind: 'between'; least: number; greatest: number }
+  | { readonly kind: 'flags'; readonly first: number; readonly flags: Uint8Array; readonly of: ColumnPart['kind'] }
+);
+
+const [MIN_INT32, MAX_INT32] = [-(2 ** 31), 2 ** 31 - 1];
+/** A mesh that lets a larger share through costs more than it spares. */
+const COARSEST = 0.6;
+const SAMPLED_ROWS = 1024;
+/** Numbers that get a flag each: at most, and for each row of the scan. */
+const MAX_FLAGS = 1 << 24;
+const FLAGS_PER_ROW = 8;
+/** Texts are asked about one by one, which pays where so many rows share each. */
+const ROWS_PER_TEXT = 16;
+const FEW_TEXTS = 16;
+
+export class Sieve {
+  readonly #blocks: readonly BlockView[];
+  readonly #rows: number;
+  readonly #meshes: Mesh[] = [];
+  /** Those that are used, once the first block was asked for. */
+  #fine: readonly Mesh[] | undefined;
+  #chosen = new Int32Array(0);
+
+  constructor(blocks: readonly BlockView[], demands: readonly Demand[]) {
+    this.#blocks = blocks;
+    this.#rows = blocks.reduce((sum, { length }) => sum + length, 0);
+    for (const demand of demands) {
+      if (demand.kind === 'range') this.#addRange(demand);
+      else if (demand.kind === 'text') this.#addTexts(demand);
+      else this.keepOnly(demand.column, demand.members, demand.members.length);
+    }
+  }
+
+  /** Rows whose number in the column is none of the first `count` of `numbers` are not wanted; nor are those with NULL. */
+  keepOnly(column: ColumnInfo, numbers: ArrayLike<number>, count: number): void {
+    let [first, last] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY];
+    for (const block of this.#blocks) {
+      const part = block.part(column.id);
+      if (part?.kind !== 'numbers' || !(part.values instanceof Int32Array)) continue;
+      // Where NULL is there stands 0.
+      const zero = part.nulls === undefined ? [] : [0];
+      first = Math.min(first, part.least, ...zero);
+      last = Math.max(last, part.greatest, ...zero);
+    }
+    const size = last - first + 1;
+    if (!(size >= 1 && size <= Math.min(MAX_FLAGS, this.#rows * FLAGS_PER_ROW))) return;
+    const flags = new Uint8Array(size);
+    for (let i = 0; i < count; i++) {
+      const at = numbers[i]! - first;
+      if (at >= 0 && at < size && at === (at | 0)) flags[at | 0] = 1;
+    }
+    this.#meshes.push({ column, kind: 'flags', first: first | 0, flags, of: 'numbers' });
+  }
+
+  #addRange({ column, low, high }: Extract<Demand, { kind: 'range' }>): void {
+    const least = Math.max(MIN_INT32, low.isIncluded ? Math.ceil(low.number) : Math.floor(low.number) + 1);
+    const greatest = Math.min(MAX_INT32, high.isIncluded ? Math.floor(high.number) : Math.ceil(high.number) - 1);
+    const bounds = least <= greatest ? { least: least | 0, greatest: greatest | 0 } : { least: 1, greatest: 0 };
+    const known = this.#meshes.find((mesh) => mesh.kind === 'between' && mesh.column === column);
+    if (known?.kind !== 'between') this.#meshes.push({ column, kind: 'between', ...bounds });
+    else {
+      known.least = Math.max(known.least, bounds.least);
+      known.greatest = Math.min(known.greatest, bounds.greatest);
+    }
+  }
+
+  /** All blocks of a column that have codes share one dictionary. */
+  #addTexts({ column, passes }: Extract<Demand, { kind: 'text' }>): void {
+    const part = this.#blocks.map((block) => block.part(column.id)).find((one) => one?.kind === 'codes');
+    if (part === undefined || part.dictionary.texts.length > Math.max(FEW_TEXTS, this.#rows / ROWS_PER_TEXT)) return;
+    const flags = Uint8Array.from([null, ...part.dictionary.texts], (text) => (passes(text) ? 1 : 0));
+    this.#meshes.push({ column, kind: 'flags', first: NO_TEXT, flags, of: 'codes' });
+  }
+
+  /**
+   * Of the block's places `from` to `to` − 1, or of `places` where not all of its rows are there, those that may be wanted, ascending.
+   * Undefined for all of them. Valid until the next call.
+   */
+  sift(block: BlockView, from: number, to: number, places: Int32Array | undefined): Int32Array | undefined {
+    this.#fine ??= this.#fineMeshes();
+    let left = places;
+    for (const mesh of this.#fine) {
+      const values = valuesOf(mesh, block);
+      if (values === undefined) continue;
+      if (this.#chosen.length < block.length) this.#chosen = new Int32Array(block.length);
+      const chosen = this.#chosen;
+      const count = left === undefined ? choose(mesh, values, from, to, chosen) : keep(mesh, values, left, chosen);
+      left = chosen.subarray(0, count);
+    }
+    return left;
+  }
+
+  #fineMeshes(): readonly Mesh[] {
+    return this.#meshes
+      .map((mesh) => ({ mesh, share: this.#shareOf(mesh) }))
+      .filter(({ share }) => share <= COARSEST)
+      .sort((one, other) => one.share - other.share)
+      .map(({ mesh }) => mesh);
+  }
+
+  /** Of rows at even distances. */
+  #shareOf(mesh: Mesh): number {
+    const step = Math.ceil(this.#rows / SAMPLED_ROWS);
+    let [all, passing] = [0, 0];
+    for (const block of this.#blocks) {
+      const places = new Int32Array(Math.ceil(block.length / step)).map((_, i) => i * step);
+      const values = valuesOf(mesh, block);
+      all += places.length;
+      passing += values === undefined ? places.length : keep(mesh, values, places, places);
+    }
+    return passing / all;
+  }
+}
+
+/** Undefined where the block has the column in another way, or not at all. */
+function valuesOf(mesh: Mesh, block: BlockView): Int32Array | undefined {
+  const part = block.part(mesh.column.id);
+  if (part?.kind !== (mesh.kind === 'flags' ? mesh.of : 'numbers')) return undefined;
+  if (part.kind === 'codes') return part.codes;
+  return part.kind === 'numbers' && part.values instanceof Int32Array ? part.values : undefined;
+}
+
+function choose(mesh: Mesh, values: Int32Array, from: number, to: number, chosen: Int32Array): number {
+  return mesh.kind === 'between'
+    ? chooseBetween(values, from, to, mesh.least, mesh.greatest, chosen)
+    : chooseFlagged(values, from, to, mesh.first, mesh.flags, chosen);
+}
+
+function keep(mesh: Mesh, values: Int32Array, places: Int32Array, chosen: Int32Array): number {
+  return mesh.kind === 'between'
+    ? keepBetween(values, places, places.length, mesh.least, mesh.greatest, chosen)
+    : keepFlagged(values, places, places.length, mesh.first, mesh.flags, chosen);
+}

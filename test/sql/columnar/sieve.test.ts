@@ -1,0 +1,74 @@
+/** What a sieve leaves of a block, beside asking each row. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { SeededRandom } from '../../../base/index.ts';
+import { type ColumnInfo, type Datum, fieldTypes } from '../../../engine/index.ts';
+import type { Bound, Demand } from '../../../sql/columnar/compute/demands.ts';
+import { Sieve } from '../../../sql/columnar/compute/sieve.ts';
+import { Column } from '../../../tikv-lite/columnar/column.ts';
+import { type BlockView, Dictionary } from '../../../tikv-lite/index.ts';
+
+const NUMBERS = { id: 1, type: fieldTypes.bigint() } as ColumnInfo;
+const TEXTS = { id: 2, type: fieldTypes.varchar(10) } as ColumnInfo;
+const ROWS = 203;
+
+function blockOf(numbers: readonly Datum[], texts: readonly Datum[]): BlockView {
+  const [one, other] = [NUMBERS, TEXTS].map(({ type }) => new Column(type, new Dictionary()));
+  one!.append(numbers);
+  other!.append(texts);
+  const part = (id: number) => (id === NUMBERS.id ? one! : other!).part;
+  return { length: numbers.length, rows: undefined, part, handles: () => null };
+}
+
+function passes(demand: Demand, number: number | null, text: string | null): boolean {
+  if (demand.kind === 'text') return demand.passes(text);
+  if (number === null) return false;
+  if (demand.kind === 'members') return demand.members.includes(number);
+  const { low, high } = demand;
+  const isAbove = number > low.number || (low.isIncluded && number === low.number);
+  return isAbove && (number < high.number || (high.isIncluded && number === high.number));
+}
+
+test('no row that passes is left out, and most of the others are', () => {
+  const random = new SeededRandom(7);
+  const pick = <T>(list: readonly T[]): T => list[random.below(list.length)]!;
+  let [failing, kept] = [0, 0];
+  for (let round = 0; round < 2000; round++) {
+    const base = pick([0, -20, 1000, 2 ** 31 - 41, -(2 ** 31), 2 ** 31 - 20]);
+    const hasNulls = random.below(2) === 0;
+    const numbers = Array.from({ length: ROWS }, () =>
+      hasNulls && random.below(9) === 0 ? null : base + random.below(41),
+    );
+    const texts = Array.from({ length: ROWS }, () => pick([null, 'a', 'b', 'c']));
+    const number = (): number =>
+      random.below(12) === 0 ? pick([Number.NaN, -Infinity, Infinity, 2 ** 40]) : base + random.below(90) / 2 - 2;
+    const bound = (): Bound => ({ number: number(), isIncluded: random.below(2) === 0 });
+    const demands = Array.from({ length: 1 + random.below(3) }, (): Demand => {
+      const wanted = pick([null, 'a', 'd']);
+      return pick<Demand>([
+        { column: NUMBERS, kind: 'range', low: bound(), high: bound() },
+        { column: NUMBERS, kind: 'range', low: { number: -Infinity, isIncluded: true }, high: bound() },
+        { column: NUMBERS, kind: 'members', members: Array.from({ length: 9 }, number) },
+        { column: TEXTS, kind: 'text', passes: (text) => text === wanted },
+      ]);
+    });
+    const block = blockOf(numbers, texts);
+    const [from, to] = [random.below(9), ROWS - random.below(9)];
+    const range = Array.from({ length: to - from }, (_, i) => from + i);
+    const present = random.below(2) === 0 ? undefined : Int32Array.from(range.filter(() => random.below(4) > 0));
+    const all = [...(present ?? range)];
+    const left = [...(new Sieve([block], demands).sift(block, from, to, present) ?? all)];
+    const isWanted = (row: number): boolean => demands.every((demand) => passes(demand, numbers[row]!, texts[row]!));
+    const wanted = all.filter(isWanted);
+    assert.deepEqual(left.filter(isWanted), wanted, `round ${round}`);
+    assert.deepEqual(
+      left,
+      all.filter((row) => left.includes(row)),
+      `round ${round}`,
+    );
+    failing += all.length - wanted.length;
+    kept += left.length - wanted.length;
+  }
+  assert.ok(kept < failing / 3, `${kept} of ${failing} rows that do not pass were kept`);
+});
