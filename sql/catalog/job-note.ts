@@ -140,6 +140,12 @@ export class JobLost extends Error {
   override readonly name = 'JobLost';
 }
 
+/** Throws it on; where the job was lost, as what tells a client that the outcome is not known here. */
+export function explainLostJob(error: unknown): never {
+  if (!(error instanceof JobLost)) throw error;
+  throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
+}
+
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
   const stored = await transaction.get(runningJobKey(job.id));
   const current = stored && decodeJob(stored);

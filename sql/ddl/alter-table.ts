@@ -22,6 +22,7 @@ import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts'
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import type { DdlJob } from '../catalog/ddl-job.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
+import { explainLostJob } from '../catalog/job-note.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
 import { beginCopy, endCopy } from '../catalog/unfinished-changes.ts';
@@ -75,7 +76,7 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   checkPartitionedChange(before, after);
   checkColumnarReplicas(context, before, after);
   await checkZeroDates(context, before, after);
-  const rows = await apply(context, database, before, after);
+  const rows = await apply(context, database, before, after).catch(explainLostJob);
   warnOfTwins(context, database, after, before.indexes);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
     await restartAutoIncrement(context, currentTable(context, database, name));
