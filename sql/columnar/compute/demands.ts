@@ -9,9 +9,11 @@ import {
   type Datum,
   type EvaluationContext,
   type Expression,
+  foldConstants,
   isPure,
 } from '../../../engine/index.ts';
 import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
+import { rewrite } from '../../planner/expressions.ts';
 import type { PhysicalScan } from '../../planner/physical-plan.ts';
 import { isFixed } from './fixed.ts';
 import { besideNumbers } from './form.ts';
@@ -37,8 +39,14 @@ const NO_LOW: Bound = { number: Number.NEGATIVE_INFINITY, isIncluded: true };
 const NO_HIGH: Bound = { number: Number.POSITIVE_INFINITY, isIncluded: true };
 const NO_ROW: readonly Datum[] = [];
 
-export function isQuiet(expression: Expression): boolean {
-  return compileExpression(expression).quiet;
+/** Whether it can neither warn nor fail for a row. What is the same for all rows is tried. */
+export function isQuiet(expression: Expression, evaluation: EvaluationContext): boolean {
+  if (compileExpression(expression).quiet) return true;
+  const known = rewrite(expression, (node): Expression | undefined => {
+    if (node.kind !== 'parameter') return undefined;
+    return { kind: 'constant', value: compileExpression(node).evaluateRow(NO_ROW, evaluation), type: node.type };
+  });
+  return compileExpression(foldConstants(known, evaluation)).quiet;
 }
 
 /** `conditions`: of the scan's rows, in the order in which they are asked. */
@@ -49,7 +57,7 @@ export function demandsOf(
 ): readonly Demand[] {
   const demands: Demand[] = [];
   for (const condition of conditions.flatMap(conjuncts)) {
-    if (!isQuiet(condition)) break;
+    if (!isQuiet(condition, evaluation)) break;
     const demand = condition.kind === 'call' ? demandOf(condition, plan, evaluation) : undefined;
     if (demand !== undefined) demands.push(demand);
   }

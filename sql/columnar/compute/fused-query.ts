@@ -265,7 +265,10 @@ class FusedQuery implements Operator {
         const view = this.#parts.viewOf(plan);
         const sieve = new Sieve(view.blocks, demands);
         const source = new ColumnSource(plan, view, filter, sieve, evaluation.timeZone);
-        const scanned = behind({ sieve, columns: plan.offsets.map((_, c) => columnAt(plan, c)) }, conditions);
+        const scanned = behind(
+          { sieve, evaluation, columns: plan.offsets.map((_, c) => columnAt(plan, c)) },
+          conditions,
+        );
         return { source, steps: conditions.length === 0 ? [] : [filterStep(conditions, evaluation)], scanned };
       }
       case 'filter': {

@@ -3,13 +3,14 @@
  * a step that may warn: it has to see every row.
  */
 
-import type { ColumnInfo, Expression } from '../../../engine/index.ts';
+import type { ColumnInfo, EvaluationContext, Expression } from '../../../engine/index.ts';
 import { isQuiet } from './demands.ts';
 import type { JoinTable } from './join-table.ts';
 import type { Sieve } from './sieve.ts';
 
 export interface ScannedColumns {
   readonly sieve: Sieve;
+  readonly evaluation: EvaluationContext;
   /** By position in the stream; none where it is computed, or comes from a join. */
   readonly columns: readonly (ColumnInfo | undefined)[];
 }
@@ -19,7 +20,7 @@ export function behind(
   scanned: ScannedColumns | undefined,
   expressions: readonly Expression[],
 ): ScannedColumns | undefined {
-  return expressions.every(isQuiet) ? scanned : undefined;
+  return scanned && expressions.every((expression) => isQuiet(expression, scanned.evaluation)) ? scanned : undefined;
 }
 
 export function projected(
