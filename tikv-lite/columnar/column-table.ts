@@ -20,11 +20,13 @@ import {
   type TimeZone,
 } from '../../engine/index.ts';
 import { Block, type BlockView } from './block.ts';
+import { ByteKeys } from './byte-keys.ts';
 import type { ChangeBatch } from './change-batch.ts';
 import { Column, valuesIn } from './column.ts';
 import { Dictionary } from './dictionary.ts';
+import { IntegerKeys } from './integer-keys.ts';
 import { BLOCK_BITS, BLOCK_ROWS, KEPT_MS, MAX_DEAD_SHARE, SMALL_SHARE } from './limits.ts';
-import { IntegerKeys, NO_ROW, type RowKeys, TextKeys } from './row-keys.ts';
+import { NO_ROW, type RowKeys } from './row-keys.ts';
 import type { SavedKeys, SavedTable } from './saved-table.ts';
 
 /** Rows store TIMESTAMP in it, and so do columns. */
@@ -80,7 +82,7 @@ export class ColumnTable {
     this.#blockRows = blockRows;
     this.baseTs = baseTs;
     this.#resolvedTs = baseTs;
-    this.#keys = table.isCommonHandle ? new TextKeys() : new IntegerKeys();
+    this.#keys = table.isCommonHandle ? new ByteKeys() : new IntegerKeys();
     this.define(table);
   }
 

@@ -7,7 +7,7 @@ import type { Datum, FieldType } from '../../engine/index.ts';
 import type { Dictionary } from './dictionary.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from './number-form.ts';
-import { roomFor } from './room.ts';
+import { largerBytes, roomFor } from './room.ts';
 
 /** The values of a column, by place in the block. */
 export type ColumnPart = NumbersPart | CodesPart | TextsPart | ValuesPart;
@@ -244,13 +244,6 @@ function bytesOf(part: ColumnPart): number {
 function noTexts(): TextsPart {
   const ends = new Uint32Array(FIRST_ROWS);
   return { kind: 'texts', bytes: Buffer.allocUnsafeSlow(FIRST_BYTES), ends, nulls: undefined, isAscii: true };
-}
-
-/** What was written stays where readers know it. */
-function largerBytes(bytes: Buffer, used: number, wanted: number): Buffer {
-  const larger = Buffer.allocUnsafeSlow(Math.max(bytes.length * 2, used + wanted));
-  bytes.copy(larger, 0, 0, used);
-  return larger;
 }
 
 /** The values at `rows`, or those from `from` to `to`, as batches have them. */

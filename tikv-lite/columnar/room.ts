@@ -17,3 +17,10 @@ export function roomFor<T extends Int32Array | Float64Array | Uint32Array | Uint
   if (rest !== 0) grown.fill(rest, array.length);
   return grown;
 }
+
+/** What was written stays where readers know it. */
+export function largerBytes(bytes: Buffer, used: number, wanted: number): Buffer {
+  const larger = Buffer.allocUnsafeSlow(Math.max(bytes.length * 2, used + wanted));
+  bytes.copy(larger, 0, 0, used);
+  return larger;
+}

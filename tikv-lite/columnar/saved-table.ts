@@ -16,10 +16,10 @@ export interface SavedBlock {
   readonly removed: { readonly places: Int32Array; readonly times: Float64Array };
 }
 
-/** Halves of integer handles, or other handles as binary strings. */
+/** Halves of integer handles, or the bytes of others: entry i + 1 of `ends` is where handle i ends. */
 export type SavedKeys =
   | { readonly highs: Int32Array; readonly lows: Int32Array }
-  | { readonly texts: readonly string[] };
+  | { readonly bytes: Buffer; readonly ends: Int32Array };
 
 export interface SavedTable {
   readonly table: TableInfo;

@@ -4,7 +4,14 @@
  */
 
 import type { Datum } from '../../../engine/index.ts';
-import { type ColumnPart, type Dictionary, NO_TEXT, packsOf, type SavedBlock } from '../../../tikv-lite/index.ts';
+import {
+  type ColumnPart,
+  type Dictionary,
+  NO_TEXT,
+  packsOf,
+  type SavedBlock,
+  type SavedKeys,
+} from '../../../tikv-lite/index.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import {
   type Arrow,
@@ -35,14 +42,12 @@ export function encodeBlock(arrow: Arrow, { length, columns, keys, added }: Save
     plain(KEY_HIGH, new arrow.Int32(), keys.highs.subarray(0, length));
     plain(KEY_LOW, new arrow.Int32(), keys.lows.subarray(0, length));
   } else {
-    all.push(
-      bytesColumn(
-        arrow,
-        KEY,
-        keys.texts.slice(0, length).map((text) => Buffer.from(text, 'latin1')),
-        new Map(),
-      ),
-    );
+    const type = new arrow.Binary();
+    const handles = {
+      valueOffsets: keys.ends.subarray(0, length + 1),
+      data: keys.bytes.subarray(0, keys.ends[length]),
+    };
+    all.push([new arrow.Field(KEY, type, true), arrow.makeData({ type, length, nullCount: 0, ...handles } as never)]);
   }
   if (added !== undefined) plain(ADDED, new arrow.Float64(), added.subarray(0, length));
   const schema = new arrow.Schema(all.map(([field]) => field));
@@ -107,6 +112,11 @@ function columnOf(arrow: Arrow, name: string, part: ColumnPart, length: number):
 /** What a file holds, without the rows that are gone. */
 export type StoredBlock = Omit<SavedBlock, 'owner' | 'removed'>;
 
+/** With arrays of their own, as more may be added. */
+function handlesIn({ values, valueOffsets }: ArrowData, length: number): SavedKeys {
+  return { bytes: Buffer.from(values.subarray(0, valueOffsets[length])), ends: valueOffsets.slice(0, length + 1) };
+}
+
 /** `dictionaryOf`: those of the table, which its blocks share. */
 export function decodeBlock(arrow: Arrow, file: Uint8Array, dictionaryOf: (column: number) => Dictionary): StoredBlock {
   const table = arrow.tableFromIPC(file);
@@ -126,10 +136,7 @@ export function decodeBlock(arrow: Arrow, file: Uint8Array, dictionaryOf: (colum
       { id: Number(name), part: partOf(kind, metadata, dataOf(name)!, length, () => dictionaryOf(Number(name))) },
     ];
   });
-  const keys =
-    highs instanceof Int32Array && lows instanceof Int32Array
-      ? { highs, lows }
-      : { texts: valuesIn(texts!, length).map((bytes) => Buffer.from(bytes!).toString('latin1')) };
+  const keys = highs instanceof Int32Array && lows instanceof Int32Array ? { highs, lows } : handlesIn(texts!, length);
   return { length, columns, keys, added: added instanceof Float64Array ? added : undefined };
 }
 
