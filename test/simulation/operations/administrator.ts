@@ -51,6 +51,8 @@ export class Administrator {
   readonly #rules = new Set<string>();
   #groups = 0;
   readonly #drained = new Set<StoreId>();
+  /** They are gone with their replicas, also where an order to empty them is answered later. */
+  readonly #replaced = new Set<StoreId>();
   #safePoint = NO_TS;
 
   constructor(cluster: ClusterWorld, range: { readonly start: Key; readonly end: Key }) {
@@ -190,7 +192,7 @@ export class Administrator {
 
   async #drain({ storeId }: StoreProcess): Promise<boolean> {
     await this.#pd.ask({ kind: 'remove-store', storeId });
-    this.#drained.add(storeId);
+    if (!this.#replaced.has(storeId)) this.#drained.add(storeId);
     return true;
   }
 
@@ -201,6 +203,7 @@ export class Administrator {
     const { address, storeId } = store;
     cluster.scrap(store);
     this.#drained.delete(storeId);
+    this.#replaced.add(storeId);
     cluster.addStore(`store-new-${++this.#machines}`, address);
     return true;
   }

@@ -8,8 +8,9 @@
 import { type Key, type PeerId, SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import { tablePrefix } from '../../../engine/index.ts';
-import type { StoreDescriptor } from '../../../pd/index.ts';
+import { compareEpochs, type Region, type StoreDescriptor } from '../../../pd/index.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
+import { rangesOverlap } from '../../../tikv-lite/raftstore/peer-directory.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { GatewayClients } from '../binlog/gateway-clients.ts';
 import { type GatewayLife, GatewayProcess } from '../binlog/gateway-process.ts';
@@ -103,6 +104,11 @@ function worldOf({ seed }: RunPlan, { components, driverComponents }: Operations
     schedule: dice.below(2) === 0 ? HURRIED : { ...HURRIED, maxMergeRegionKeys: 20, maxMergeRegionBytes: 1 << 11 },
     keepsLogs: dice.below(3) > 0,
   });
+}
+
+function supersedes({ regionId, range, epoch }: Region, older: Region): boolean {
+  if (regionId === older.regionId) return compareEpochs(epoch, older.epoch) > 0;
+  return epoch.version > older.epoch.version && rangesOverlap(range, older.range);
 }
 
 export function planOperations(seed: number, seconds: number): RunPlan {
@@ -254,14 +260,14 @@ class OperationsRun {
     for (const { storeId, state } of driver.getAllStores({ includeTombstones: true }))
       if (state === 'tombstone' && this.#administrator?.drained.has(storeId)) gone.add(storeId);
     if (gone.size === 0) return;
-    for (const { peers } of cluster.stores) {
-      for (const { region, isServing } of peers) {
-        const left = isServing ? region.peers.find(({ storeId }) => gone.has(storeId)) : undefined;
-        check(
-          left === undefined,
-          () => `store ${left?.storeId} was given up as empty, and is a member of ${describe(region)}`,
-        );
-      }
+    const replicas = cluster.stores.flatMap(({ peers }) => peers);
+    for (const { region, isServing } of replicas) {
+      const left = isServing ? region.peers.find(({ storeId }) => gone.has(storeId)) : undefined;
+      // A leader that is frozen or cut off believes in members that the others have removed since.
+      check(
+        left === undefined || replicas.some((other) => supersedes(other.region, region)),
+        () => `store ${left?.storeId} was given up as empty, and is a member of ${describe(region)}`,
+      );
     }
     for (const store of cluster.stores.filter(({ storeId, peers }) => gone.has(storeId) && peers.length === 0)) {
       cluster.trace.mark('a store was emptied');
