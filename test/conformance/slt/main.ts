@@ -13,7 +13,7 @@ import { join, relative, resolve } from 'node:path';
 import { parseArgs } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { startColumnarServer } from '../../sql/columnar/columnar-server.ts';
-import { columnarProgram } from '../../sql/support/columns.ts';
+import { columnarProgram, reasonToSkipRecords } from '../../sql/support/columns.ts';
 import { SPILLING_VARIABLES } from '../../sql/support/sql-harness.ts';
 import { startServer } from '../../support/server-process.ts';
 import { type Failure, runFile } from './run-file.ts';
@@ -70,6 +70,12 @@ async function main(): Promise<number> {
   let failed = 0;
   try {
     for (const [i, file] of files.entries()) {
+      const name = relative(process.cwd(), file);
+      const reason = reasonToSkipRecords(file, mode);
+      if (reason !== undefined) {
+        console.log(`left out ${name}: ${reason}`);
+        continue;
+      }
       const connection = await createConnection({ uri: url, charset: 'utf8mb4' });
       const startedAt = performance.now();
       const report = await runFile(connection, `slt_${i}`, readFileSync(file, 'utf8'), other);
@@ -77,7 +83,6 @@ async function main(): Promise<number> {
       connection.destroy();
       passed += report.passed;
       failed += report.failures.length;
-      const name = relative(process.cwd(), file);
       console.log(
         `${report.failures.length === 0 ? 'ok  ' : 'FAIL'} ${name}: ${report.passed} passed, ${report.failures.length} failed, ${seconds} s`,
       );

@@ -4,7 +4,7 @@
  * with `SHOAL_TEST_SPILL=1` they go through files.
  */
 
-import { join } from 'node:path';
+import { join, sep } from 'node:path';
 import { pause, realEnv, realThreads } from '../../../base/index.ts';
 import type { ColumnarSettings } from '../../../sql/index.ts';
 
@@ -24,6 +24,12 @@ export function reasonToSkip(file: string): string | undefined {
   if (file === 'merge-tables') return 'tables of the MERGE engine cannot be opened, so they get no copies';
   const hasPartitions = file.startsWith('partition') || file === 'placement-policies';
   return hasPartitions ? 'tables with partitions have no columnar copies' : undefined;
+}
+
+/** Why a file of sqllogictest does not run in this mode. Their folders are called by the rows of their tables. */
+export function reasonToSkipRecords(path: string, mode: ColumnsMode): string | undefined {
+  const isLarge = mode === 'small-batches' && path.split(sep).includes('10000');
+  return isLarge ? 'its tables would be 25,000 blocks of two rows, more than the copies have memory for' : undefined;
 }
 
 export function isLeftOut(file: string, sql: string): boolean {
