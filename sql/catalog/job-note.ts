@@ -135,7 +135,7 @@ export class JobNote {
   }
 }
 
-/** Somebody else goes on with the job, or has ended it. */
+/** Somebody else goes on with the job, will do so, or has ended it. */
 export class JobLost extends Error {
   override readonly name = 'JobLost';
 }

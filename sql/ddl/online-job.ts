@@ -94,8 +94,9 @@ export class OnlineJob {
     try {
       await takeBack(this.#catalog, job, cause);
     } catch {
-      // The client hears of the cause; whoever looks for jobs without an owner finds this one.
+      // Whoever looks for jobs without an owner finds this one, and may bring it to its end: the client must not hear that it failed.
       this.#catalog.abandoned.add(job.job.id);
+      throw new JobLost(`job ${job.job.id} could not be taken back (${errorOf(cause).message})`);
     }
   }
 
