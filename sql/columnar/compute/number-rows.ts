@@ -30,18 +30,24 @@ export class NumberRows {
   count = 0;
   capacity = FIRST_ROWS;
 
-  /** Throws 1037 from `memory` when it grows beyond that. */
+  /** Throws 1037 from `memory` here and when it grows. */
   constructor(shapes: readonly ColumnShape[], memory: MemoryTracker) {
     this.shapes = shapes;
     this.#memory = memory;
     this.columns = shapes.map((shape) => (isNarrow(shape) ? new Int32Array(FIRST_ROWS) : new Float64Array(FIRST_ROWS)));
+    this.#chargeColumns();
+  }
+
+  /** As much as they take now. */
+  #chargeColumns(): void {
+    const bytes = this.columns.reduce((sum, column) => sum + column.byteLength, 0);
+    this.#memory.consume(bytes);
+    this.#bytes += bytes;
   }
 
   /** The arrays are others afterwards. */
   grow(): void {
-    const more = this.columns.reduce((sum, column) => sum + column.byteLength, 0);
-    this.#memory.consume(more);
-    this.#bytes += more;
+    this.#chargeColumns();
     this.capacity *= 2;
     for (const [i, column] of this.columns.entries()) {
       const grown = column instanceof Int32Array ? new Int32Array(this.capacity) : new Float64Array(this.capacity);
