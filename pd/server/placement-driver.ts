@@ -606,6 +606,8 @@ export class PlacementDriver {
   #buryEmptyStores(): void {
     for (const { storeId, state } of this.#state.stores.values()) {
       if (state !== 'offline' || this.#tree.loadOf(storeId).peerCount > 0 || this.#isClearingUp(storeId)) continue;
+      // A replica that was sent there before may exist already, and would be made a voter.
+      if (this.#coordinator.operators.influenceOn(storeId).peers > 0) continue;
       // A driver that has just begun to lead does not know yet what lies there.
       if (this.#tree.heardCount < this.#tree.size || !this.#tree.isWhole) continue;
       this.#change((now) => ({ ...now, stores: withStoreState(now.stores, storeId, 'tombstone') })).catch(
