@@ -14,6 +14,8 @@ import { ShowParser } from './show-parser.ts';
 import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
+const MAX_XID_PART_BYTES = 64;
+
 export abstract class TransactionParser extends ShowParser {
   /* ------------------------------------------------------------------ transactions */
 
@@ -143,9 +145,10 @@ export abstract class TransactionParser extends ShowParser {
 
   #xidPart(): string {
     const literal = this.literal();
-    if (literal?.kind === 'string') return Buffer.from(literal.bytes ?? Buffer.from(literal.value)).toString('latin1');
-    if (literal?.kind === 'bytes') return Buffer.from(literal.bytes).toString('latin1');
-    throw this.unexpected();
+    if (literal?.kind !== 'string' && literal?.kind !== 'bytes') throw this.unexpected();
+    const bytes = Buffer.from(literal.kind === 'bytes' ? literal.bytes : (literal.bytes ?? Buffer.from(literal.value)));
+    if (bytes.length > MAX_XID_PART_BYTES) throw this.unexpected();
+    return bytes.toString('latin1');
   }
 
   #formatId(): number {

@@ -26,6 +26,11 @@ export function nameOf({ formatId, gtrid, bqual }: Xid): string {
   return `${formatId}:${gtrid.length}:${gtrid}${bqual}`;
 }
 
+/** What no two branches may share, whatever their formats. */
+function claimOf(xid: Xid): string {
+  return nameOf({ ...xid, formatId: 0 });
+}
+
 export class PreparedBranches {
   readonly #branches = new Map<string, PreparedBranch>();
   /** Of all that are known, prepared or not: no two may have the same. */
@@ -37,14 +42,14 @@ export class PreparedBranches {
 
   /** Throws 1440. */
   begin(xid: Xid): void {
-    const name = nameOf(xid);
+    const name = claimOf(xid);
     if (this.#names.has(name)) throw sqlErrors.xaerDupid();
     this.#names.add(name);
   }
 
   /** It is over. */
   forget(xid: Xid): void {
-    this.#names.delete(nameOf(xid));
+    this.#names.delete(claimOf(xid));
   }
 
   has(xid: Xid): boolean {
@@ -66,7 +71,7 @@ export class PreparedBranches {
     const branch = this.#branches.get(name);
     if (branch === undefined) throw sqlErrors.xaerNota();
     this.#branches.delete(name);
-    this.#names.delete(name);
+    this.forget(xid);
     return branch;
   }
 

@@ -101,7 +101,7 @@ async function finish(
   if (branch !== undefined) {
     const mayEnd = wasPrepared || (branch.phase === 'idle' && (isOnePhase || action === 'rollback'));
     if (!mayEnd) throw failure(branch);
-    if (nameOf(branch.xid) !== nameOf(xid)) throw wasPrepared ? sqlErrors.xaerNota() : failure(branch);
+    if (nameOf(branch.xid) !== nameOf(xid)) throw failure(branch);
     session.branch = undefined;
     session.server.branches.forget(xid);
   } else {

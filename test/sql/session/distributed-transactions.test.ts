@@ -28,6 +28,8 @@ test('a prepared branch outlives its session, and any other may end it', async (
     await refused(one, 'SELECT * FROM d.t', 1399);
     await one.query(`XA PREPARE '${name}'`);
     await refused(other, `XA START '${name}'`, 1440);
+    await refused(other, `XA START '${name}', '', 7`, 1440);
+    await refused(other, `XA START '${name.repeat(65)}'`, 1064);
   }
   // The session is free for other work, which does not see theirs.
   assert.deepEqual((await one.query('SELECT * FROM d.t')).rows, []);
