@@ -299,7 +299,7 @@ function compileApply(plan: PhysicalApply): OperatorFactory {
 }
 
 /** What common table expressions held for the row before. */
-async function forgetSpools({ spools }: ExecutionContext, definitions: readonly CteDefinition[]): Promise<void> {
+export async function forgetSpools({ spools }: ExecutionContext, definitions: readonly CteDefinition[]): Promise<void> {
   for (const definition of definitions) {
     await spools.get(definition)?.close();
     spools.delete(definition);

@@ -3,8 +3,9 @@
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type Operator, sqlErrors } from '../../engine/index.ts';
 import type { PhysicalInitialSubquery } from '../planner/prepare-query.ts';
+import type { RowSubquery } from '../planner/row-subquery.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import { compilePlan } from './compile-plan.ts';
+import { compilePlan, forgetSpools } from './compile-plan.ts';
 import { type ExecutionContext, type OperatorFactory, openExecution } from './execution-context.ts';
 
 export interface CompiledInitialSubquery {
@@ -24,6 +25,23 @@ export async function evaluateInitial(
   for (const { slot, mode, make } of subqueries) {
     context.parameters[slot] = await evaluateOne(make(context), mode);
   }
+}
+
+/** One that depends on a row, once more. What its common table expressions held for that row is forgotten afterwards. */
+export async function evaluateForRow(
+  subquery: CompiledInitialSubquery,
+  { inputs }: RowSubquery,
+  row: readonly Datum[],
+  context: ExecutionContext,
+): Promise<void> {
+  const { parameters, spools } = context;
+  for (const [position, slot] of inputs) parameters[slot] = row[position] ?? null;
+  const kept = new Set(spools.keys());
+  await evaluateInitial([subquery], context);
+  await forgetSpools(
+    context,
+    [...spools.keys()].filter((definition) => !kept.has(definition)),
+  );
 }
 
 /** The execution of a statement that writes, once its initial subqueries are known. */

@@ -1,6 +1,6 @@
 /** INSERT and REPLACE: the statement's own rows, or those of a query, go into the table. */
 
-import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator } from '../../engine/index.ts';
 import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -10,8 +10,8 @@ import type { StatementContext, StatementOutcome } from '../statement/statement-
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
 import { compilePlan } from './compile-plan.ts';
-import { type ExecutionContext, locksOf, type OperatorFactory } from './execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from './initial-subqueries.ts';
+import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from './execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, evaluateForRow, openWriting } from './initial-subqueries.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
 import { afterReading, eachBatch, GatheredRows, type Row, readsTable, rowsOf } from './source-rows.ts';
 import { okOutcome } from './write-outcome.ts';
@@ -24,6 +24,7 @@ export class InsertPlan {
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: readonly CompiledInitialSubquery[];
   /** The query may be read while rows go into the table. */
   readonly #insertsWhileReading: boolean;
   /** Several rows: the answer counts records, duplicates and warnings. */
@@ -39,7 +40,10 @@ export class InsertPlan {
     this.#ownRows = { count: rows.length, items: (at) => rows[at] as readonly AssignedValue[], input: () => undefined };
     this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#sourceItems = bound.sourceItems.map((item, i) => inserter.item(item, offsets[i] as number));
-    this.#initial = compileInitial(bound.initial.initial);
+    const subqueries = compileInitial(bound.initial.initial);
+    const ofRows = new Set(bound.onDuplicate.map(({ subquery }) => subquery?.slot));
+    this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
+    this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
     this.#isBulk = bound.source !== undefined || bound.rows.length > 1;
   }
@@ -53,6 +57,7 @@ export class InsertPlan {
     const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
     const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
+    if (this.#rowSubqueries.length > 0) run.evaluateSubquery = this.#subqueriesIn(withEvaluation(context, evaluation));
     if (this.#ownRows.count > 0) this.#inserter.leaveClaimsToCommit(run, this.#ownRows.count);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
     if (this.#source === undefined) return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows));
@@ -63,6 +68,13 @@ export class InsertPlan {
     return afterReading(source, evaluation, (held) =>
       this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
     );
+  }
+
+  #subqueriesIn(context: ExecutionContext): InsertRun['evaluateSubquery'] {
+    return (subquery, row) => {
+      const compiled = this.#rowSubqueries.find(({ slot }) => slot === subquery.slot);
+      return evaluateForRow(defined(compiled, 'a subquery was planned'), subquery, row, context);
+    };
   }
 
   #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {

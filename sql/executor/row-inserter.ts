@@ -9,6 +9,7 @@ import { type Datum, type Handle, reportDataError, SqlError, sqlErrors } from '.
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
 import type { BoundAssignment, BoundInsert, InsertItem } from '../planner/bind-insert.ts';
+import type { RowSubquery } from '../planner/row-subquery.ts';
 import { rowBinder } from '../planner/table-expression.ts';
 import type { RisingKeys } from '../table/rising-keys.ts';
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
@@ -53,6 +54,8 @@ export class InsertRun {
   added = 0;
   /** Whether the keys of its rows are free is left to the commit. */
   claimsAtCommit = false;
+  /** Where ON DUPLICATE KEY UPDATE has subqueries that depend on the row. */
+  evaluateSubquery: ((subquery: RowSubquery, row: readonly Datum[]) => Promise<void>) | undefined;
 
   /** `before`: rows of the statement that came before those of this execution. */
   constructor(session: WriteSession, ids: InsertIds, before = 0) {
@@ -69,6 +72,7 @@ interface LeftColumn {
 
 interface Assignment extends AssignedValue {
   readonly offset: number;
+  readonly subquery: RowSubquery | undefined;
 }
 
 export class RowInserter {
@@ -127,8 +131,9 @@ export class RowInserter {
     this.#risingKeys = risingKeys;
   }
 
-  #assignment({ offset, value }: BoundAssignment, refusesNull: boolean): Assignment {
-    return { offset, ...assignedValue(value, assignedColumn(this.#bound.table, offset), new Map(), refusesNull) };
+  #assignment({ offset, value, subquery }: BoundAssignment, refusesNull: boolean): Assignment {
+    const column = assignedColumn(this.#bound.table, offset);
+    return { offset, subquery, ...assignedValue(value, column, new Map(), refusesNull) };
   }
 
   /** How a column gets the value of `item`. */
@@ -476,11 +481,15 @@ export class RowInserter {
     if (before === undefined) return;
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
-    for (const { offset, value, assign } of this.#onDuplicate) {
-      values[offset] =
-        value === undefined
-          ? (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number)
-          : assign(session.evaluation, value(both, session.evaluation) ?? null, number);
+    for (const { offset, value, assign, subquery } of this.#onDuplicate) {
+      if (subquery !== undefined) await run.evaluateSubquery?.(subquery, both);
+      const given = value?.(both, session.evaluation) ?? null;
+      if (value === undefined) {
+        values[offset] = (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+      } else {
+        // NULL for an AUTO_INCREMENT column is no error here, but makes no id either.
+        values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);
+      }
       both[offset] = values[offset] as Datum;
     }
     run.touched++;

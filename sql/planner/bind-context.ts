@@ -196,6 +196,11 @@ export class BindContext {
     return ++this.#uid;
   }
 
+  /** From now on no uid is below `count`: those are the positions in a row. */
+  reserveUids(count: number): void {
+    this.#uid = Math.max(this.#uid, count);
+  }
+
   /** A parameter beyond the statement's own: correlated columns and initial subqueries. */
   nextSlot(): number {
     return this.#slot++;

@@ -8,10 +8,12 @@ import { ExpressionBinder, type SpecialReferences } from './bind-expression.ts';
 import { newBlock, type PendingApply } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, needBelowView, type WriteTarget } from './insert-target.ts';
+import type { LogicalPlan } from './logical-plan.ts';
 import { valueFor } from './marker-types.ts';
 import type { ViewCheck } from './merged-view.ts';
 import { oneRow } from './plan-builders.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
+import { asRowSubquery, type RowSubquery } from './row-subquery.ts';
 import { displayName, FromScope, type ScopeColumn } from './scope.ts';
 import { checkTargetNotRead } from './target-in-subquery.ts';
 import { addedScope, upsertSource } from './upsert-source.ts';
@@ -29,6 +31,8 @@ export interface BoundAssignment {
    * answers behind the columns of `offsets`.
    */
   readonly value: InsertItem;
+  /** What has to run before the value is there. */
+  readonly subquery?: RowSubquery | undefined;
 }
 
 export interface BoundInsert {
@@ -67,7 +71,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   const offsets = isEmpty ? [] : targetOffsets(node, target);
   needsWritten(context, named, hasColumns(node) ? offsets : []);
   if (target.isView && !node.ignore) checkViewDefaults(environment, target, offsets);
-  let query: PreparedPlan | undefined;
+  let logical: LogicalPlan | undefined;
   let sourceItems: readonly Expression[] = [];
   let read = FromScope.empty;
   if (source.kind === 'query') {
@@ -88,7 +92,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
       type: column.type,
       name: column.name,
     }));
-    query = planLogical(bound.plan, context);
+    logical = bound.plan;
   }
   const write = {
     operation: 'INSERT',
@@ -98,6 +102,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
   checkTargetNotRead(expressions, write, environment);
   const rows = source.kind === 'rows' ? bindRows(context, source.rows, named, offsets) : [];
+  context.reserveUids(2 * table.columns.length + read.columns.length);
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
@@ -105,6 +110,8 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
     return bound;
   });
   needBelowView(target, offsets, { replace: node.replace, changed: onDuplicate.map(({ offset }) => offset) });
+  // Last of all: the subqueries of the assignments are planned with it.
+  const planned = planLogical(logical ?? oneRow, context);
   return {
     database,
     table,
@@ -113,13 +120,13 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
     offsets,
     namesColumns: isEmpty || hasColumns(node),
     rows,
-    source: query,
+    source: logical === undefined ? undefined : planned,
     sourceItems,
     sets: [],
     onDuplicate,
     viewChecks: target.viewChecks,
     partitions: target.partitions,
-    initial: query ?? planLogical(oneRow, context),
+    initial: planned,
     context,
   };
 }
@@ -282,8 +289,7 @@ interface ValueBinder {
  */
 function rowBinder(context: BindContext, scope: FromScope, special: SpecialReferences): ValueBinder {
   const applies: PendingApply[] = [];
-  const block = newBlock(undefined, undefined, scope);
-  const binder = new ExpressionBinder({ context, block, clause: 'field list', applies, special, callsOnce: true });
+  const binder = valueBinder(context, scope, special, applies);
   const bindValue = (item: ast.Expression): Expression => {
     const value = binder.bindValue(item);
     if (applies.length === 0) return value;
@@ -293,6 +299,16 @@ function rowBinder(context: BindContext, scope: FromScope, special: SpecialRefer
     return computed;
   };
   return { context, bindValue };
+}
+
+function valueBinder(
+  context: BindContext,
+  scope: FromScope,
+  special: SpecialReferences,
+  applies: PendingApply[],
+): ExpressionBinder {
+  const block = newBlock(undefined, undefined, scope);
+  return new ExpressionBinder({ context, block, clause: 'field list', applies, special, callsOnce: true });
 }
 
 function asSubquery(expression: ast.Expression): ast.ScalarSubquery {
@@ -361,10 +377,13 @@ function bindDuplicate(
     const names = aliasNames(node, target, node.rowAlias.columns);
     scope = scope.join(tableScope(named, node.rowAlias.name.name, base, names));
   }
-  const binder = rowBinder(context, scope, defaultsOf(context, named, base));
+  const applies: PendingApply[] = [];
+  const binder = valueBinder(context, scope, defaultsOf(context, named, base), applies);
   const offset = columnOffset(table, assignment.column);
   const value = bindItem(binder, assignment.value, table, offset);
-  return { offset, value };
+  return value === undefined || applies.length === 0
+    ? { offset, value }
+    : { offset, ...asRowSubquery(context, value, applies) };
 }
 
 function aliasNames(
@@ -375,6 +394,7 @@ function aliasNames(
   if (columns.length === 0) return undefined;
   const twice = columns.find(({ name }, i) => columns.findIndex((other) => other.name === name) < i);
   if (twice !== undefined) throw sqlErrors.dupFieldName(twice.name);
+  if (columns.length !== targetOffsets(node, target).length) throw sqlErrors.viewWrongList();
   const names = target.named.table.columns.map((column) => column.name);
   targetOffsets(node, target).forEach((offset, i) => {
     const alias = columns[i];
