@@ -361,7 +361,9 @@ export interface TableMaintenance extends Span {
   readonly kind: 'table-maintenance';
   /** NO_WRITE_TO_BINLOG, or LOCAL. */
   readonly isLocal: boolean;
-  readonly operation: 'check' | 'optimize' | 'repair' | 'checksum';
+  readonly operation: 'check' | 'optimize' | 'repair' | 'checksum' | 'assign_to_keycache' | 'preload_keys';
+  /** CACHE INDEX … IN; none for DEFAULT. */
+  readonly keyCache?: string | undefined;
   readonly tables: readonly TableName[];
   /** ALTER TABLE … CHECK PARTITION and its like: of the one table. */
   readonly partitions?: PartitionNames | undefined;

@@ -199,6 +199,7 @@ export class DmlParser extends QueryParser {
     const isXml = this.expectOneOf('DATA', 'XML') === 'XML';
     const word = this.acceptOneOf('LOW_PRIORITY', 'CONCURRENT');
     const priority = word === undefined ? undefined : word === 'CONCURRENT' ? 'concurrent' : 'low';
+    this.accept('FROM');
     const local = this.accept('LOCAL');
     this.expect('INFILE');
     const file = this.stringText();

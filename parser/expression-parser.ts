@@ -13,6 +13,7 @@ import type {
   Expression,
   IsExpression,
   JsonExtractOperator,
+  QueryBody,
   QueryExpression,
 } from './ast.ts';
 import { FunctionParser } from './function-parser.ts';
@@ -48,6 +49,11 @@ const BIT_OPERATORS = new Map<string, BitOperator>([
 const COMPARISONS = new Map<string, ComparisonOperator>(
   (['=', '<=>', '<>', '<', '<=', '>', '>='] satisfies ComparisonOperator[]).map((operator) => [operator, operator]),
 );
+
+function endsWithInto(body: QueryBody): boolean {
+  if (body.kind === 'query') return body.into !== undefined || endsWithInto(body.body);
+  return body.kind === 'set-operation' && endsWithInto(body.right);
+}
 
 export abstract class ExpressionParser extends FunctionParser {
   #closing: Int32Array | undefined;
@@ -525,7 +531,7 @@ export abstract class ExpressionParser extends FunctionParser {
     this.expect('(');
     const query = this.query();
     this.expect(')');
-    if (query.into !== undefined) throw misplacedInto();
+    if (endsWithInto(query)) throw misplacedInto();
     return query;
   }
 

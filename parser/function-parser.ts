@@ -20,7 +20,7 @@ import type {
 import { ADJACENT_FUNCTIONS, AGGREGATES, SPACED_AGGREGATES } from './function-names.ts';
 import type { Keyword } from './keywords.ts';
 import { MAX_IF_CHAIN, MAX_NESTED_IFS } from './limits.ts';
-import { namedArguments, nestingTooDeep } from './syntax-error.ts';
+import { namedArguments, nestingTooDeep, syntaxError } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 import { TypeParser } from './type-parser.ts';
 
@@ -51,6 +51,8 @@ interface IfLink {
   readonly result: Expression;
 }
 
+/** What cannot say how many rows NTILE, LAG and LEAD count. */
+const NO_COUNTS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
 const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
   row_number: [0, 0],
   rank: [0, 0],
@@ -573,6 +575,8 @@ export abstract class FunctionParser extends TypeParser {
     const [least, most] = WINDOW_ARGUMENTS[name];
     const args = this.is(')') && least === 0 ? [] : this.expressionList();
     if (args.length < least || args.length > most) throw this.unexpected();
+    const count = name === 'ntile' ? args[0] : name === 'lag' || name === 'lead' ? args[1] : undefined;
+    if (count !== undefined && NO_COUNTS.has(count.kind)) throw syntaxError(this.source, count.start);
     this.expect(')');
     let fromLast = false;
     if (name === 'nth_value' && this.accept('FROM')) fromLast = this.expectOneOf('FIRST', 'LAST') === 'LAST';

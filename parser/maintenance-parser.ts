@@ -10,6 +10,7 @@ import type {
   PurgeBinaryLogs,
   ReplicationStatement,
   SplitStatement,
+  TableMaintenance,
 } from './ast-utility.ts';
 import type { Keyword } from './keywords.ts';
 import { PlacementParser } from './placement-parser.ts';
@@ -116,6 +117,31 @@ export abstract class MaintenanceParser extends PlacementParser {
       }
     }
     return { kind: 'table-maintenance', isLocal, operation: operations[word], tables, options, start, end: this.end };
+  }
+
+  /** CACHE INDEX … IN cache, and LOAD INDEX INTO CACHE …. The indexes and partitions that they name say nothing to InnoDB. */
+  protected keyCacheStatement(): TableMaintenance {
+    const { start } = this;
+    const isLoad = this.expectOneOf('CACHE', 'LOAD') === 'LOAD';
+    this.expect('INDEX');
+    if (isLoad) this.expect('INTO', 'CACHE');
+    const tables = this.commaList(() => {
+      const table = this.tableName();
+      if (this.accept('PARTITION')) this.#namesOr('ALL');
+      if (this.acceptOneOf('INDEX', 'KEY') !== undefined) this.#namesOr('PRIMARY');
+      if (isLoad) this.acceptAll('IGNORE', 'LEAVES');
+      return table;
+    });
+    if (!isLoad) this.expect('IN');
+    const keyCache = isLoad || this.accept('DEFAULT') ? undefined : this.identifier().name;
+    const operation = isLoad ? 'preload_keys' : 'assign_to_keycache';
+    return { kind: 'table-maintenance', isLocal: true, operation, keyCache, tables, options: [], start, end: this.end };
+  }
+
+  #namesOr(word: 'ALL' | 'PRIMARY'): void {
+    this.expect('(');
+    if (!this.is(')')) this.commaList(() => this.accept(word) || this.identifier());
+    this.expect(')');
   }
 
   protected flush(): FlushStatement {

@@ -39,6 +39,11 @@ import { derivedTableNeedsAlias, misplacedInto, nestingTooDeep, repeatedInto, wr
 import { TOKEN } from './tokens.ts';
 
 const INTERSECT_LEVEL = 2;
+/** What may follow a table of FROM. */
+const BEHIND_TABLES = [
+  ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
+  'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
+] as const; // biome-ignore format: a list of words
 const UNION_LEVEL = 1;
 
 /** Words after SELECT that change no result. */
@@ -536,8 +541,9 @@ export class QueryParser extends ExpressionParser {
   #derivedTable(start: number, lateral: boolean): DerivedTable {
     const query = this.queryInParentheses();
     const hasAs = this.accept('AS');
-    if (!hasAs && !this.isIdentifier())
-      throw this.atEnd || this.isAny(')', ',', 'WHERE') ? derivedTableNeedsAlias() : this.unexpected();
+    if (!hasAs && !this.isIdentifier()) {
+      throw this.atEnd || this.isAny(...BEHIND_TABLES) ? derivedTableNeedsAlias() : this.unexpected();
+    }
     const alias = this.identifier();
     const columns = this.optionalIdentifiersInParentheses();
     return { kind: 'derived-table', query, alias, columns, lateral, start, end: this.end };

@@ -22,7 +22,6 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
   ['UNINSTALL', 'COMPONENT'],
   ['CLONE', 'INSTANCE'],
   ['CLONE', 'LOCAL'],
-  ['CACHE', 'INDEX'],
   ['IMPORT', 'TABLE'],
   ['IMPORT', 'INTO'],
   ['BACKUP', 'TABLE'],
@@ -270,7 +269,7 @@ export class StatementParser extends ProgramParser {
   #aliasedExpressions(): Expression[] {
     return this.commaList(() => {
       const expression = this.expression();
-      if (this.accept('AS')) this.identifierOrText();
+      if (this.accept('AS') || this.isIdentifier()) this.identifierOrText();
       return expression;
     });
   }
@@ -485,8 +484,10 @@ export class StatementParser extends ProgramParser {
         return this.split();
       case 'BATCH':
         return this.#batch();
+      case 'CACHE':
+        return this.keyCacheStatement();
       case 'LOAD':
-        return this.#load();
+        return this.peekIs(1, 'INDEX') ? this.keyCacheStatement() : this.#load();
       case 'IMPORT':
         return this.peekIs(1, 'INTO') ? this.importInto() : undefined;
       default:
@@ -497,7 +498,7 @@ export class StatementParser extends ProgramParser {
   #load(): Statement {
     if (this.peekIs(1, 'DATA') || this.peekIs(1, 'XML')) return this.loadData();
     const { start } = this;
-    if (!this.peekIs(1, 'INDEX') && !this.peekIs(1, 'STATS')) throw this.unexpected();
+    if (!this.peekIs(1, 'STATS')) throw this.unexpected();
     this.#skipBody();
     return { kind: 'other', command: 'LOAD', text: this.text(start, this.end), start, end: this.end };
   }

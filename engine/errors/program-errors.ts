@@ -122,6 +122,12 @@ export const programErrors = {
     ),
   commitNotAllowedInSfOrTrg: () =>
     error(1422, 'HY000', 'Explicit or implicit commit is not allowed in stored function or trigger.'),
+  trgOnAnotherTable: (database: string, name: string) =>
+    error(
+      4100,
+      'HY000',
+      `Trigger '${database}'.'${name}' already exists on a different table. The 'IF NOT EXISTS' clause is only supported for triggers associated with the same table.`,
+    ),
   trgInWrongSchema: () => error(1435, 'HY000', 'Trigger in wrong schema'),
   spBadVarShadow: (name: string) =>
     error(1453, '42000', `Variable '${cut(name, 64)}' must be quoted with \`...\`, or renamed`),

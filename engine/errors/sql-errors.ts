@@ -333,6 +333,9 @@ export const sqlErrors = {
   unknownCollation: (name: string) => error(1273, 'HY000', `Unknown collation: '${cut(name, 64)}'`),
   wrongNameForIndex: (name: string) => error(1280, '42000', `Incorrect index name '${cut(name, 100)}'`),
   spatialCantHaveNull: () => error(1252, '42000', 'All parts of a SPATIAL index must be NOT NULL'),
+  unknownKeyCache: (name: string) => error(1284, 'HY000', `Unknown key cache '${cut(name, 100)}'`),
+  conflictingDeclarations: (first: string, second: string) =>
+    error(1302, 'HY000', `Conflicting declarations: '${first}' and '${second}'`),
   badFtColumn: (column: string) => error(1283, 'HY000', `Column '${column}' cannot be part of FULLTEXT index`),
   unknownStorageEngine: (name: string) => error(1286, '42000', `Unknown storage engine '${name}'`),
   warnDeprecatedSyntax: (what: string, instead: string) =>
@@ -718,6 +721,12 @@ export const sqlErrors = {
       3959,
       'HY000',
       `Check constraint '${constraint}' uses column '${column}', hence column cannot be dropped or renamed.`,
+    ),
+  tableWithoutPrimaryKey: () =>
+    error(
+      3750,
+      'HY000',
+      "Unable to create or change a table without a primary key, when the system variable 'sql_require_primary_key' is set. Add a primary key to the table or unset this variable to avoid this message. Note that tables without a primary key can cause performance problems in row-based replication, so please consult your DBA before changing this setting.",
     ),
   cannotConvertString: (value: string, from: string, to: string) =>
     error(3854, 'HY000', `Cannot convert string '${cut(value, 64)}' from ${from} to ${to}`),

@@ -66,6 +66,8 @@ export const windowErrors = {
   windowFrameIllegal: (name: string) =>
     error(3586, 'HY000', `Window '${name}': frame start or end is negative, NULL or of non-integral type`),
   windowDuplicateName: (name: string) => error(3591, 'HY000', `Window '${name}' is defined twice.`),
+  windowNestedWindowFuncUse: (name: string) =>
+    error(3595, 'HY000', `You cannot nest a window function in the specification of window '${name}'.`),
   windowLegacyPosition: () =>
     error(
       3592,

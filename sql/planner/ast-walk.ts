@@ -12,6 +12,11 @@ export function hasAggregate(node: ast.Expression): boolean {
   return node.kind === 'aggregate' || node.kind === 'window-function' || childExpressions(node).some(hasAggregate);
 }
 
+export function hasWindowCall(node: ast.Expression): boolean {
+  if (node.kind === 'window-function' || (node.kind === 'aggregate' && node.over !== undefined)) return true;
+  return childExpressions(node).some(hasWindowCall);
+}
+
 const SUBQUERIES: ReadonlySet<string> = new Set(['exists', 'subquery']);
 
 /** Direct operands; those of a subquery belong to another block. */

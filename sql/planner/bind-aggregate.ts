@@ -16,14 +16,15 @@ import type { AggregateCall, SortItem } from './logical-plan.ts';
 
 export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
   const { aggregates } = binder;
-  const outside = bindOutside(binder.block, node, aggregates !== undefined);
+  const outside = bindOutside(binder, node);
   if (outside !== undefined) return outside;
   if (aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
   const inner = binder.with({
     aggregates: undefined,
+    isInAggregate: true,
     windows: undefined,
     applies: aggregates.applies,
-    aliases: 'none',
+    aliases: binder.clause === 'having clause' || binder.clause === 'order clause' ? 'of rows' : 'none',
     having: undefined,
   });
   const args = inner.bindAll(node.args);
@@ -41,9 +42,11 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
 /**
  * An aggregate over columns of enclosing blocks alone belongs to the innermost of those, or where the clause there takes no
  * aggregates, to the next block on the way here that does. One over no column at all belongs to the next block that takes it.
- * Undefined for one of this block, as whatever has another aggregate in its arguments.
+ * Undefined for one of this block, as whatever has another aggregate in its arguments. Throws 1111 for one that would stand in
+ * another of the same block, and under sql_mode ANSI for one that no enclosing block takes.
  */
-function bindOutside(own: Block, node: ast.AggregateFunction, isTakenHere: boolean): Expression | undefined {
+function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
+  const { block: own, takesAggregates: isTakenHere } = binder;
   if (node.args.some(hasAggregate)) return undefined;
   const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
   const home = Math.min(...references.map((reference) => levelOf(own, reference)));
@@ -53,6 +56,7 @@ function bindOutside(own: Block, node: ast.AggregateFunction, isTakenHere: boole
   for (let block = own; way.length < home && block.outer !== undefined; block = block.outer) way.push(block);
   while (way.length > 0) {
     const clause = way.at(-1)?.enclosing;
+    if (clause?.isInAggregate === true) throw sqlErrors.invalidGroupFuncUse();
     if (clause?.takesAggregates === true) {
       const result = clause.bindAggregate(node);
       for (const block of way) columnUids(result, block.correlated);
@@ -60,6 +64,8 @@ function bindOutside(own: Block, node: ast.AggregateFunction, isTakenHere: boole
     }
     way.pop();
   }
+  const { value: modes } = binder.context.environment.variable('session', 'sql_mode');
+  if (String(modes).split(',').includes('ANSI')) throw sqlErrors.invalidGroupFuncUse();
   return undefined;
 }
 

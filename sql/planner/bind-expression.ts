@@ -28,7 +28,7 @@ import { bindWindowCall } from './bind-window.ts';
 import type { AggregateCollector, Block, EnclosingClause, PendingApply, WindowCollector } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { rowItems } from './compare-rows.ts';
-import { columnOf, columnUids } from './expressions.ts';
+import { columnOf, columnUids, coveredBy } from './expressions.ts';
 import { describeOperands, temporalOperands } from './marker-types.ts';
 import { quoteIdentifier } from './quoting.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
@@ -41,10 +41,12 @@ export interface ExpressionBinderOptions {
   readonly applies: PendingApply[];
   /** Absent: aggregates are error 1111 here. */
   readonly aggregates?: AggregateCollector | undefined;
+  /** The arguments of an aggregate are bound. */
+  readonly isInAggregate?: boolean | undefined;
   /** Absent: window functions are error 3593 here. */
   readonly windows?: WindowCollector | undefined;
-  /** Select list aliases: tried before or after the columns of FROM. */
-  readonly aliases?: 'first' | 'fallback' | 'none' | undefined;
+  /** Select list aliases: tried before or after the columns of FROM; `of rows`: after them, those that single rows decide. */
+  readonly aliases?: 'first' | 'fallback' | 'of rows' | 'none' | undefined;
   /** HAVING sees these columns of FROM only. */
   readonly having?: HavingColumns | undefined;
   /** DEFAULT, DEFAULT(c) and VALUES(c), where a statement has them. */
@@ -254,7 +256,17 @@ export class ExpressionBinder implements EnclosingClause {
     const found = this.block.scope.find(reference, this.clause);
     if (found !== undefined) return this.#columnOf(found);
     const fallback = aliases === 'fallback' ? this.#aliased(reference) : undefined;
-    return fallback ?? this.#bindOuterColumn(reference);
+    return (
+      fallback ?? (aliases === 'of rows' ? this.#aliasOfRows(reference) : undefined) ?? this.#bindOuterColumn(reference)
+    );
+  }
+
+  /** In the arguments of an aggregate. Throws 1111 for an alias of what the rows of FROM alone do not have. */
+  #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
+    const aliased = this.#aliased(reference);
+    if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
+      return aliased;
+    throw sqlErrors.invalidGroupFuncUse();
   }
 
   /** DEFAULT(c) in a query, where c is a column of a table. */
@@ -291,7 +303,8 @@ export class ExpressionBinder implements EnclosingClause {
 
   #columnOf(found: ScopeColumn): Expression {
     this.context.needsColumn(found);
-    return { ...columnOf(found), source: sourceOf(found) };
+    const column = { ...columnOf(found), source: sourceOf(found) };
+    return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 
   #bindOuterColumn(reference: ast.ColumnReference): Expression {
@@ -316,6 +329,10 @@ export class ExpressionBinder implements EnclosingClause {
 
   get takesAggregates(): boolean {
     return this.aggregates !== undefined;
+  }
+
+  get isInAggregate(): boolean {
+    return this.#options.isInAggregate === true;
   }
 
   bindAggregate(node: ast.AggregateFunction): Expression {

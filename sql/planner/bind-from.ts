@@ -163,7 +163,7 @@ function bindStoredTable(
     conditions: [],
     estimatedRows: figures.rows,
     figures,
-    indexHints: indexHints(table, reference.indexHints),
+    indexHints: indexHints(context, table, reference.indexHints),
     lock: undefined,
     ...(partitions === undefined ? {} : { partitions }),
     ...(context.environment.isColumnar?.(table) === true ? { isColumnar: true } : {}),
@@ -204,8 +204,18 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
   return { columns, offsets, scope: FromScope.of(scopeColumns, relation, indexed) };
 }
 
-function indexHints(table: TableInfo, hints: readonly ast.IndexHint[]): IndexHints {
+/** Throws 1176 for an index that the optimizer does not see, whatever the hint is for. */
+function refuseInvisible({ environment }: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): void {
+  for (const { name } of hints.flatMap((hint) => hint.indexes)) {
+    if (!table.indexes.some((index) => index.invisible && index.name.toLowerCase() === name.toLowerCase())) continue;
+    const switches = String(environment.variable('session', 'optimizer_switch').value);
+    if (!switches.includes('use_invisible_indexes=on')) throw sqlErrors.keyDoesNotExist(name, table.name);
+  }
+}
+
+function indexHints(context: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): IndexHints {
   if (hints.length === 0) return noIndexHints;
+  refuseInvisible(context, table, hints);
   const names = (action: ast.IndexHint['action']): string[] | undefined => {
     const chosen = hints.filter((hint) => hint.action === action && (hint.scope ?? 'join') === 'join');
     if (chosen.length === 0) return undefined;
@@ -278,7 +288,8 @@ function derivedScope(output: readonly OutputColumn[], names: readonly string[],
     const shown = names[i] ?? name;
     if (seen.has(shown.toLowerCase())) throw sqlErrors.dupFieldName(shown);
     seen.add(shown.toLowerCase());
-    return { uid: column.uid, type: column.type, name: shown, relation, origin, hidden: false };
+    const { uid, type, coercibility } = column;
+    return { uid, type, coercibility, name: shown, relation, origin, hidden: false };
   });
   return FromScope.of(columns, relation);
 }
@@ -305,7 +316,7 @@ function bindJoin(
   const left = bindReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
   // The table of a RIGHT JOIN is complete before the other side is looked at.
-  const isFirst = reference.type === 'right' && reference.right.kind === 'json-table';
+  const isFirst = reference.type === 'right' && reference.right.kind !== 'join';
   const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const scopes = joinScopes(reference, left.scope, right.scope);
   const applies: PendingApply[] = [];

@@ -19,6 +19,7 @@ import { columnOf } from './expressions.ts';
 import { isKeptQuery } from './kept-query.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from './logical-plan.ts';
 import { applyPending, keep, limit, project, sort } from './plan-builders.ts';
+import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
 import { FromScope, type ScopeColumn } from './scope.ts';
 
 const noTail: QueryTail = { orderBy: [], limit: undefined, locking: [] };
@@ -202,7 +203,7 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
   for (const table of clause.tables) {
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
-    const recursive = clause.recursive && mentions(table.query, key);
+    const recursive = clause.recursive && mentionsOf(table.query, key) > 0;
     const bound = recursive
       ? bindRecursive(context, table, block, scope)
       : context.bindQuery(table.query, cteBlock(block, scope));
@@ -224,16 +225,6 @@ function renamed(output: readonly OutputColumn[], table: ast.CommonTableExpressi
   return output.map((item, i) => ({ ...item, name: (table.columns[i] as ast.Identifier).name }));
 }
 
-function mentions(node: unknown, name: string): boolean {
-  if (Array.isArray(node)) return node.some((item) => mentions(item, name));
-  if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return false;
-  if ('kind' in node && node.kind === 'table' && 'table' in node) {
-    const { table } = node as ast.BaseTable;
-    if (table.schema === undefined && table.name.name === name) return true;
-  }
-  return Object.values(node).some((item) => mentions(item, name));
-}
-
 /** seed UNION [ALL] step; the column types are the seed's, made nullable. */
 function bindRecursive(
   context: BindContext,
@@ -245,8 +236,9 @@ function bindRecursive(
   const body = table.query.body;
   if (body.kind !== 'set-operation' || body.operator !== 'union') throw sqlErrors.cteRecursiveRequiresUnion(name);
   const operands = operandsOf(body);
-  const stepAt = operands.findIndex((operand) => mentions(operand, name));
+  const stepAt = operands.findIndex((operand) => mentionsOf(operand, name) > 0);
   if (stepAt <= 0) throw sqlErrors.cteRecursiveRequiresNonrecursiveFirst(name);
+  for (const operand of operands.slice(stepAt)) checkRecursiveStep(operand, name);
   const bindAll = (bodies: readonly ast.QueryBody[], ctes: CteScope): BoundQuery => {
     const bound = bodies.map((operand) => bindBody(context, operand, cteBlock(block, ctes), noTail));
     return bound.length === 1 ? (bound[0] as BoundQuery) : combine(context, 'union', true, bound);

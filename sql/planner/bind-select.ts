@@ -111,7 +111,11 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
 }
 
 function newStages(node: ast.Select): Stages {
-  const named = new Map(node.windows.map((window) => [window.name.name.toLowerCase(), window.specification]));
+  const named = new Map<string, ast.WindowSpecification>();
+  for (const { name, specification } of node.windows) {
+    if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
+    named.set(name.name.toLowerCase(), specification);
+  }
   return {
     where: [],
     group: [],
@@ -138,7 +142,8 @@ function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder
       item.kind === 'wildcard'
         ? expandWildcard(binder.context, block, node, item)
         : [bindSelectItem(block, item, binder)];
-    for (const { name, expression } of bound) block.aliases.add(name, expression);
+    const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
+    for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
     items.push(...bound);
   }
   block.aliases.comes([], 0);

@@ -19,7 +19,15 @@ import { type Block, newBlock, type PendingApply } from './block.ts';
 import { forEachColumn, touches, uidsOf } from './expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, SortItem } from './logical-plan.ts';
 import { valueFor } from './marker-types.ts';
-import { columnIn, type MergedView, tablesOf, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
+import {
+  changingWith,
+  columnIn,
+  type MergedView,
+  tablesOf,
+  type ViewCheck,
+  viewChecks,
+  type WrittenColumn,
+} from './merged-view.ts';
 import { applyPending, keep, limit, select, sort } from './plan-builders.ts';
 import { mapChildren } from './plan-walk.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
@@ -237,7 +245,10 @@ export function bindUpdateStatement(node: ast.Update, environment: PlanEnvironme
   );
   const resolver = new Resolver(columns, new Map());
   return {
-    targets: targets.map((target) => ({ ...targetOf(target, columns), viewChecks: checksOf(source, target) })),
+    targets: targets.map((target) => ({
+      ...targetOf(target, columns),
+      viewChecks: checksOf(source, target, assignments),
+    })),
     plan: prepared,
     ignore: node.ignore,
     context: source.context,
@@ -273,13 +284,26 @@ function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void
 }
 
 /** What the views that lead to a table want of its changed rows. */
-function checksOf({ views }: Source, target: DataSource): readonly ViewCheck[] {
-  return [...views.values()].flatMap((view) => {
+function checksOf(source: Source, target: DataSource, written: readonly WrittenColumn[]): readonly ViewCheck[] {
+  return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
-    const checks = viewChecks(view, target);
+    const checks = viewChecks(view, target, changingWith(source.plan, changedUids(source, written)));
     if (checks === undefined) throw sqlErrors.notSupportedYet('WITH CHECK OPTION over several tables');
     return checks;
   });
+}
+
+/** Columns that are assigned, and those that may change with them: by themselves, or by a trigger. */
+function changedUids({ context }: Source, written: readonly WrittenColumn[]): Set<number> {
+  const uids = new Set<number>();
+  for (const { target, offset } of written) {
+    const hasTriggers = context.environment.catalog.triggersOf(target.table).length > 0;
+    for (const [i, { uid }] of target.columns.entries()) {
+      const column = target.table.columns[target.offsets[i] ?? -1];
+      if (hasTriggers || column?.offset === offset || column?.generated || column?.onUpdateNow) uids.add(uid);
+    }
+  }
+  return uids;
 }
 
 /** 1706: a table that is updated under two names keeps its rows where they are. */

@@ -20,6 +20,8 @@ import { SelectAliases } from './select-aliases.ts';
 export interface EnclosingClause {
   /** Whether aggregates over the clause's block may stand here. */
   readonly takesAggregates: boolean;
+  /** The subquery stands in the arguments of an aggregate of the clause's block. */
+  readonly isInAggregate: boolean;
   /** An aggregate that is written in the subquery and belongs to the clause's block. */
   bindAggregate(node: AggregateFunction): Expression;
   /** An expression of the select list by its alias; undefined where the clause does not know them. */

@@ -143,7 +143,8 @@ function groupingCall(
   let bits: Expression = int(0);
   args.forEach((arg, i) => {
     const index = groups.findIndex((group) => sameExpression(group.expression, arg));
-    if (index < 0) throw sqlErrors.fieldInGroupingNotGroupBy(i);
+    if (arg.kind === 'constant' && arg.type.class === 'int') throw sqlErrors.wrongArguments('GROUPING function');
+    if (index < 0) throw sqlErrors.fieldInGroupingNotGroupBy(i + 1);
     if (rolledUp === undefined) return;
     const bit = context.call('>', [columnOf(rolledUp), int(groups.length - 1 - index)]);
     bits = i === 0 ? bit : context.call('+', [context.call('*', [bits, int(2)]), bit]);

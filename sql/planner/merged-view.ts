@@ -2,8 +2,9 @@
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
 import type { Need } from '../statement/needs.ts';
-import { rewrite, uidsOf } from './expressions.ts';
+import { rewrite, touches, uidsOf } from './expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from './logical-plan.ts';
+import { expressionsOf, freeUids } from './plan-walk.ts';
 import type { FromScope, Relation } from './scope.ts';
 
 export interface MergedView {
@@ -59,10 +60,31 @@ export function columnIn(tables: readonly DataSource[], uid: number): WrittenCol
   return undefined;
 }
 
-/** Undefined where a condition needs more than a row of `target`. */
+/** The columns `changed`, and those that the plan computes from them. */
+export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<number> {
+  for (const child of childrenOf(plan)) changingWith(child, changed);
+  if (plan.kind === 'projection') {
+    for (const [i, { uid }] of plan.columns.entries()) {
+      if (touches(plan.expressions[i] as Expression, changed)) changed.add(uid);
+    }
+  } else if (plan.kind === 'apply') {
+    const isCorrelated = [...freeUids(plan.right)].some((uid) => changed.has(uid));
+    if (isCorrelated || expressionsOf(plan).some((expression) => touches(expression, changed))) {
+      const passed = uidsOf(plan.left.columns);
+      for (const { uid } of plan.columns) if (!passed.has(uid)) changed.add(uid);
+    }
+  }
+  return changed;
+}
+
+/**
+ * Undefined where a condition needs more than a row of `target`. `changing`: all that an UPDATE may change; a condition over
+ * other columns held for the row before, and so it does afterwards.
+ */
 export function viewChecks(
   { database, view, checked }: MergedView,
   target: DataSource,
+  changing?: ReadonlySet<number>,
 ): readonly ViewCheck[] | undefined {
   const checks: ViewCheck[] = [];
   for (const condition of checked) {
@@ -73,8 +95,8 @@ export function viewChecks(
       if (found === undefined) isWhole = false;
       return { ...node, index: found?.offset ?? -1 };
     });
-    if (!isWhole) return undefined;
-    checks.push({ database, view: view.name, condition: own });
+    if (isWhole) checks.push({ database, view: view.name, condition: own });
+    else if (changing === undefined || touches(condition, changing)) return undefined;
   }
   return checks;
 }

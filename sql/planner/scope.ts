@@ -3,7 +3,7 @@
  * Column names compare without regard to case, table aliases and database names with it, but for information_schema.
  */
 
-import type { FieldType } from '../../engine/index.ts';
+import type { Coercibility, FieldType } from '../../engine/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { ColumnReference } from '../../parser/index.ts';
 import type { GuardedTable } from '../statement/needs.ts';
@@ -26,6 +26,8 @@ export interface ScopeColumn {
   readonly name: string;
   readonly relation: Relation;
   readonly origin: ColumnOrigin | undefined;
+  /** Of what a view or a derived table computes for it. */
+  readonly coercibility?: Coercibility | undefined;
   /** Not part of `*` (invisible columns, the hidden row id). */
   readonly hidden: boolean;
 }

@@ -12,7 +12,11 @@ export class SelectAliases {
   /** By lower-case name; several where the name stands for different expressions. */
   readonly #named = new Map<string, Expression[]>();
 
-  add(name: string, expression: Expression): void {
+  /** Those that are no columns of FROM, though they may be columns of a plan: aggregates, subqueries. */
+  readonly #computed = new Set<Expression>();
+
+  add(name: string, expression: Expression, isComputed: boolean): void {
+    if (isComputed) this.#computed.add(expression);
     const key = name.toLowerCase();
     const known = this.#named.get(key);
     if (known === undefined) this.#named.set(key, [expression]);
@@ -45,7 +49,7 @@ export class SelectAliases {
   find(name: string, clause: ClauseName): Expression | undefined {
     let column: Expression | undefined;
     for (const expression of this.#named.get(name.toLowerCase()) ?? []) {
-      if (expression.kind !== 'column') return expression;
+      if (expression.kind !== 'column' || this.#computed.has(expression)) return expression;
       if (column !== undefined) throw sqlErrors.nonUniq(name, clause);
       column = expression;
     }

@@ -82,6 +82,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   // Maintenance
   'table-maintenance': ({ tables, operation }, database) => {
     if (operation === 'checksum') return eachTable(tables, database, 'SELECT');
+    if (operation === 'assign_to_keycache' || operation === 'preload_keys') return eachTable(tables, database, 'INDEX');
     if (operation !== 'check') return eachTable(tables, database, 'SELECT', 'INSERT');
     return eachTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
   },

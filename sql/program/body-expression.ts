@@ -24,7 +24,14 @@ import type { Activation } from './activation.ts';
 import type { BodySql, ProgramHost } from './program-host.ts';
 import { type Names, slotName, type Variable, withMarkers, withSlots } from './variable-names.ts';
 
-const QUERIES: ReadonlySet<string> = new Set(['subquery', 'exists', 'in-subquery', 'quantified', 'aggregate']);
+const QUERIES: ReadonlySet<string> = new Set([
+  'subquery',
+  'exists',
+  'in-subquery',
+  'quantified',
+  'aggregate',
+  'window-function',
+]);
 
 interface Found {
   needsQuery: boolean;

@@ -90,15 +90,17 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly (re
       ['status', 'OK'],
     ];
   }
-  if (operation === 'repair' && !ofPartitions)
-    return [['note', "The storage engine for the table doesn't support repair"]];
+  if (operation === 'repair' ? !ofPartitions : operation !== 'check') {
+    return [['note', `The storage engine for the table doesn't support ${operation}`]];
+  }
   return [['status', 'OK']];
 }
 
 export async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
-  const { operation, tables, options, partitions } = statement;
+  const { operation, tables, options, partitions, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options, answer);
   await session.transaction.commit();
+  if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
   const rows: Datum[][] = [];
   for (const table of tables) {
     const name = qualifiedName(session, table);

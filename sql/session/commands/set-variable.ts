@@ -20,6 +20,7 @@ import { alsoSetGlobally } from '../variables/global-value.ts';
 import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
+import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { convertForVariable } from '../variables/variable-values.ts';
@@ -41,7 +42,7 @@ export async function assignSystemVariable(
   value: Datum,
 ): Promise<void> {
   const definition = requireSettable(scope, name);
-  await store(session, scope, definition, convert(session, definition, typedVariable(definition, value)));
+  await store(session, scope, definition, convert(session, scope, definition, typedVariable(definition, value)));
 }
 
 /** What is left of an assignment once its value is known and allowed. */
@@ -55,7 +56,7 @@ export function expressionAssignment(
   value: TypedValue,
 ): Assignment {
   const definition = requireSettable(scope, name);
-  const converted = convert(session, definition, value);
+  const converted = convert(session, scope, definition, value);
   return () => store(session, scope, definition, converted);
 }
 
@@ -81,20 +82,33 @@ function requireSettable(scope: VariableScope | undefined, name: string): Variab
   return definition;
 }
 
-function convert(session: Session, definition: VariableDefinition, given: TypedValue): Datum {
+function convert(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  given: TypedValue,
+): Datum {
   const { name } = definition;
+  if (SWITCH_LISTS.has(name) && typeof given.value === 'string')
+    return switched(session, scope, definition, given.value);
   if (name === 'sql_mode') {
     const mode = sqlModeValue(given.value);
     for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
     return mode;
   }
   if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
-  if (name === 'lc_time_names') return localeName(given.value);
+  if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
   if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
     return collationName(definition, given.value);
   if (name.startsWith('character_set_') && name !== 'character_sets_dir') return charsetName(definition, given.value);
   const value = convertForVariable(definition, given, (warning) => session.state.warn(warning));
   return checked(definition, value);
+}
+
+function switched(session: Session, scope: VariableScope | undefined, definition: VariableDefinition, given: string) {
+  const values = scope === undefined || scope === 'session' ? session.state.variables : session.server.globals;
+  const list = { name: definition.name, current: String(values.get(definition)), defaults: String(definition.default) };
+  return changedSwitches(list, given);
 }
 
 function sqlModeValue(value: Datum): string {
