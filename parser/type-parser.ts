@@ -144,7 +144,10 @@ export class TypeParser extends LiteralParser {
     if (name === 'double') this.accept('PRECISION');
     const real = word === 'REAL' && this.mode.realAsFloat ? 'float' : name;
     const { length, scale } = this.#optionalPrecision();
-    const isWide = real === 'float' && scale === undefined && length !== undefined && length > 24;
+    const bits = real === 'float' && scale === undefined ? length : undefined;
+    // More than a DOUBLE has: whoever knows the column's name refuses it.
+    if (bits !== undefined && bits > 53) return this.#numeric(real, bits, undefined);
+    const isWide = bits !== undefined && bits > 24;
     return this.#numeric(isWide ? 'double' : real, real === 'float' && scale === undefined ? undefined : length, scale);
   }
 

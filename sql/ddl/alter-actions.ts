@@ -172,6 +172,7 @@ function changeColumn(
       return undefined;
     case 'set-default': {
       const column = namedNow(draft, action.column.name);
+      if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
       const value = defaultValue(context, column.name, column.type, action.value, action.parenthesised);
       draft.replace({ ...column, default: value });
       return undefined;
@@ -324,7 +325,8 @@ function changeIndexes(draft: TableDraft, actions: readonly ddl.AlterTableAction
   const change = (name: string, changed: Partial<IndexInfo>): void => {
     const index = draft.findIndex(name);
     const before = index && changes.get(index);
-    if (index === undefined || before?.name !== undefined) throw sqlErrors.keyDoesNotExist(name, draft.table.name);
+    const isRenamedToo = before !== undefined && (before.name ?? changed.name) !== undefined;
+    if (index === undefined || isRenamedToo) throw sqlErrors.keyDoesNotExist(name, draft.table.name);
     if (index.info.primary && changed.invisible === true) throw sqlErrors.pkIndexCantBeInvisible();
     changes.set(index, { ...before, ...changed });
   };

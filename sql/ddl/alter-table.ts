@@ -45,9 +45,15 @@ import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
-import { checkAutoIncrement, checkColumnExpressions, checkColumns, checkPromotedKey } from './table-definition.ts';
+import {
+  checkAutoIncrement,
+  checkColumnExpressions,
+  checkColumns,
+  checkPromotedKey,
+  checkRequiredKey,
+} from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
-import { forgetAllocators, renameTables } from './table-statements.ts';
+import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
 
 export async function alterTable(context: DefinitionContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
@@ -68,23 +74,26 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   applyActions({ context, database }, draft, node.actions);
   const partitioned = await withPartitioning(context, draft.finish(), node.actions);
   const after = withOriginDefaults(context, before, partitioned);
+  if (after.columns.length === 0) throw sqlErrors.cantRemoveAllFields();
   checkColumns(after.columns);
   checkAutoIncrement(after);
   checkPromotedKey(after);
+  if (node.actions.some(({ kind }) => kind !== 'rename-table')) checkRequiredKey(context, after);
   checkColumnExpressions(context, after, before);
   checkOwnIndexes(before, after);
   checkPartitionedChange(before, after);
   checkColumnarReplicas(context, before, after);
   await checkZeroDates(context, before, after);
+  const rename = node.actions.findLast((action) => action.kind === 'rename-table');
+  const named = rename && qualify(context, rename.to);
+  const target = named?.name === name && named.database === database ? undefined : named;
+  if (target !== undefined) checkNewName(context, before, target);
   const rows = await apply(context, database, before, after).catch(explainLostJob);
   warnOfTwins(context, database, after, before.indexes);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
     await restartAutoIncrement(context, currentTable(context, database, name));
   }
-  const rename = node.actions.findLast((action) => action.kind === 'rename-table');
-  const target = rename && qualify(context, rename.to);
-  if (target !== undefined && (target.name !== name || target.database !== database))
-    await renameTables(context, [{ from: { database, name }, to: target }]);
+  if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
   return rows;
 }
 

@@ -7,6 +7,7 @@ import {
   convertForStore,
   type Datum,
   deriveEvaluation,
+  type EvaluationContext,
   type FieldType,
   findReferenceSystem,
   SqlError,
@@ -71,8 +72,7 @@ export function buildColumn(
   if (onUpdate !== undefined && (!isTimed(type) || onUpdate.fractionDigits !== type.scale)) {
     throw sqlErrors.invalidOnUpdate(name);
   }
-  const comment = optionOf(definition, 'comment')?.text ?? '';
-  if (comment.length > MAX_COMMENT) throw sqlErrors.tooLongFieldComment(name, MAX_COMMENT);
+  const comment = commentOf(context, definition);
   const column: ColumnInfo = {
     id: place.id as ColumnId,
     name,
@@ -100,6 +100,17 @@ export function buildColumn(
       .filter((option) => option.kind === 'references')
       .map(({ references }) => ({ name: undefined, indexName: undefined, columns: [name], reference: references })),
   };
+}
+
+/** Throws 1629 for one that is too long; without a strict mode that is a warning, and it is cut. */
+function commentOf({ statement }: DefinitionContext, definition: ddl.ColumnDefinition): string {
+  const characters = [...(optionOf(definition, 'comment')?.text ?? '')];
+  if (characters.length > MAX_COMMENT) {
+    const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT);
+    if (statement.evaluation.sqlMode.strict) throw error;
+    statement.warn({ level: 'Warning', errno: error.errno, message: error.message });
+  }
+  return characters.slice(0, MAX_COMMENT).join('');
 }
 
 /** Throws 1221 for columns of other types, 3548 for a reference system that there is not. */
@@ -180,13 +191,21 @@ export function defaultValue(
   const bound = bindRowExpression(value, '', [], context.environment);
   try {
     const datum = evaluateConstant(context, bound);
-    const strict = deriveEvaluation(context.statement.evaluation, { statementKind: 'insert', ignoreErrors: false });
+    if (type.name === 'bit' && value.kind === 'bytes' && value.bytes.length === 0) throw sqlErrors.invalidDefault(name);
+    const strict = strictForDefault(context.statement.evaluation);
     if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
     return { kind: 'value', value: convertForStore(datum, bound.type, { name, type }, strict) };
   } catch (error) {
     if (error instanceof SqlError) throw sqlErrors.invalidDefault(name);
     throw error;
   }
+}
+
+/** A default has to fit its column in any mode; only zeros in dates are left to that. */
+function strictForDefault(evaluation: EvaluationContext): EvaluationContext {
+  const own = evaluation.sqlMode;
+  const sqlMode = own.strict ? own : { ...own, strict: true, noZeroDate: false, noZeroInDate: false };
+  return deriveEvaluation(evaluation, { sqlMode, statementKind: 'insert', ignoreErrors: false });
 }
 
 /** ENUM and SET take their defaults by name: the number of a value is none. */

@@ -4,8 +4,10 @@
  */
 
 import { type ColumnInfo, type SqlError, sqlErrors } from '../../engine/index.ts';
-import type { Expression } from '../../parser/index.ts';
+import type { Expression, FunctionCall, WindowFunction } from '../../parser/index.ts';
 import { isCondition } from '../planner/expression-text.ts';
+import { quoteIdentifier } from '../planner/quoting.ts';
+import { isStoredCall } from '../planner/stored-calls.ts';
 import { columnsOf } from './column-dependents.ts';
 
 export interface ExpressionOwner {
@@ -128,9 +130,11 @@ function checkParts(owner: ExpressionOwner, errors: OwnerErrors, value: unknown)
     if (QUERIES.has(value.kind)) throw errors.query();
     if (VARIABLES.has(value.kind)) throw errors.variable();
     if (value.kind === 'aggregate') throw sqlErrors.invalidGroupFuncUse();
-    if (value.kind === 'window-function') throw errors.query();
+    if (value.kind === 'window-function') throw sqlErrors.windowInvalidWindowFuncUse((value as WindowFunction).name);
+    if (value.kind === 'inserted-value') throw errors.namedFunction('values');
     if (value.kind === 'call' && 'name' in value && typeof value.name === 'string') {
       const { name } = value;
+      if (isStoredCall(value as FunctionCall)) throw errors.namedFunction(quoteIdentifier(name));
       if (NEVER.has(name) || (owner.kind !== 'default' && VOLATILE.has(name))) throw errors.namedFunction(name);
     }
   }

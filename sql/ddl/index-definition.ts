@@ -58,6 +58,8 @@ export function buildIndex(
     return built;
   });
   const columns = table.columns();
+  const isOfGeometries = parts.every(({ columnOffset }) => columns[columnOffset]?.type.geometry !== undefined);
+  if (request.options?.using === 'rtree' && !isOfGeometries) throw sqlErrors.spatialMustHaveGeometry();
   if (!isText) checkLength(parts, columns);
   if (request.type === 'primary') checkPrimary(parts, columns, existing, request);
   return {
@@ -118,6 +120,7 @@ function buildPart(
   if (indexType === 'spatial') checkSpatialColumn(column);
   const isString = type.class === 'string' || type.class === 'bytes';
   const isBlob = isLongString(column);
+  if (isString && !isBlob && type.length === 0) throw sqlErrors.wrongKeyColumn(column.name);
   if (part.length !== undefined && (!isString || (!isBlob && part.length > type.length))) throw sqlErrors.wrongSubKey();
   const isWhole = part.length === undefined || (!isBlob && part.length === type.length) || isText;
   return {
@@ -177,7 +180,7 @@ function indexName(request: IndexRequest, existing: readonly IndexInfo[]): strin
   const taken = (name: string): boolean => existing.some((index) => index.name.toLowerCase() === name.toLowerCase());
   if (request.name !== undefined) {
     if (request.name.length > MAX_NAME) throw sqlErrors.tooLongIdent(request.name);
-    if (request.name.toLowerCase() === 'primary') throw sqlErrors.wrongNameForIndex(request.name);
+    if (/^$|^primary$| $/i.test(request.name)) throw sqlErrors.wrongNameForIndex(request.name);
     if (taken(request.name)) throw sqlErrors.dupKeyName(request.name);
     return request.name;
   }

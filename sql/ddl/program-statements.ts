@@ -96,9 +96,11 @@ export async function createProgram(context: DefinitionContext, node: ast.Create
   };
   await changeSchema(context, (schema) => {
     const { info: current } = databaseFor(schema, context, database);
-    if (find(schema, database, kind, name) !== undefined) {
+    const twin = find(schema, database, kind, name);
+    if (twin !== undefined) {
       const error = existing(kind, name);
       if (!node.ifNotExists) throw error;
+      if (twin.trigger?.table !== trigger?.table) throw sqlErrors.trgOnAnotherTable(database, name);
       statement.warn({ level: 'Note', errno: error.errno, message: error.message });
       return;
     }

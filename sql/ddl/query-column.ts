@@ -26,7 +26,7 @@ export function storedType({ origin, column, isExtreme = false }: OutputColumn):
 }
 
 function zeroDefault(type: FieldType): ColumnInfo['default'] {
-  const hasNone = type.nullable || type.class === 'datetime' || type.class === 'time' || isUnlimited(type);
+  const hasNone = type.nullable || type.class === 'datetime' || isUnlimited(type);
   return hasNone ? { kind: 'none' } : { kind: 'value', value: implicitDefault(type) };
 }
 

@@ -102,6 +102,7 @@ function tableOptions(table: TableInfo, nextId: bigint): string {
 
 /** A column's type as SHOW CREATE TABLE and information_schema's COLUMN_TYPE write it. */
 export function typeText(type: FieldType): string {
+  if (type.geometry !== undefined) return type.geometry.kind;
   const sign = `${type.unsigned && !type.zerofill ? ' unsigned' : ''}${type.zerofill ? ' unsigned zerofill' : ''}`;
   switch (type.name) {
     case 'tinyint':

@@ -75,7 +75,16 @@ export function buildTable(
   checkAutoIncrement(table);
   checkPromotedKey(table);
   checkColumnExpressions(context, table);
+  checkRequiredKey(context, table);
   return table;
+}
+
+/** Throws 3750 for a table without a primary key under sql_require_primary_key. */
+export function checkRequiredKey({ statement }: DefinitionContext, table: TableInfo): void {
+  if (table.indexes.some(({ primary }) => primary)) return;
+  if ([1, 'ON'].includes(statement.variable('sql_require_primary_key').value as number | string)) {
+    throw sqlErrors.tableWithoutPrimaryKey();
+  }
 }
 
 export function checkTableName(name: string): void {

@@ -29,6 +29,7 @@ export function readOptions(
   for (const option of options) {
     switch (option.kind) {
       case 'charset':
+        if (charset !== undefined) refuseAnotherCharset(charset, option.charset);
         charset = option.charset;
         collation = collationForCharset(option.charset);
         break;
@@ -57,6 +58,12 @@ export function readOptions(
   }
   if (others[ENGINE_OPTION] !== MERGE_ENGINE || others[UNION_OPTION] === '') delete others[UNION_OPTION];
   return { collation, comment, autoIncrement, others };
+}
+
+/** Throws 1302. */
+function refuseAnotherCharset(first: string, second: string): void {
+  const [one, other] = [first, second].map((name) => collationForCharset(name).charset);
+  if (one !== other) throw sqlErrors.conflictingDeclarations(`CHARACTER SET ${one}`, `CHARACTER SET ${other}`);
 }
 
 /* ------------------------------------------------------------------ engines */

@@ -35,7 +35,7 @@ import { checkMayHavePartitions } from './partition-rules.ts';
 import { newOptionsPlaced } from './placement-options.ts';
 import { dropTriggersOf } from './program-statements.ts';
 import { checkConstraintNames, checkReferences, checkWaitingReferences, foreignKeyChecks } from './reference-check.ts';
-import { buildTable, checkTableName } from './table-definition.ts';
+import { buildTable, checkRequiredKey, checkTableName } from './table-definition.ts';
 
 type Complete = (table: TableInfo) => TableInfo;
 
@@ -191,6 +191,7 @@ export async function createTableLike(context: DefinitionContext, node: ddl.Crea
     if (like === undefined) throw sqlErrors.noSuchTable(source.database, source.name);
     if (like.view !== undefined) throw sqlErrors.wrongObject(source.database, source.name, 'BASE TABLE');
     refuseMerged(like);
+    checkRequiredKey(context, like);
     const names = ConstraintNames.forChecks(name, []);
     const table: TableInfo = {
       ...withNewRanges(like, schema.allocateId(), () => schema.allocateId()),
@@ -216,6 +217,10 @@ export async function createTableLike(context: DefinitionContext, node: ddl.Crea
 export async function dropTables(context: DefinitionContext, node: ddl.DropTable | ddl.DropView): Promise<void> {
   const isView = node.kind === 'drop-view';
   const names = (isView ? node.views : node.tables).map((table) => qualify(context, table));
+  const twice = names.find(({ database, name }, i) =>
+    names.slice(0, i).some((other) => other.database === database && other.name === name),
+  );
+  if (twice !== undefined && !node.ifExists) throw sqlErrors.nonUniqTable(twice.name);
   const dropped = await changeSchema(context, (schema) => {
     const found: TableInfo[] = [];
     const missing: string[] = [];
@@ -272,6 +277,15 @@ export function forgetAllocators(context: DefinitionContext, table: TableInfo): 
 }
 
 /* ------------------------------------------------------------------ RENAME and TRUNCATE */
+
+/** What renaming the table would be refused with: an ALTER asks before it changes anything else. */
+export function checkNewName(context: DefinitionContext, table: TableInfo, to: QualifiedName): void {
+  const snapshot = context.catalog.snapshot();
+  if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
+  const { info } = databaseFor({ snapshot }, context, to.database);
+  checkTableName(to.name);
+  if (info.id !== table.databaseId && snapshot.triggersOf(table).length > 0) throw sqlErrors.trgInWrongSchema();
+}
 
 export async function renameTables(
   context: DefinitionContext,

@@ -10,6 +10,7 @@ import { checkName } from './column-definition.ts';
 import { changeSchema, type DefinitionContext, databaseFor, nowSeconds, qualify } from './definition-context.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
+import { readsTable } from './view-references.ts';
 import { checkViewQuery, type ViewTables, viewText } from './view-text.ts';
 
 export async function createView(context: DefinitionContext, node: ddl.CreateView): Promise<void> {
@@ -71,6 +72,12 @@ export async function createView(context: DefinitionContext, node: ddl.CreateVie
       createTime: nowSeconds(context),
       options: { [VIEW_DATABASE_OPTION]: context.statement.currentDatabase() ?? database },
     };
+    if (
+      existing !== undefined &&
+      readsTable(table, database, [{ database, name }], (...place) => catalog.table(...place))
+    ) {
+      throw sqlErrors.noSuchTable(database, name);
+    }
     schema.putTable(info, table);
   });
 }

@@ -20,6 +20,7 @@ export interface CharsetDefaults {
 }
 
 const MAX_CHAR = 255;
+const MAX_LENGTH = 2 ** 32 - 1;
 const MAX_SET = 64;
 /** Characters of one value of an ENUM or SET. */
 const MAX_MEMBER = 255;
@@ -35,6 +36,8 @@ export function columnType(
   defaults: CharsetDefaults,
   tolerate?: (error: SqlError) => void,
 ): FieldType {
+  const isLong = type.name === 'blob' || type.name === 'text';
+  if (isLong && (type.length ?? 0) > MAX_LENGTH) throw sqlErrors.tooBigDisplayWidth(column, MAX_LENGTH);
   const numbers = {
     unsigned: type.unsigned,
     zerofill: type.zerofill,
@@ -138,8 +141,8 @@ function sizedText(characters: number, collation: Collation): FieldType {
 }
 
 function decimalType(column: string, type: DataType): FieldType {
-  const precision = type.length === 0 ? 10 : (type.length ?? 10);
   const scale = type.scale ?? 0;
+  const precision = type.length === 0 && scale === 0 ? 10 : (type.length ?? 10);
   if (scale > 30) throw sqlErrors.tooBigScale(scale, column, 30);
   if (precision > 65) throw sqlErrors.tooBigPrecision(precision, column, 65);
   if (scale > precision) throw sqlErrors.mBiggerThanD(column);
@@ -149,10 +152,13 @@ function decimalType(column: string, type: DataType): FieldType {
 function realType(column: string, type: DataType): FieldType {
   const numbers = { unsigned: type.unsigned, zerofill: type.zerofill };
   if (type.scale !== undefined && type.length !== undefined) {
+    if (type.scale > 30) throw sqlErrors.tooBigScale(type.scale, column, 30);
     if (type.scale > type.length) throw sqlErrors.mBiggerThanD(column);
+    if (type.length > 255) throw sqlErrors.tooBigDisplayWidth(column, 255);
     const sized = { ...numbers, length: type.length, scale: type.scale };
     return type.name === 'float' ? fieldTypes.float(sized) : fieldTypes.double(sized);
   }
+  if (type.name === 'float' && (type.length ?? 0) > 53) throw sqlErrors.wrongFieldSpec(column);
   // FLOAT(p): 25 and more bits of precision are a DOUBLE.
   const isDouble = type.name === 'double' || (type.length ?? 0) > 24;
   return isDouble ? fieldTypes.double(numbers) : fieldTypes.float(numbers);
@@ -206,6 +212,8 @@ function memberType(
     twins++;
   });
   if (type.name === 'enum') return fieldTypes.enum(elements, collation);
+  const withComma = elements.find((element) => element.includes(','));
+  if (withComma !== undefined) throw sqlErrors.illegalValueForType('set', withComma);
   if (elements.length - twins > MAX_SET) throw sqlErrors.tooBigSet(column);
   return fieldTypes.set(elements, collation);
 }

@@ -136,8 +136,8 @@ function compileRowAssignment(
   const { rows } = compiler.context;
   const word = row.name.toUpperCase() === 'OLD' ? 'OLD' : 'NEW';
   if (rows === undefined) throw sqlErrors.unknownSystemVariable(column.name);
-  const { variable } = rows.column(word, column);
   if (word === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
+  const { variable } = rows.column(word, column);
   if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
   compiler.setVariable(variable, strictly(compiler, value));
 }

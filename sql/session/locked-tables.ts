@@ -115,12 +115,19 @@ export function checkLocked(
   }
   if (statement.kind === 'query' || statement.kind === 'update' || statement.kind === 'delete') return;
   // The new names are nobody's yet.
-  const given = statement.kind === 'rename-table' ? statement.renames.map(({ to }) => to.name.name) : [];
+  const given = newNames(statement);
   for (const need of needs) {
     if (need.kind !== 'table' || given.includes(need.table) || OPEN_SCHEMAS.has(need.database.toLowerCase())) continue;
     const writes = changes || need.privileges.some((privilege) => !READING.has(privilege));
     if (writes) requireLock(locked, { ...need, alias: need.table }, statement.kind !== 'analyze-table');
   }
+}
+
+function newNames(statement: Statement): readonly string[] {
+  if (statement.kind === 'rename-table') return statement.renames.map(({ to }) => to.name.name);
+  if (statement.kind !== 'alter-table') return [];
+  const names = statement.actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to.name.name] : []));
+  return names.filter((name) => name !== statement.table.name.name);
 }
 
 const NEEDS_MORE: ReadonlySet<Statement['kind']> = new Set([
