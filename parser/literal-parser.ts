@@ -17,7 +17,7 @@ import { MAX_PARAMETERS } from './limits.ts';
 import { digitBytes, integerValue, unquoteString, variableName } from './literal-text.ts';
 import { decodeSource, isWellFormed, sourceBytes } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
-import { tooManyPlaceholders } from './syntax-error.ts';
+import { illegalDouble, tooManyPlaceholders } from './syntax-error.ts';
 import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
@@ -117,6 +117,7 @@ export class LiteralParser extends TokenReader {
     const slot = this.slotAt(start);
     this.index++;
     if (type === TOKEN.decimal) return { kind: 'decimal', text, slot, start, end };
+    if (type === TOKEN.float && !Number.isFinite(Number(text))) throw illegalDouble(text);
     if (type === TOKEN.float) return { kind: 'float', value: Number(text), text, slot, start, end };
     const value = integerValue(text);
     if (value === undefined) return { kind: 'decimal', text, slot, start, end };

@@ -173,7 +173,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     const text = latin1(this.#bytes, this.starts[slot]!, this.ends[slot]!);
     if (kind === SLOT.integer || kind === SLOT.bigInteger) return integerValue(text);
     if (kind === SLOT.decimal) return text;
-    if (kind === SLOT.float) return Number(text);
+    if (kind === SLOT.float) return Number.isFinite(Number(text)) ? Number(text) : undefined;
     const raw = unquoteString(text, 0, text.length, this.#mode!);
     const decoded = decodeSource(raw);
     return isWellFormed(raw, decoded) ? decoded : undefined;

@@ -12,6 +12,11 @@ export function misplacedInto(): SqlError {
   return new SqlError(3954, 'HY000', `Misplaced INTO clause, ${rule}`);
 }
 
+/** 1367. */
+export function illegalDouble(text: string): SqlError {
+  return new SqlError(1367, '22007', `Illegal double '${text.slice(0, 192)}' value found during parsing`);
+}
+
 /** 3953. */
 export function repeatedInto(): SqlError {
   return new SqlError(3953, 'HY000', 'Multiple INTO clauses in one query block.');

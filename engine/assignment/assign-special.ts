@@ -20,7 +20,8 @@ export function assignBit(from: FieldType): Assignment {
     const bits = bitsOf(value);
     if (bits >> BigInt(length) === 0n) return canonicalInt(bits);
     const { name } = site.column;
-    const error = site.context.sqlMode.strict ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
+    const isBelowZero = from.class === 'decimal' && (value as Decimal).sign < 0;
+    const error = site.context.sqlMode.strict && !isBelowZero ? sqlErrors.dataTooLong : sqlErrors.warnDataOutOfRange;
     report(site, error(name, site.row));
     return canonicalInt((1n << BigInt(length)) - 1n);
   };

@@ -28,8 +28,8 @@ const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> =
   ujis: [[[0xa1, 0xfe]], [[0xa1, 0xfe]]],
 };
 
-/** What others take for the characters of NEC is nothing in ujis; two of its codes would be one character. */
-const UNKNOWN_HEADS: Readonly<Record<string, number>> = { ujis: 0xad };
+/** What others take for the characters of NEC and IBM is nothing in ujis; two of its codes would be one character. */
+const UNKNOWN_HEADS: Readonly<Record<string, readonly number[]>> = { ujis: [0xad, 0xf9, 0xfa, 0xfb, 0xfc] };
 
 function isIn(ranges: Ranges, byte: number | undefined): boolean {
   return byte !== undefined && ranges.some(([first, last]) => byte >= first && byte <= last);
@@ -49,7 +49,7 @@ export function withOwnCodes(name: string, known: Codec): Codec {
   const pairs = PAIRS[name];
   if (pairs === undefined) return known;
   const [heads, tails] = pairs;
-  const unknownHead = UNKNOWN_HEADS[name];
+  const unknownHeads = UNKNOWN_HEADS[name] ?? [];
   const hasThree = name === 'ujis' || name === 'eucjpms';
 
   /** Undefined for what is no character. */
@@ -63,14 +63,14 @@ export function withOwnCodes(name: string, known: Codec): Codec {
 
   const knownAt = (bytes: Uint8Array, at: number): { readonly text: string; readonly width: number } | undefined => {
     const first = bytes[at] as number;
-    if (first === unknownHead) return undefined;
+    if (unknownHeads.includes(first)) return undefined;
     const width = first < 0x80 ? 1 : (ownCodeAt(bytes, at)?.width ?? (first === 0x8e && hasThree ? 2 : 1));
     const text = known.decode(bytes.subarray(at, at + width));
     return text === undefined ? undefined : { text, width };
   };
 
   const decode = (bytes: Uint8Array): string | undefined => {
-    const whole = unknownHead !== undefined && bytes.includes(unknownHead) ? undefined : known.decode(bytes);
+    const whole = unknownHeads.some((head) => bytes.includes(head)) ? undefined : known.decode(bytes);
     if (whole !== undefined) return whole;
     let text = '';
     for (let at = 0; at < bytes.length; ) {

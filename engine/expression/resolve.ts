@@ -7,6 +7,7 @@ import { sqlErrors } from '../errors/sql-errors.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Expression } from './expression.ts';
 import { findFunction } from './registry.ts';
+import { refuseGeometries } from './spatial/no-numbers.ts';
 
 /**
  * The bound call of `name` (lower case, operators by their sign: '+', '<=>', 'and', 'is null' …).
@@ -24,5 +25,6 @@ export function resolveFunction(name: string, args: readonly Expression[], optio
   if (args.length < definition.minArgs || args.length > definition.maxArgs) {
     throw sqlErrors.wrongParamcountToNativeFct(name);
   }
+  refuseGeometries(name, args);
   return definition.resolve(args, options);
 }

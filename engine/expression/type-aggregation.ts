@@ -51,6 +51,10 @@ function aggregateNonStrings(types: readonly FieldType[]): FieldType | undefined
   if (types.every((type) => isNumeric(type.class))) return aggregateNumbers(types);
   if (types.every((type) => isTemporal(type.class))) return aggregateTemporals(types);
   if (types.every((type) => type.class === 'json')) return first;
+  if (types.every((type) => type.geometry !== undefined)) {
+    const isOneKind = types.every((type) => type.geometry?.kind === first.geometry?.kind);
+    return { ...first, geometry: { kind: (isOneKind && first.geometry?.kind) || 'geometry' } };
+  }
   return undefined;
 }
 
@@ -60,7 +64,8 @@ function aggregateNumbers(types: readonly FieldType[]): FieldType {
   const [first, ...rest] = types as [FieldType, ...FieldType[]];
   if (types.some((type) => type.class === 'real')) {
     const float = types.find((type) => type.name === 'float');
-    return float !== undefined && types.every(fitsFloat)
+    const isBehindBigint = types.slice(0, float && types.indexOf(float)).some(({ name }) => name === 'bigint');
+    return float !== undefined && !isBehindBigint && types.every(fitsFloat)
       ? { ...float, scale: realScale(types) }
       : doubleType(realScale(types));
   }
@@ -68,7 +73,7 @@ function aggregateNumbers(types: readonly FieldType[]): FieldType {
   return widestDecimal(types);
 }
 
-/** MySQL's own choice: INT beside FLOAT makes DOUBLE, BIGINT does not. */
+/** MySQL's own choice: INT beside FLOAT makes DOUBLE, BIGINT only where it comes first. */
 function fitsFloat({ name, class: typeClass }: FieldType): boolean {
   return name === 'float' || (typeClass === 'int' && name !== 'int' && name !== 'bit');
 }
@@ -77,9 +82,15 @@ function realScale(types: readonly FieldType[]): number {
   return types.reduce((scale, type) => Math.max(scale, type.scale), 0);
 }
 
+function besideOthers(type: FieldType): FieldType {
+  return type.name === 'year' ? { ...type, name: 'smallint', zerofill: false } : type;
+}
+
 function widerInt(left: FieldType, right: FieldType): FieldType {
   if (left.class !== 'int') return widestDecimal([left, right]);
   if (left.name === 'bit' && right.name === 'bit') return left.length >= right.length ? left : right;
+  // YEAR holds none of the numbers of other types.
+  if ((left.name === 'year') !== (right.name === 'year')) return widerInt(besideOthers(left), besideOthers(right));
   const length = Math.max(left.length, right.length);
   if (left.unsigned === right.unsigned) {
     const wider = INT_WIDTHS.indexOf(left.name) >= INT_WIDTHS.indexOf(right.name) ? left : right;

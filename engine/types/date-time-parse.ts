@@ -194,8 +194,10 @@ class DateTimeScanner {
   /** `+hh:mm` directly behind the seconds or fraction. */
   #readOffset(): number | undefined | 'invalid' {
     if (this.#fields < 6) return undefined;
-    const match = /^([+-])(\d\d):(\d\d)$/.exec(this.#text.slice(this.#at).trimEnd());
+    const rest = this.#text.slice(this.#at).trimEnd();
+    const match = /^([+-])(\d\d):(\d\d)/.exec(rest);
     if (match === null) return undefined;
+    if (match[0] !== rest) return 'invalid';
     const [hours, minutes] = [Number(match[2]), Number(match[3])];
     const seconds = (hours * 60 + minutes) * 60;
     if (minutes > 59 || seconds > 14 * 3600 || (match[1] === '-' && seconds === 0)) return 'invalid';

@@ -52,15 +52,15 @@ const MAX_DIGITS = 2 ** 32 - 1;
 /** `[days ]hh[:mm[:ss]]`, `hhmmss`, with a fraction behind it. */
 function parseClock(body: string, negative: boolean, cutsFraction: boolean): ParsedTime | undefined {
   const match =
-    /^(?:(\d+)\s+)?(\d+)\s*:(\d+)(?::(\d+)(?:\.(\d*))?)?/.exec(body) ??
-    /^(\d+)\s+(?=..)(\d+)()()()/.exec(body) ??
+    /^(?:(\d+)\s+)?(\d+)\s*:(\d+)(?::(\d+))?(?:\.(\d*))?/.exec(body) ??
+    /^(\d+)\s+(?=..)(\d+)()()(?:\.(\d*))?/.exec(body) ??
     /^()()()(\d+)(?:\.(\d*))?/.exec(body) ??
     /^()()()()\.(\d+)/.exec(body);
   if (match === null) return undefined;
   const [whole, days = '', hours = '', minutes = '', seconds = '', fraction = ''] = match;
   const compact = hours === '';
   const number = Number(seconds);
-  if (compact && number > MAX_DIGITS) return undefined;
+  if (Math.max(Number(days), Number(hours), number) > MAX_DIGITS) return undefined;
   const clock = compact
     ? [0, Math.floor(number / 10_000), Math.floor(number / 100) % 100, number % 100]
     : [Number(days), Number(hours), Number(minutes), number];

@@ -1,12 +1,13 @@
 /**
  * `node scripts/locales/make-names.mjs mysql://root@host:port`: writes engine/expression/temporal/data/time-names.ts, the names of months and days
- * in MySQL's locales, as a real server says them.
+ * in MySQL's locales, and engine/expression/text/data/number-marks.ts, how they write numbers, as a real server says them.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createConnection } from 'mysql2/promise';
 
-const path = join(import.meta.dirname, '..', '..', 'engine', 'expression', 'temporal', 'data', 'time-names.ts');
+const folder = join(import.meta.dirname, '..', '..', 'engine', 'expression');
+const path = join(folder, 'temporal', 'data', 'time-names.ts');
 const MONTHS = Array.from({ length: 12 }, (_, month) => `2001-${month + 1}-01`);
 /** Monday comes first. */
 const DAYS = Array.from({ length: 7 }, (_, day) => `2001-01-0${day + 1}`);
@@ -19,6 +20,7 @@ const PARTS = [
 
 const connection = await createConnection({ uri: process.argv[2], rowsAsArray: true, charset: 'utf8mb4' });
 const locales = new Map();
+const numbers = new Map();
 for (let number = 0; ; number++) {
   try {
     await connection.query(`SET lc_time_names = ${number}`);
@@ -30,6 +32,8 @@ for (let number = 0; ; number++) {
   const [locale, ...names] = row;
   const text = names.join('|');
   locales.set(text, [...(locales.get(text) ?? []), locale]);
+  const [[[sample]]] = await connection.query(`SELECT FORMAT(111111111.1, 1, '${locale}')`);
+  numbers.set(sample, [...(numbers.get(sample) ?? []), locale]);
 }
 await connection.end();
 const lines = [...locales].map(([names, of]) => `  [\n    '${of.join(' ')}',\n    ${JSON.stringify(names)},\n  ],\n`);
@@ -40,5 +44,14 @@ writeFileSync(
 /** Locales and their names: twelve months, the same short, seven days from Monday on, the same short. */
 export const timeNames: readonly (readonly [locales: string, names: string])[] = [
 ${lines.join('')}];
+`,
+);
+writeFileSync(
+  join(folder, 'text', 'data', 'number-marks.ts'),
+  `/** Written by scripts/locales/make-names.mjs; not edited by hand. */
+
+/** Locales and how they write 111111111.1. */
+export const numberSamples: readonly (readonly [locales: string, sample: string])[] = [
+${[...numbers].map(([sample, of]) => `  ['${of.join(' ')}', ${JSON.stringify(sample)}],\n`).join('')}];
 `,
 );

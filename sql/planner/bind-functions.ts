@@ -257,6 +257,7 @@ function bindSystemVariable(binder: ExpressionBinder, node: ast.SystemVariable):
 
 function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
   const nullable = (field: FieldType): FieldType => ({ ...field, nullable: true });
+  checkCastLength(type);
   switch (type.name) {
     case 'signed':
       return nullable({ ...fieldTypes.bigint(), length: 21 });
@@ -287,6 +288,15 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
     }
     default:
       throw sqlErrors.notSupportedYet(`CAST to ${type.name.toUpperCase()}`);
+  }
+}
+
+const MAX_CAST_LENGTH = 2 ** 32 - 1;
+
+function checkCastLength({ name, length = 0 }: ast.CastType): void {
+  if (name === 'float' && length > 53) throw sqlErrors.tooBigPrecision(length, 'CAST', 53);
+  if ((name === 'char' || name === 'binary') && length > MAX_CAST_LENGTH) {
+    throw sqlErrors.tooBigDisplayWidth('cast as char', MAX_CAST_LENGTH);
   }
 }
 

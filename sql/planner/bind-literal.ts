@@ -254,10 +254,11 @@ function introducedDigits(bytes: Uint8Array, name: string): ConstantExpression {
 
 function temporalConstant(node: ast.TemporalLiteral, context: BindContext): ConstantExpression {
   const { sqlMode } = context.environment;
-  const wrong = (): Error => sqlErrors.wrongValue(node.type.toUpperCase(), node.value);
+  const wrong = (): Error =>
+    sqlErrors.wrongValue(node.type === 'timestamp' ? 'DATETIME' : node.type.toUpperCase(), node.value);
   if (node.type === 'time') {
     const parsed = parseTime(node.value);
-    if (parsed === undefined || parsed.truncated) throw wrong();
+    if (parsed === undefined || parsed.truncated || parsed.outOfRange) throw wrong();
     return {
       kind: 'constant',
       value: parsed.value,
@@ -271,8 +272,8 @@ function temporalConstant(node: ast.TemporalLiteral, context: BindContext): Cons
   };
   const parsed = parseDateTime(node.value, rules);
   if (parsed === undefined || parsed.truncated) throw wrong();
-  const { value } = parsed;
-  const type = node.type === 'date' ? fieldTypes.date() : fieldTypes.datetime(fractionDigits(node.value));
+  const { value, fsp } = parsed;
+  const type = node.type === 'date' ? fieldTypes.date() : fieldTypes.datetime(fsp);
   return { kind: 'constant', value, type: { ...type, nullable: false } };
 }
 

@@ -40,7 +40,7 @@ test('an exponent makes a float', () => {
     ['1E-5', 1e-5],
     ['1.e3', 1000],
     ['.5e+1', 5],
-    ['1e400', Infinity],
+    ['1e300', 1e300],
   ] as const) {
     assert.deepEqual(bare(expression(text)), { kind: 'float', value, text });
   }

@@ -10,6 +10,7 @@ import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../compare.ts';
 import type { CompiledExpression } from '../compile.ts';
+import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
@@ -222,7 +223,7 @@ export class GroupConcat implements Accumulator {
     for (let i = 0; i < pieces.length; i++) {
       text += i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
       if (text.length * 4 <= maxLength || byteLength(text) <= maxLength) continue;
-      context.warnError(sqlErrors.cutValueGroupConcat(i + 1));
+      reportDataError(context, sqlErrors.cutValueGroupConcat(i + 1));
       while (byteLength(text) > maxLength)
         text = text.slice(0, -Math.max(1, Math.floor((byteLength(text) - maxLength) / 4)));
       return text;

@@ -25,6 +25,7 @@ import {
   stringType,
   withNullable,
 } from '../result-types.ts';
+import { refuseGeometries } from '../spatial/no-numbers.ts';
 
 export interface AggregateOrder {
   readonly expression: Expression;
@@ -94,6 +95,7 @@ export function resolveAggregate(
   const counts = ARGUMENT_COUNTS[canonical];
   if (counts === undefined) throw sqlErrors.spDoesNotExist('FUNCTION', name);
   if (args.length < counts[0] || args.length > counts[1]) throw sqlErrors.wrongParamcountToNativeFct(name);
+  refuseGeometries(canonical, args);
   const { args: converted, type } = shapeOf(canonical, args, resolve);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
   return {

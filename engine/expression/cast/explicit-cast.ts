@@ -52,6 +52,8 @@ function asTemporal(expression: Expression, { class: target, name }: FieldType):
   if (name === 'year') return expression;
   if (target === 'time' && isDateSum(expression)) return castNode(expression, datetimeType(6));
   const isNumber = target === 'real' || target === 'decimal';
+  const isDateOrText = expression.kind === 'call' && expression.name === 'date or text';
+  if (isDateOrText && (isNumber || target === 'int')) return expression.args[0] as Expression;
   return isNumber && isTemporalSum(expression) ? numberOfDate(expression) : expression;
 }
 
@@ -109,7 +111,7 @@ function finisher(call: CallExpression): Finish {
     case 'datetime':
       return (context, value) => {
         const date = strictDate(context, value as DateTime);
-        if (date === null) return null;
+        if (date === null || isRefusedZero(context, date, call.args[0]!.type)) return null;
         return (cutsFraction(context) ? date.truncateTo(type.scale) : date.roundTo(type.scale)) ?? null;
       };
     case 'time':
@@ -129,6 +131,11 @@ export function strictDate(context: EvaluationContext, value: DateTime): DateTim
   if (!context.sqlMode.noZeroInDate || !value.hasZeroPart || value.isZero) return value;
   reportDataError(context, sqlErrors.incorrectTemporal('datetime', value.toString()));
   return null;
+}
+
+/** Under NO_ZERO_DATE the zero of a TIMESTAMP is no date; that of other columns stays what it is. */
+export function isRefusedZero({ sqlMode }: EvaluationContext, value: DateTime, from: FieldType): boolean {
+  return from.name === 'timestamp' && sqlMode.noZeroDate && value.isZero;
 }
 
 function decimalFinisher(call: CallExpression): Finish {

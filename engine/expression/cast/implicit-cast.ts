@@ -23,6 +23,7 @@ import {
   timeType,
   withNullable,
 } from '../result-types.ts';
+import { binaryStringOf } from '../text/binary-string.ts';
 
 /** A cast node without any check. */
 export function castNode(expression: Expression, type: FieldType): CallExpression {
@@ -138,9 +139,11 @@ function isConstant(expression: Expression): boolean {
 /** Fraction digits that a value can bring into a temporal one. */
 export function fractionOf(expression: Expression): number {
   const { type } = expression;
-  if (expression.kind === 'constant' && typeof expression.value === 'string') {
-    if (!/^\s*-?\d/.test(expression.value)) return 6;
-    return Math.min(/\.(\d+)/.exec(expression.value)?.[1]?.length ?? 0, 6);
+  const value = expression.kind === 'constant' ? expression.value : undefined;
+  const text = value instanceof Uint8Array ? binaryStringOf(value) : value;
+  if (typeof text === 'string') {
+    if (!/^\s*-?\d/.test(text)) return 6;
+    return Math.min(/\.(\d+)/.exec(text)?.[1]?.length ?? 0, 6);
   }
   if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant))
     return Math.max(...expression.args.map(fractionOf));

@@ -133,7 +133,8 @@ function dateFunction(name: string, otherwise: (context: EvaluationContext, text
   const isLiteral = name.endsWith('literal');
   return ofText(name, () => (context, text) => {
     const cutsFraction = context.sqlMode.timeTruncateFractional;
-    const rules = { ...LENIENT_DATES, cutsFraction, zeroDate: !isLiteral || !context.sqlMode.noZeroDate };
+    const { noZeroDate, noZeroInDate } = context.sqlMode;
+    const rules = { ...LENIENT_DATES, cutsFraction, zeroDate: !isLiteral || !noZeroDate, zeroInDate: !noZeroInDate };
     return parseDateTime(text, rules) === undefined
       ? otherwise(context, text)
       : textToDateTime(context, text, { ...LENIENT_DATES, cutsFraction });

@@ -88,6 +88,8 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
 }
 
 function hexAware(expression: Expression) {
+  // YEAR(a) - YEAR(b) may be below zero: only columns of that type are unsigned.
+  if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
   return bigintType(expression.isBitLiteral !== true);
 }

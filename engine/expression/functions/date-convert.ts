@@ -5,6 +5,7 @@ import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS } from '../../types/time-value.ts';
+import { isRefusedZero } from '../cast/explicit-cast.ts';
 import { castTo, fractionOf, numericFractionOf } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
 import { timeText } from '../cast/text-of.ts';
@@ -251,8 +252,10 @@ const timestamp = scalar({
   args: ['datetime', 'time'],
   optional: 1,
   result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionOf))), true),
-  evaluate: (_context: EvaluationContext, value: DateTime, micros?: number) =>
-    micros === undefined ? value : (value.plus(0, micros) ?? null),
+  bind: (call) => (context: EvaluationContext, value: DateTime, micros?: number) => {
+    if (isRefusedZero(context, value, call.args[0]!.type)) return null;
+    return micros === undefined ? value : (value.plus(0, micros) ?? null);
+  },
 });
 
 const OFFSET = /^([+-])(\d{1,2}):(\d{2})$/;

@@ -1,5 +1,6 @@
 /** The clock functions, and functions that take parts out of dates and times. */
 
+import { sqlErrors } from '../../errors/sql-errors.ts';
 import {
   DateTime,
   MICROS_PER_HOUR,
@@ -39,6 +40,7 @@ function clock(
     sequential: false,
     resolve: ([digits]) => {
       const fsp = digits?.kind === 'constant' ? Number(digits.value ?? 0) : 0;
+      if (fsp > 6) throw sqlErrors.tooBigPrecision(fsp, name, 6);
       return { kind: 'call', name, args: [], type: withNullable(typeOf(fsp), false) };
     },
     compile: (call) => {

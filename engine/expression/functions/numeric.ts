@@ -234,12 +234,19 @@ const log = scalar({
       : logarithm(context, base > 0 && base !== 1 && x > 0, () => Math.log(x) / Math.log(base)),
 });
 
+/** Beyond 2^53 the engine's own power of whole numbers may miss the nearest double. */
+function nearestPower(x: number, y: number): number {
+  const rough = x ** y;
+  const isWhole = Math.abs(rough) > 2 ** 53 && Number.isFinite(rough) && Number.isInteger(x) && Number.isInteger(y);
+  return isWhole ? Number(BigInt(x) ** BigInt(y)) : rough;
+}
+
 function power(name: string) {
   return scalar({
     name,
     args: ['real', 'real'],
     result: doubleType(),
-    bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, x ** y),
+    bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, nearestPower(x, y)),
   });
 }
 
@@ -314,13 +321,17 @@ function convert(text: string, from: number, to: number): string | null {
   if (source < 2 || source > 36 || target < 2 || target > 36) return null;
   const match = /^\s*([+-]?)([0-9a-z]*)/i.exec(text)!;
   let value = 0n;
+  let isBeyond = false;
   for (const character of match[2]!.toUpperCase()) {
     const digit = RADIX_DIGITS.indexOf(character);
     if (digit < 0 || digit >= source) break;
     value = value * BigInt(source) + BigInt(digit);
-    if (value > 0xffff_ffff_ffff_ffffn) value = 0xffff_ffff_ffff_ffffn;
+    isBeyond ||= value > 0xffff_ffff_ffff_ffffn;
+    if (isBeyond) value = 0xffff_ffff_ffff_ffffn;
   }
-  if (match[1] === '-') value = -value;
+  // What 64 bits do not hold is the nearest number that they do.
+  if (match[1] === '-') value = from > 0 && isBeyond ? 0n : -value;
+  if (from < 0 && value > -INT64_MIN - 1n) value = -INT64_MIN - 1n;
   if (from < 0 && value < INT64_MIN) value = INT64_MIN;
   value = to < 0 ? BigInt.asIntN(64, value) : BigInt.asUintN(64, value);
   return value.toString(target).toUpperCase();
@@ -345,7 +356,7 @@ function radix(name: string, base: number): FunctionDefinition {
   return scalar({
     name,
     args: ['text'],
-    result: ({ options }) => stringType(64, options.collationConnection),
+    result: ({ options }) => stringType(65, options.collationConnection),
     evaluate: (_context, text) => convert(text, 10, base),
   });
 }
@@ -353,7 +364,7 @@ function radix(name: string, base: number): FunctionDefinition {
 const conv = scalar({
   name: 'conv',
   args: ['text', 'int', 'int'],
-  result: ({ options }) => stringType(64, options.collationConnection),
+  result: ({ options }) => stringType(65, options.collationConnection),
   evaluate: (context, text, from, to) => {
     const answer = convert(text, Number(from), Number(to));
     if (answer === '0' && !/^\s*[+-]?0/.test(text)) reportTruncated(context, 'DECIMAL', text);

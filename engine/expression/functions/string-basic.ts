@@ -3,6 +3,7 @@
 import type { Collation } from '../../charset/collation.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castTo, castToText, inCollation } from '../cast/implicit-cast.ts';
+import { isFixed } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { liftMany } from '../compiled-node.ts';
@@ -175,10 +176,11 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     args: ['text', 'int', 'text'],
     result: (request) =>
       withNullable(textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH))(request), true),
-    evaluate: (context, text, length, pad) => {
+    bind: (call) => (context, text, length, pad) => {
       const wanted = bounded(length);
       if (wanted < 0) return null;
-      if (wanted > context.maxAllowedPacket) return tooLongForPacket(context, name);
+      // MySQL makes room for the longest characters there are.
+      if (wanted * call.type.charset.maxBytes > context.maxAllowedPacket) return tooLongForPacket(context, name);
       const missing = wanted - codePointLength(text);
       if (missing <= 0) return takeCodePoints(text, wanted);
       if (pad === '') return text.length === 0 && name === 'lpad' ? '' : padWithNothing(text);
@@ -359,18 +361,34 @@ const field: FunctionDefinition = {
   },
 };
 
-const findInSet = scalar({
-  name: 'find_in_set',
-  args: ['text', 'text'],
-  result: PLACE,
-  bind: (call) => {
-    const collation = comparisonCollation(call);
-    return (_context, needle, list) => {
-      if (list === '') return 0;
-      return list.split(',').findIndex((item) => item === needle || collation.compare(item, needle) === 0) + 1;
-    };
+const findInList = compared(
+  scalar({
+    name: 'find_in_set',
+    args: ['text', 'text'],
+    result: PLACE,
+    bind: (call) => {
+      const collation = comparisonCollation(call);
+      return (_context, needle, list) => {
+        if (list === '') return 0;
+        return list.split(',').findIndex((item) => item === needle || collation.compare(item, needle) === 0) + 1;
+      };
+    },
+  }),
+);
+
+/** A fixed text in a SET column has its place in the column's definition, not among the members that the row has. */
+const findInSet: FunctionDefinition = {
+  ...findInList,
+  resolve: (args, options) => {
+    const [needle, list] = args as [Expression, Expression];
+    const place = findInList.resolve(args, options);
+    if (list.kind !== 'column' || list.type.class !== 'set' || !isFixed(needle)) return place;
+    const value = list.type.elements.join(',');
+    const type = stringType(value.length, list.type.collation);
+    const defined = findInList.resolve([needle, { kind: 'constant', value, type, coercibility: 2 }], options);
+    return { kind: 'call', name: 'if', args: [place, defined, place], type: place.type };
   },
-});
+};
 
 const makeSet = variadicWithNulls({
   name: 'make_set',
@@ -388,7 +406,9 @@ const exportSet = scalar({
   name: 'export_set',
   args: ['int', 'text', 'text', 'text', 'int'],
   optional: 2,
-  result: textResult(() => 508),
+  result: textResult(({ originals: [, on, off, separator] }) => {
+    return 64 * Math.max(lengthOf(on), lengthOf(off)) + 63 * (separator === undefined ? 1 : lengthOf(separator));
+  }),
   evaluate: (
     _context: EvaluationContext,
     bits: Int,
@@ -501,7 +521,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   insert,
   field,
   elt,
-  compared(findInSet),
+  findInSet,
   makeSet,
   exportSet,
   compared(strcmp),

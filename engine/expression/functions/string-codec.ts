@@ -3,8 +3,10 @@
 import { findCharset } from '../../charset/charset.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
+import { DateTime } from '../../types/date-time.ts';
+import type { Datum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
-import { isBitString } from '../../types/field-type.ts';
+import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultRequest } from '../definition.ts';
@@ -25,6 +27,7 @@ import {
 } from '../result-types.ts';
 import { scalar, variadicWithNulls } from '../scalar.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
+import { ENGLISH_MARKS, type NumberMarks, numberMarksIn, withMarks } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric } from './type-groups.ts';
@@ -396,12 +399,9 @@ const format: FunctionDefinition = {
     args: ['decimal', 'int', 'text'],
     optional: 1,
     result: ascii(64),
-    evaluate: (_context: EvaluationContext, value: Decimal, digits: Int, locale?: string) => {
+    evaluate: (context: EvaluationContext, value: Decimal, digits: Int, locale?: string) => {
       const scale = Math.min(Math.max(Number(digits), 0), 30);
-      const [integer, fraction] = value.round(scale).toString().split('.') as [string, string | undefined];
-      const [group, point] = localeMarks(locale);
-      const grouped = integer.replace(/\B(?=(\d{3})+$)/g, group);
-      return fraction === undefined ? grouped : `${grouped}${point}${fraction}`;
+      return withMarks(value.round(scale).toString(), localeMarks(context, locale));
     },
   }),
   resolve: (args, options) => {
@@ -416,7 +416,7 @@ const format: FunctionDefinition = {
         ? { kind: 'call', name: 'round', args: [castTo(value, 'real', binaryCollation), positive], type: doubleType() }
         : value;
     const converted = [castTo(rounded, 'decimal', binaryCollation), places];
-    if (locale !== undefined) converted.push(castTo(locale, 'text', options.collationConnection));
+    if (locale !== undefined) converted.push(localeName(locale, options.collationConnection));
     const type = withNullable(
       stringType(64, options.collationConnection),
       args.some((arg) => arg.type.nullable),
@@ -425,11 +425,19 @@ const format: FunctionDefinition = {
   },
 };
 
-function localeMarks(locale: string | undefined): readonly [string, string] {
-  if (locale === undefined || /^(en|zh|ja|ko|th)_/i.test(locale)) return [',', '.'];
-  if (/^(de|es|it|nl|pt|id|da|el|tr|ro)_/i.test(locale) && !/^de_CH/i.test(locale)) return ['.', ','];
-  if (/^(fr|sv|nb|no|fi|cs|pl|ru|uk|bg|hu|sk)_/i.test(locale)) return ['', ','];
-  return [',', '.'];
+/** NULL is one more name that no locale has. */
+function localeName(locale: Expression, collation: Collation): Expression {
+  const name = castTo(locale, 'text', collation);
+  if (!name.type.nullable) return name;
+  const type = stringType(64, collation);
+  return { kind: 'call', name: 'ifnull', args: [name, { kind: 'constant', value: 'NULL', type }], type };
+}
+
+function localeMarks(context: EvaluationContext, locale: string | undefined): NumberMarks {
+  if (locale === undefined) return ENGLISH_MARKS;
+  const marks = numberMarksIn(locale);
+  if (marks === undefined) context.warnError(sqlErrors.unknownLocale(locale));
+  return marks ?? ENGLISH_MARKS;
 }
 
 const SOUNDEX_CODES = '01230120022455012623010202';
@@ -490,8 +498,41 @@ function weightsOf(text: string, collation: Collation, length: number): string {
   }).join('');
 }
 
+/** Eight bytes that are in the order of the numbers. */
+function weightOfNumber(value: bigint, isUnsigned: boolean): Uint8Array {
+  const bytes = new Uint8Array(8);
+  new DataView(bytes.buffer).setBigUint64(0, BigInt.asUintN(64, isUnsigned ? value : value + 2n ** 63n));
+  return bytes;
+}
+
+/** Hours, minutes and seconds in their bits, and 24 bits of microseconds behind them: as MySQL packs a time. */
+function packedClock(micros: number): bigint {
+  const seconds = Math.floor(micros / 1_000_000);
+  const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
+  return (BigInt(clock) << 24n) + BigInt(micros % 1_000_000);
+}
+
+function packedNumber(value: Datum, { class: typeClass }: FieldType): bigint {
+  if (value instanceof DateTime) {
+    return (BigInt((value.year * 13 + value.month) * 32 + value.day) << 41n) + packedClock(value.micros);
+  }
+  const number = value as Int;
+  if (typeClass !== 'time') return BigInt(number);
+  return number < 0 ? -packedClock(-Number(number)) : packedClock(Number(number));
+}
+
+const weightOfValue = scalar({
+  name: 'weight of value',
+  args: ['any'],
+  result: nullableBytes(8),
+  bind: (call) => {
+    const { type } = call.args[0]!;
+    return (_context, value) => weightOfNumber(packedNumber(value, type), type.class === 'int' && type.unsigned);
+  },
+});
+
 /** WEIGHT_STRING(text), of so many characters where a second argument says so: the sort key as bytes. */
-const weightString = scalar({
+const weightOfText = scalar({
   name: 'weight_string',
   args: ['text', 'int'],
   optional: 1,
@@ -506,6 +547,14 @@ const weightString = scalar({
       );
   },
 });
+
+const weightString: FunctionDefinition = {
+  ...weightOfText,
+  resolve: (args, options) => {
+    const isPacked = args.length === 1 && ['int', 'time', 'datetime'].includes(args[0]!.type.class);
+    return (isPacked ? weightOfValue : weightOfText).resolve(args, options);
+  },
+};
 
 const randomBytes = scalar({
   name: 'random_bytes',
@@ -565,5 +614,6 @@ export const stringCodecFunctions: readonly FunctionDefinition[] = [
   soundex,
   soundsLike,
   weightString,
+  weightOfValue,
   randomBytes,
 ];

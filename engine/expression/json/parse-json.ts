@@ -90,7 +90,10 @@ class Parser {
   }
 
   #word<T extends JsonNode>(word: string, value: T): T {
-    if (!this.#text.startsWith(word, this.#at)) throw new JsonSyntaxError('Invalid value.', this.#at);
+    if (!this.#text.startsWith(word, this.#at)) {
+      const matching = [...word].findIndex((letter, i) => this.#text[this.#at + i] !== letter);
+      throw new JsonSyntaxError('Invalid value.', this.#at + matching);
+    }
     this.#at += word.length;
     return value;
   }
