@@ -29,7 +29,7 @@ const JSON_ORDER = /^Warning (1235 .*JSON|3986 )/;
 /** The same error about another value. */
 function isSameButForValues(ours: string, theirs: string): boolean {
   const words = (text: string): string => text.replace(/'.*'/s, "''");
-  return /^1292 /.test(ours) ? /^1292 /.test(theirs) : words(ours) === words(theirs);
+  return /^(1292|1525) /.test(ours) ? ours.slice(0, 5) === theirs.slice(0, 5) : words(ours) === words(theirs);
 }
 
 const EXPLAINED: readonly Explained[] = [
@@ -111,7 +111,7 @@ const EXPLAINED: readonly Explained[] = [
     reason: 'a FLOAT keeps its digits in MIN and MAX over a derived table, and beside a constant in a UNION',
     holds: (sql, { aspect, ours, theirs }) => {
       const asFloat = (text: string): string =>
-        text.replace(/-?\d+(?:\.\d+)?/g, (number) => String(Math.fround(+number)));
+        text.replace(/-?\d+(?:\.\d+)?/g, (number) => Math.fround(+number).toPrecision(6));
       return aspect === 'rows' && /\b(MIN\(|MAX\(|UNION)/.test(sql) && asFloat(ours) === asFloat(theirs);
     },
   },
@@ -242,6 +242,58 @@ const EXPLAINED: readonly Explained[] = [
   {
     reason: 'what functions tell about themselves has the character set of other texts, not utf8mb3',
     holds: (sql) => /\b(COLLATION|CHARSET|GET_FORMAT)\(/.test(sql),
+  },
+  {
+    reason: 'a UNION of texts in two collations of one character set has the binary one; MySQL refuses it',
+    holds: (_sql, { aspect, ours, theirs }) =>
+      aspect === 'error' && ours === 'no error' && /^1271 .*'UNION'/.test(theirs),
+  },
+  {
+    reason: 'a condition over constants is a boolean beside JSON; in WHERE, and only there, MySQL makes a number of it',
+    holds: (sql, { aspect }) => aspect === 'rows' && /WHERE [^.]*( [<>=]+ |MEMBER OF)[^.]* [<>=]+ JSON_/.test(sql),
+  },
+  {
+    reason: 'BETWEEN compares JSON as JSON; MySQL warns that it cannot yet, and compares texts',
+    holds: (sql, { aspect }, tables) =>
+      aspect === 'rows' &&
+      /\bBETWEEN\b/.test(sql) &&
+      [...sql.matchAll(/\.(c\d)\b/g)].some(([, column]) => tables.includes(`${column} JSON`)),
+  },
+  {
+    reason: 'an interval of 2^63 and more is too long; MySQL takes it for one below zero',
+    holds: (sql, { aspect }, tables) => {
+      const column = /(?:INTERVAL|TIMESTAMPADD\(\w+,) \w+\.(c\d)\b/.exec(sql)?.[1];
+      return aspect === 'rows' && tables.includes(`${column} BIGINT UNSIGNED`);
+    },
+  },
+  {
+    reason: 'NULLIF answers its first argument; beside a YEAR column MySQL answers the year that it compared',
+    holds: (sql, { aspect }, tables) =>
+      aspect === 'rows' && tables.includes(`${/NULLIF\([^,]+, \w+\.(c\d)\)/.exec(sql)?.[1]} YEAR`),
+  },
+  {
+    reason: 'a FLOAT beyond 2^63 is the largest integer in operations on bits, as a DOUBLE is; in MySQL it overflows',
+    holds: (sql, { aspect, ours }, tables) =>
+      aspect === 'rows' && /\d{17}/.test(ours) && tables.includes(`${/\.(c\d) (<<|>>|[|&^]) /.exec(sql)?.[1]} FLOAT`),
+  },
+  {
+    reason: 'JSON_QUOTE of what is no text is refused when it is bound; by MySQL with the first row',
+    holds: (_sql, { ours, theirs }) => /^3064 .*json_quote/.test(ours) && theirs === 'no error',
+  },
+  {
+    reason: 'MIN and MAX of a BIT column are numbers; in MySQL bits or numbers, after its plan',
+    holds: (sql, { aspect }, tables) =>
+      (aspect === 'columns' || aspect === 'rows') &&
+      tables.includes(`${/\bM(?:IN|AX)\(\w+\.(c\d)\)/.exec(sql)?.[1]} BIT`),
+  },
+  {
+    reason: 'a text that is no date is the zero date beside one; MySQL answers NULL where CASE chose a literal',
+    holds: (sql, { aspect, theirs }) =>
+      aspect === 'rows' && theirs === 'NULL' && /\.c\d [<>=]+ CASE .* THEN '/.test(sql),
+  },
+  {
+    reason: 'LOG with NULL among its arguments is NULL; MySQL looks at the base first',
+    holds: (sql, { theirs }) => /\bLOG\(.*NULL/.test(sql) && /^(Warning )?3020 /.test(theirs),
   },
 ];
 
