@@ -90,7 +90,7 @@ export const programErrors = {
       `FUNCTION ${name} does not exist. Check the 'Function Name Parsing and Resolution' section in the Reference Manual`,
     ),
   daInvalidConditionNumber: () => error(1758, '35000', 'Invalid condition number'),
-  getStackedDaWithoutActiveHandler: () => error(1887, '0Z002', 'GET STACKED DIAGNOSTICS when handler not active'),
+  getStackedDaWithoutActiveHandler: () => error(3004, '0Z002', 'GET STACKED DIAGNOSTICS when handler not active'),
   eventCannotAlterInThePast: () =>
     error(
       1589,

@@ -61,7 +61,7 @@ export class InsertPlan {
     if (this.#ownRows.count > 0) this.#inserter.leaveClaimsToCommit(run, this.#ownRows.count);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
     if (this.#source === undefined) return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows));
-    const source = this.#source(context);
+    const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
     if (this.#insertsWhileReading && this.#inserter.changesOnlyTarget(run.session)) {
       return this.#insert(run, count, () => this.#insertFrom(source, run));
     }

@@ -157,10 +157,7 @@ export class ExpressionBinder implements EnclosingClause {
         if (this.#options.special === undefined) return this.#defaultOf(node.column);
         return this.#options.special.defaultOf(node.column);
       case 'inserted-value':
-        if (this.#options.special === undefined) {
-          return { kind: 'constant', value: null, type: { ...this.#bindColumn(node.column).type, nullable: true } };
-        }
-        return this.#options.special.insertedValue(node.column);
+        return this.insertedValue(node.column) ?? this.#outerInsertedValue(node.column);
       case 'logical':
         return this.#bindLogical(node);
       case 'unary':
@@ -269,6 +266,21 @@ export class ExpressionBinder implements EnclosingClause {
     throw sqlErrors.invalidGroupFuncUse();
   }
 
+  /** VALUES(c) in a query: NULL, unless c is of the table whose ON DUPLICATE KEY UPDATE the query stands in. */
+  #outerInsertedValue(reference: ast.ColumnReference): Expression {
+    const { type } = this.#bindColumn(reference);
+    const crossed: Block[] = [];
+    for (let block = this.block; block.outer !== undefined; block = block.outer) {
+      if (block.scope.find(reference, this.clause) !== undefined) break;
+      crossed.push(block);
+      const value = block.enclosing?.insertedValue(reference);
+      if (value === undefined) continue;
+      for (const inner of crossed) columnUids(value, inner.correlated);
+      return value;
+    }
+    return { kind: 'constant', value: null, type: { ...type, nullable: true } };
+  }
+
   /** DEFAULT(c) in a query, where c is a column of a table. */
   #defaultOf(reference: ast.ColumnReference | undefined): Expression {
     const origin = reference === undefined ? undefined : this.block.scope.find(reference, this.clause)?.origin;
@@ -329,6 +341,10 @@ export class ExpressionBinder implements EnclosingClause {
 
   get takesAggregates(): boolean {
     return this.aggregates !== undefined;
+  }
+
+  insertedValue(reference: ast.ColumnReference): Expression | undefined {
+    return this.#options.special?.insertedValue(reference);
   }
 
   get isInAggregate(): boolean {

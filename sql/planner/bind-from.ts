@@ -316,7 +316,7 @@ function bindJoin(
   const left = bindReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
   // The table of a RIGHT JOIN is complete before the other side is looked at.
-  const isFirst = reference.type === 'right' && reference.right.kind !== 'join';
+  const isFirst = reference.type === 'right';
   const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const scopes = joinScopes(reference, left.scope, right.scope);
   const applies: PendingApply[] = [];

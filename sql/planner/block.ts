@@ -24,6 +24,8 @@ export interface EnclosingClause {
   readonly isInAggregate: boolean;
   /** An aggregate that is written in the subquery and belongs to the clause's block. */
   bindAggregate(node: AggregateFunction): Expression;
+  /** VALUES(c) of the clause; undefined where it has none. */
+  insertedValue(reference: ColumnReference): Expression | undefined;
   /** An expression of the select list by its alias; undefined where the clause does not know them. */
   findAlias(reference: ColumnReference, from: ClauseName): Expression | undefined;
 }
