@@ -213,8 +213,8 @@ const EXPLAINED: readonly Explained[] = [
     holds: (_sql, { ours, theirs }) => /^(Warning )?3156 /.test(ours) && /^(Warning )?3156 /.test(theirs),
   },
   {
-    reason: 'FIELD of a column that an outer join left NULL: MySQL takes such rows for impossible',
-    holds: (sql, { aspect }) => aspect === 'rows' && /JOIN/.test(sql) && /\bFIELD\(/.test(sql),
+    reason: 'FIELD and INTERVAL of a column that an outer join left NULL: MySQL takes such rows for impossible',
+    holds: (sql, { aspect }) => aspect === 'rows' && /JOIN/.test(sql) && /\b(FIELD|INTERVAL)\(/.test(sql),
   },
   {
     reason: 'half a second in a text that is read as a number',
