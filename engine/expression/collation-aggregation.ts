@@ -5,7 +5,6 @@
  */
 
 import { defined } from '../../base/index.ts';
-import { findCharset } from '../charset/charset.ts';
 import type { Collation } from '../charset/collation.ts';
 import { findCollation } from '../charset/collations.ts';
 import type { SqlError } from '../errors/sql-error.ts';
@@ -114,24 +113,7 @@ export function aggregateCollations(
       : { collation: options.collationConnection, coercibility: 4 };
   }
   if (result.coercibility === 1 && forComparison) throw illegalMix(args, operation, options);
-  for (const arg of args) refuseForeignBytes(arg, result.collation);
   return result.coercibility >= 5 ? { collation: options.collationConnection, coercibility: 4 } : result;
-}
-
-const SHOWN_BYTES = 6;
-
-/** Throws 3854 for a literal of bytes that is to be a text in UTF-8, and is none. */
-function refuseForeignBytes(arg: Expression, { charset }: Collation): void {
-  if (arg.kind !== 'constant' || !(arg.value instanceof Uint8Array) || !charset.startsWith('utf8')) return;
-  if (findCharset(charset)?.decode(arg.value) !== undefined) return;
-  const shown = Array.from(arg.value.subarray(0, SHOWN_BYTES), (byte) =>
-    byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`,
-  );
-  throw sqlErrors.cannotConvertString(
-    shown.join('') + (arg.value.length > SHOWN_BYTES ? '...' : ''),
-    'binary',
-    charset,
-  );
 }
 
 function illegalMix(args: readonly Expression[], operation: string, options: ResolveOptions): SqlError {
