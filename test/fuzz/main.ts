@@ -2,7 +2,7 @@
  * Random statements on Shoal and on real MySQLs, an 8.0 and a newer one, which are started unless addresses are given. Of what
  * the two answer in different ways either is right; the 8.0 needs micromamba, and is left out without.
  *
- *   npm run fuzz -- diff [--minutes 10] [--statements N] [--seed 1] [--round N] [--oddness 400] [--mysql URL …]
+ *   npm run fuzz -- diff [--minutes 10] [--statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--mysql URL …]
  *   npm run fuzz -- planted [--mysql URL …]      whether it finds faults that are planted into the code
  */
 
@@ -22,6 +22,7 @@ const { values, positionals } = parseArgs({
     statements: { type: 'string', default: '0' },
     seed: { type: 'string', default: '1' },
     round: { type: 'string' },
+    first: { type: 'boolean', default: false },
     oddness: { type: 'string', default: '400' },
     shoal: { type: 'string' },
     mysql: { type: 'string', multiple: true },
@@ -43,7 +44,8 @@ async function differences(mysql: readonly string[]): Promise<number> {
   const { progress } = differ;
   const endMs = performance.now() + Number(values.minutes) * 60_000;
   const most = Number(values.statements) || Number.POSITIVE_INFINITY;
-  const isOver = (): boolean => performance.now() > endMs || progress.statements >= most;
+  const isOver = (): boolean =>
+    performance.now() > endMs || progress.statements >= most || (values.first && progress.findings.length > 0);
   let printed = 0;
   for (let round = Number(values.round ?? 0); !isOver(); round++) {
     await differ.round(Number(values.seed), round, isOver);
@@ -59,7 +61,8 @@ async function differences(mysql: readonly string[]): Promise<number> {
 
 /** Each in a process of its own. */
 function missedPlants(mysql: readonly string[]): number {
-  const words = ['--statements', String(PLANTED_STATEMENTS), ...mysql.flatMap((url) => ['--mysql', url])];
+  const servers = mysql.flatMap((url) => ['--mysql', url]);
+  const words = ['--first', '--statements', String(PLANTED_STATEMENTS), ...servers];
   const missed = PLANTED.filter(({ name }, i) => {
     const { status } = spawnSync(
       process.execPath,
