@@ -192,7 +192,7 @@ export function defaultValue(
   try {
     const datum = evaluateConstant(context, bound);
     if (type.name === 'bit' && value.kind === 'bytes' && value.bytes.length === 0) throw sqlErrors.invalidDefault(name);
-    const strict = strictForDefault(context.statement.evaluation);
+    const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
     return { kind: 'value', value: convertForStore(datum, bound.type, { name, type }, strict) };
   } catch (error) {
@@ -201,10 +201,11 @@ export function defaultValue(
   }
 }
 
-/** A default has to fit its column in any mode; only zeros in dates are left to that. */
-function strictForDefault(evaluation: EvaluationContext): EvaluationContext {
+/** A default has to fit its column in any mode; zeros in dates are left to that, and what a TIMESTAMP makes zero. */
+function strictForDefault(evaluation: EvaluationContext, type: FieldType): EvaluationContext {
   const own = evaluation.sqlMode;
-  const sqlMode = own.strict ? own : { ...own, strict: true, noZeroDate: false, noZeroInDate: false };
+  const isAsGiven = own.strict || type.name === 'timestamp';
+  const sqlMode = isAsGiven ? own : { ...own, strict: true, noZeroDate: false, noZeroInDate: false };
   return deriveEvaluation(evaluation, { sqlMode, statementKind: 'insert', ignoreErrors: false });
 }
 
