@@ -144,8 +144,8 @@ export class ExpressionText {
       case 'between':
         return `(${this.print(node.operand)}${not(node.negated)} between ${this.print(node.low)} and ${this.print(node.high)})`;
       case 'like': {
-        const suffix = node.escape === undefined ? '' : ` escape ${this.print(node.escape)}`;
-        const text = `(${this.print(node.operand)} like ${this.print(node.pattern)}${suffix})`;
+        const suffix = node.escape === undefined ? '' : ` escape ${this.#operand(node.escape)}`;
+        const text = `(${this.#operand(node.operand)} like ${this.#operand(node.pattern)}${suffix})`;
         return node.negated ? `(not(${text}))` : text;
       }
       case 'regexp': {
@@ -213,7 +213,7 @@ export class ExpressionText {
       case 'sounds like':
         return `(soundex(${this.print(left)}) = soundex(${this.print(right)}))`;
       case 'div':
-        return `(${this.print(left)} DIV ${this.print(right)})`;
+        return `(${this.#operand(left)} DIV ${this.#operand(right)})`;
       case '=':
         if (left.kind === 'row' && right.kind === 'row') {
           const pairs = left.items.map((item, i) => `(${this.#row(item)} = ${this.#row(right.items[i] ?? item)})`);
@@ -223,6 +223,7 @@ export class ExpressionText {
       default:
         break;
     }
+    if (!(operator in COMPARISONS)) return `(${this.#operand(left)} ${operator} ${this.#operand(right)})`;
     return `(${this.#row(left)} ${operator} ${this.#row(right)})`;
   }
 
@@ -239,7 +240,12 @@ export class ExpressionText {
   }
 
   #inQuery(operand: Expression, query: QueryExpression, negated: boolean): string {
-    return `${this.print(operand)}${not(negated)} in (${this.#context.query(query)})`;
+    return `${this.#operand(operand)}${not(negated)} in (${this.#context.query(query)})`;
+  }
+
+  /** Of an operator that binds tighter than IN. MySQL leaves these parentheses out, and then reads another expression. */
+  #operand(node: Expression): string {
+    return node.kind === 'in-subquery' || node.kind === 'quantified' ? `(${this.print(node)})` : this.print(node);
   }
 
   #is(node: Extract<Expression, { kind: 'is' }>, negated: boolean): string {
