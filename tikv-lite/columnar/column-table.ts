@@ -86,7 +86,7 @@ export class ColumnTable {
     this.define(table);
   }
 
-  /** A copy that goes on where it was saved. `dictionaries`: by column, as the saved blocks use them. */
+  /** A copy that goes on where it was saved. `dictionaries`: by column, as the saved blocks use them. Throws CopyOutdated. */
   static restore(saved: SavedTable, dictionaries: ReadonlyMap<number, Dictionary>): ColumnTable {
     const copy = new ColumnTable(saved.table, saved.baseTs);
     for (const [column, dictionary] of dictionaries) copy.#dictionaries.set(column as ColumnId, dictionary);
@@ -100,6 +100,7 @@ export class ColumnTable {
       }
       copy.#restoreBlock(Block.of(columns, block), block.keys);
     }
+    if (copy.#keys.count !== copy.rows) throw new CopyOutdated('a key with several rows');
     copy.#resolvedTs = saved.resolvedTs;
     copy.#oldest = saved.oldest;
     copy.#reopen();

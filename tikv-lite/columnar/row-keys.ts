@@ -34,6 +34,11 @@ export abstract class RowKeys {
   /** `to` is the next row of its block. */
   protected abstract copy(row: number, to: number): void;
 
+  /** Of different keys. */
+  get count(): number {
+    return this.#count;
+  }
+
   /** The row that has the key at `at` of `rows`; NO_ROW for none. */
   find(rows: PackedRows, at: number): number {
     const slots = this.#slots;

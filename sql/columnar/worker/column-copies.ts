@@ -68,6 +68,8 @@ export class ColumnCopies implements ColumnarCopies {
   readonly #copies = new Map<number, Kept>();
   /** The numbers of copies, by the id of the table that they are of. */
   readonly #numbers = new Map<TableId, number>();
+  /** Copies whose files are being read. What is ordered meanwhile waits: the server takes the first answer for that to `resume`. */
+  readonly #resuming = new Map<number, Promise<Buffer>>();
   readonly #options: CopiesOptions;
 
   constructor(options: CopiesOptions) {
@@ -75,9 +77,15 @@ export class ColumnCopies implements ColumnarCopies {
   }
 
   receive(copy: number, body: Buffer): ValueOrPromise<Buffer> {
+    const resuming = this.#resuming.get(copy);
+    if (resuming !== undefined) return resuming.then(() => this.receive(copy, body));
     try {
       const { order, rest } = readOrder(body);
-      if (order === 'resume') return this.#resume(copy, unpack<TableInfo>(rest), body.length);
+      if (order === 'resume') {
+        const answer = this.#resume(copy, unpack<TableInfo>(rest), body.length);
+        this.#resuming.set(copy, answer);
+        return answer;
+      }
       this.#follow(copy, order, rest);
       return encodeCopied({ bytes: body.length, size: this.#sizeOf(copy), failure: undefined });
     } catch (error) {
@@ -89,6 +97,7 @@ export class ColumnCopies implements ColumnarCopies {
   async #resume(copy: number, info: TableInfo, bytes: number): Promise<Buffer> {
     const files = this.#filesOf(info.id);
     const table = await files?.read();
+    this.#resuming.delete(copy);
     try {
       table?.define(info);
     } catch {
@@ -111,7 +120,8 @@ export class ColumnCopies implements ColumnarCopies {
   #keep(copy: number, info: TableInfo, table: ColumnTable, files: CopyFiles | undefined): void {
     const hasIntegerKeys = !info.isCommonHandle;
     this.#copies.set(copy, { table, hasIntegerKeys, files, savedMs: 0, savedTs: undefined, saving: undefined });
-    this.#numbers.set(info.id, copy);
+    // The files of a copy that has ended may take longer than those of the next.
+    this.#numbers.set(info.id, Math.max(copy, this.#numbers.get(info.id) ?? copy));
   }
 
   #follow(copy: number, order: CopyOrder, rest: Buffer): void {

@@ -1,0 +1,55 @@
+/** A copy that goes on with its files, while the server has more to say about it. */
+
+import assert from 'node:assert/strict';
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { realEnv } from '../../../base/index.ts';
+import { fieldTypes } from '../../../engine/index.ts';
+import { type CopyOrder, decodeCopied, orderBytes } from '../../../sql/columnar/copy-frames.ts';
+import { ColumnCopies } from '../../../sql/columnar/worker/column-copies.ts';
+import { CopyFiles } from '../../../sql/columnar/worker/copy-files.ts';
+import { pack } from '../../../sql/offload/packing.ts';
+import { ColumnTable, decodeChanges, encodeChanges } from '../../../tikv-lite/index.ts';
+import { changeOf, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
+
+const table = tableOf([fieldTypes.int()]);
+
+/** Copies over files that have a row for each handle. `order` notes the answers as they come. */
+async function overFiles(t: TestContext, handles: readonly number[]) {
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-resuming-'));
+  t.after(() => rm(directory, { recursive: true }));
+  const saved = new ColumnTable(table, ts(1));
+  saved.load(decodeChanges(Buffer.from(encodeChanges(handles.map((id) => changeOf(table, id, [id], ts(1)))))).rows);
+  await new CopyFiles(realEnv.disk, directory, table.id).write(saved.save());
+  const copies = new ColumnCopies({ env: realEnv, limitBytes: 1 << 30, directory });
+  const answers: unknown[] = [];
+  const order = async (copy: number, kind: CopyOrder, body: unknown = table): Promise<void> => {
+    const answer = await copies.receive(copy, Buffer.concat([orderBytes(kind), pack(body)]));
+    answers.push([kind, decodeCopied(answer).resumedTs]);
+  };
+  return { copies, answers, order };
+}
+
+test('a change of the schema is answered after the files are read', async (t) => {
+  const { copies, answers, order } = await overFiles(t, [1, 2]);
+  await Promise.all([order(1, 'resume'), order(1, 'define')]);
+  assert.deepEqual(answers, [
+    ['resume', ts(1)],
+    ['define', undefined],
+  ]);
+  assert.equal(rowsOf(copies.view(table.id, ts(1)), table).length, 2);
+});
+
+test('a copy that ends while its files are read does not take the place of the next', async (t) => {
+  const { copies, order } = await overFiles(t, [1, 2]);
+  await Promise.all([order(1, 'resume'), order(1, 'end'), order(2, 'begin', { table, baseTs: ts(5) })]);
+  assert.deepEqual(copies.view(table.id, ts(5)), { blocks: [] });
+});
+
+test('files that have a row twice are not gone on with', async (t) => {
+  const { answers, order } = await overFiles(t, [1, 2, 1]);
+  await order(1, 'resume');
+  assert.deepEqual(answers, [['resume', undefined]]);
+});
