@@ -1,8 +1,8 @@
-/** A reader of the log that writes its files down somewhere else, byte for byte. */
+/** A reader of the log that writes its files down somewhere else, byte for byte. Its dump has to ask for checksums. */
 
 import type { DumpClient, LogPosition } from '../sql/index.ts';
 import { logNumber } from './files/log-names.ts';
-import { EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from './format/event-types.ts';
+import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from './format/event-types.ts';
 
 export interface LogCopyOptions {
   /** Makes `bytes` those of a file from `position` on, durably. Calls never overlap. */
@@ -73,7 +73,7 @@ export class LogCopy implements DumpClient {
 
   async #moveTo(rotate: Buffer): Promise<void> {
     await this.flush();
-    const name = /^[a-z]+\d*\.\d+/.exec(rotate.toString('latin1', HEADER_BYTES + 8))?.[0] ?? '';
+    const name = rotate.toString('latin1', HEADER_BYTES + 8, rotate.length - CHECKSUM_BYTES);
     const next = logNumber(name) === undefined ? this.#file : name;
     if (this.#file !== '' && next !== this.#file)
       await this.#options.write(this.#file, FLAGS_AT, [Uint8Array.of(0, 0)]);
