@@ -132,15 +132,17 @@ class Shipping {
     await this.copy.flush();
     await this.#keepSettings(physicalMsOf(ts));
     const { place } = this;
-    if (place.file > end.file || (place.file === end.file && place.position >= end.position)) {
-      this.reachedMs = physicalMsOf(ts);
-      this.behindBytes = 0;
-    } else this.behindBytes = await this.#bytesBehind(place);
+    const isAtEnd = place.file > end.file || (place.file === end.file && place.position >= end.position);
+    const reachedMs = isAtEnd ? physicalMsOf(ts) : this.reachedMs;
+    this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
     const nowMs = env.clock.monotonicMs();
     const text = `${place.file}:${place.position}`;
-    if (text === this.#saved && nowMs - this.#savedMs < TELL_MS) return;
-    await writeShipped(this.target, this.start, { ...place, reachedMs: this.reachedMs });
-    [this.#saved, this.#savedMs] = [text, nowMs];
+    if (text !== this.#saved || nowMs - this.#savedMs >= TELL_MS) {
+      await writeShipped(this.target, this.start, { ...place, reachedMs });
+      [this.#saved, this.#savedMs] = [text, nowMs];
+    }
+    // Who is told that a commit is in the target may delete the cluster.
+    this.reachedMs = reachedMs;
   }
 
   async #bytesBehind({ file, position }: LogPosition): Promise<number> {
