@@ -31,6 +31,8 @@ export class LogStatements {
   #rows: Buffer[] = [];
   /** What the session has set already, by the names of the variables. */
   readonly #set = new Map<string, string>();
+  /** GTID_NEXT names a transaction; behind that the session does nothing until it is set anew. */
+  #hasGtid = false;
 
   /** `onGtid` is told of each transaction before its statements come; false ends there. */
   *of(events: Buffer, from = 0, onGtid?: (gtid: ReadGtid) => boolean): Generator<string, void> {
@@ -38,6 +40,7 @@ export class LogStatements {
       if (event.type === EVENT.gtid) {
         const gtid = readGtid(event.body);
         if (onGtid?.(gtid) === false) return;
+        this.#hasGtid = true;
         yield `SET @@SESSION.GTID_NEXT = '${gtidText(gtid)}'`;
       } else yield* this.#statementsOf(event, events);
     }
@@ -45,8 +48,11 @@ export class LogStatements {
 
   *#statementsOf({ type, at, body, flags, seconds }: ReadEvent, events: Buffer): Generator<string, void> {
     const event = events.subarray(at, at + events.readUInt32LE(at + LENGTH_AT));
-    if (type === EVENT.formatDescription) yield binlogStatement([event]);
-    else if (type === EVENT.xid) yield 'COMMIT';
+    if (type === EVENT.formatDescription) {
+      if (this.#hasGtid) yield "SET @@SESSION.GTID_NEXT = 'AUTOMATIC'";
+      this.#hasGtid = false;
+      yield binlogStatement([event]);
+    } else if (type === EVENT.xid) yield 'COMMIT';
     else if (type === EVENT.xaPrepare) yield endOfBranch(body);
     else if (type === EVENT.query) yield* this.#query(readQuery(body, flags), seconds);
     else if (type === EVENT.tableMap || ROWS.has(type)) {

@@ -1,6 +1,8 @@
 /** The log's files as a target has them: their names, and their events in pieces. */
 
-import { BackupError, type TargetReader } from './target.ts';
+import { DamagedLog, EVENT, MAGIC, readEvents } from '../../binlog/index.ts';
+import { GtidSet } from '../../engine/index.ts';
+import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
 const PIECE_BYTES = 1 << 20;
 const HEADER_BYTES = 19;
@@ -22,6 +24,22 @@ export async function* eventsOf(reader: TargetReader, from: number, end: number,
     if (whole === 0) throw new BackupError(`${name} is damaged at byte ${at}: use another backup`);
     yield piece.subarray(0, whole);
     at += whole;
+  }
+}
+
+/** All that the files in front of this one hold, as it says at its beginning; undefined where it does not. */
+export async function gtidsBefore(target: BackupTarget, name: string): Promise<string | undefined> {
+  const reader = await target.open(name);
+  if (reader === undefined) return undefined;
+  try {
+    for (const { type, body } of readEvents(await reader.read(0, Math.min(PIECE_BYTES, reader.bytes)), MAGIC.length))
+      if (type === EVENT.previousGtids) return GtidSet.fromBytes(body).toString();
+    return undefined;
+  } catch (error) {
+    if (error instanceof DamagedLog) return undefined;
+    throw error;
+  } finally {
+    await reader.close();
   }
 }
 

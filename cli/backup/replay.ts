@@ -14,7 +14,7 @@ import {
   wakeEvents,
 } from '../../sql/index.ts';
 import { type LogPlace, type Manifest, manifestsIn } from './layout.ts';
-import { eventsOf, filesBetween } from './log-events.ts';
+import { eventsOf, filesBetween, gtidsBefore } from './log-events.ts';
 import { logFolder, readSettings, readShipped, type ShippedTo } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -69,7 +69,21 @@ export async function logBehind(
   }
   if (typeof until === 'object' && 'timeMs' in until && until.timeMs > to.reachedMs)
     throw new BackupError(`the log in ${target.url} reaches until ${timeText(to.reachedMs)}: choose that, or 'end'`);
-  return { from: log, to };
+  return { from: await shippedPlace(target, log, to), to };
+}
+
+/**
+ * Where files ended with nothing committed behind a place, the beginning of the next one is the same place, and the shipping may have
+ * begun there. Throws BackupError where something is lacking.
+ */
+async function shippedPlace(target: BackupTarget, place: LogPlace, to: ShippedTo): Promise<LogPlace> {
+  const folder = logFolder(place.start);
+  const names = new Set(await target.list(folder));
+  const file = filesBetween(place.file, to.file).find((name) => names.has(name));
+  if (file === place.file) return place;
+  if (file !== undefined && (await gtidsBefore(target, `${folder}/${file}`)) === place.gtids)
+    return { ...place, file, position: MAGIC.length };
+  throw new BackupError(`${target.url}/${folder}/${place.file} is missing: use another backup`);
 }
 
 function isBehind(to: ShippedTo, { file, position }: LogPlace): boolean {

@@ -130,3 +130,24 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   assert.match(await refusal(fresh, "INSERT INTO shop.item (name) VALUES ('tea')"), /^1062 /);
   assert.deepEqual(await fresh.rows('CHECK TABLE shop.item'), ['shop.item check status OK']);
 });
+
+test('the file with the place of a copy is not needed unless something was committed behind that', async () => {
+  const disk = new MemoryDisk();
+  await using old = await openBackedServer(disk, OLD);
+  await run(old, 'CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', "BACKUP LOGS TO 'local:///backup'");
+  await run(old, "BACKUP DATABASE * TO 'local:///backup'", 'FLUSH BINARY LOGS');
+  await untilShipped(old);
+  await run(old, 'INSERT INTO d.t VALUES (1)', 'FLUSH BINARY LOGS', 'INSERT INTO d.t VALUES (2)');
+  await untilShipped(old);
+  const folder = `/backup/log/${await disk.list('/backup/log')}`;
+  const restore = "RESTORE DATABASE * FROM 'local:///backup' RESTORED_TS = 'end'";
+  await disk.remove(`${folder}/binlog.000001`);
+  await using fresh = await openBackedServer(disk, NEW);
+  await run(fresh, restore);
+  assert.deepEqual(await fresh.rows('SELECT id FROM d.t'), ['1', '2']);
+
+  await disk.remove(`${folder}/binlog.000002`);
+  await using other = await openBackedServer(disk, NEW);
+  assert.match(await refusal(other, restore), /binlog.000001 is missing/);
+  assert.deepEqual(await other.rows('SHOW DATABASES LIKE "d"'), []);
+});
