@@ -33,17 +33,16 @@ export function chooseBetween(
   return count;
 }
 
-/** Of the first `length` of `places`. */
+/** Of `places`. */
 export function keepBetween(
   values: Int32Array,
   places: Int32Array,
-  length: number,
   least: number,
   greatest: number,
   chosen: Int32Array,
 ): number {
   let count = 0;
-  for (let i = 0; i < length; i++) {
+  for (let i = 0; i < places.length; i++) {
     const at = places[i]!;
     const value = values[at]!;
     chosen[count] = at;
@@ -80,13 +79,12 @@ export function chooseFlagged(
 export function keepFlagged(
   values: Int32Array,
   places: Int32Array,
-  length: number,
   first: number,
   flags: Uint8Array,
   chosen: Int32Array,
 ): number {
   let count = 0;
-  for (let i = 0; i < length; i++) {
+  for (let i = 0; i < places.length; i++) {
     const at = places[i]!;
     chosen[count] = at;
     count = (count + flags[(values[at]! - first) | 0]!) | 0;

@@ -141,6 +141,6 @@ function choose(mesh: Mesh, values: Int32Array, from: number, to: number, chosen
 
 function keep(mesh: Mesh, values: Int32Array, places: Int32Array, chosen: Int32Array): number {
   return mesh.kind === 'between'
-    ? keepBetween(values, places, places.length, mesh.least, mesh.greatest, chosen)
-    : keepFlagged(values, places, places.length, mesh.first, mesh.flags, chosen);
+    ? keepBetween(values, places, mesh.least, mesh.greatest, chosen)
+    : keepFlagged(values, places, mesh.first, mesh.flags, chosen);
 }
