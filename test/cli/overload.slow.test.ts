@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
+import { setImmediate } from 'node:timers/promises';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster } from '../support/cluster-process.ts';
 import { startServer } from '../support/server-process.ts';
@@ -19,6 +20,12 @@ async function connect(uri: string, database = 'mysql'): Promise<Connection> {
   const connection = await createConnection({ uri, database, multipleStatements: true });
   open.push(connection);
   return connection;
+}
+
+/** Lets this process read what its sockets hold already: the second turn has a poll of its own before it. */
+async function readWhatHasArrived(): Promise<void> {
+  await setImmediate();
+  await setImmediate();
 }
 
 test('a store that is stopped holds statements up for a bounded time, once', async () => {
@@ -71,6 +78,7 @@ test("one account's storm is in the way of another's statements like a statement
     /** Statements of the storm that were answered while one of the others waited: that tells nothing of the machine's speed. */
     const passed: number[] = [];
     for (let id = 0; id < 300; id++) {
+      await readWhatHasArrived();
       const before = stormed;
       await calm.query('SELECT v FROM t WHERE id = ?', [id]);
       passed.push(stormed - before);
