@@ -1,22 +1,32 @@
-/** Whether two servers answer the same. */
+/** Whether two servers answer the same: averages and quotients to a billionth, everything else exactly. */
 
-/** Rows that the order leaves side by side may come in any order; quotients have as many digits as MySQL gives them. */
-export function isSame(left: readonly (readonly string[])[], right: readonly (readonly string[])[]): boolean {
-  const inOrder = (rows: readonly (readonly string[])[]): readonly (readonly string[])[] =>
-    rows.toSorted((a, b) => (textsOf(a) < textsOf(b) ? -1 : 1));
-  const others = inOrder(right);
-  return (
-    left.length === right.length &&
-    inOrder(left).every((row, i) => row.every((value, c) => agree(value, others[i]![c]!)))
-  );
+import type { Measured, Side } from './sides.ts';
+
+type Rows = Measured['rows'];
+
+/** By the number of the query, the places of its averages and quotients. */
+const QUOTIENTS: Readonly<Record<number, readonly number[]>> = { 1: [6, 7, 8], 8: [1], 14: [0], 17: [0] };
+const TOLERANCE = 1e-9;
+
+/** An answer that can be compared: `usual`, unless it has quotients, which MySQL rounds to too few digits for that. */
+export function comparable(query: number, sql: string, side: Side, usual: Measured): Measured | Promise<Measured> {
+  return usual.failure === undefined && query in QUOTIENTS ? side.askPrecisely(sql) : usual;
 }
 
-function textsOf(row: readonly string[]): string {
-  return row.map((value) => (Number.isNaN(Number(value)) ? value : Number(value).toPrecision(5))).join('|');
+/** The rows may come in any order: the queries leave that of some open. */
+export function isSame(query: number, left: Measured, right: Measured): boolean {
+  if (left.failure !== undefined || right.failure !== undefined || left.rows.length !== right.rows.length) return false;
+  const quotients = QUOTIENTS[query] ?? [];
+  const exactPart = (row: readonly string[]): string =>
+    JSON.stringify(row.map((value, place) => (quotients.includes(place) ? '' : value)));
+  const inOrder = (rows: Rows): Rows => rows.toSorted((a, b) => (exactPart(a) < exactPart(b) ? -1 : 1));
+  const others = inOrder(right.rows);
+  return inOrder(left.rows).every((row, i) => {
+    const other = others[i] ?? [];
+    return exactPart(row) === exactPart(other) && quotients.every((place) => isNear(row[place], other[place]));
+  });
 }
 
-function agree(own: string, other: string): boolean {
-  if (own === other) return true;
-  const digits = /\.(\d+)$/.exec(own)?.[1]?.length ?? 0;
-  return Math.abs(Number(own) - Number(other)) <= Math.max(10 ** -digits, Math.abs(Number(own)) * 1e-9);
+function isNear(own: string | undefined, other: string | undefined): boolean {
+  return own === other || Math.abs(Number(own) - Number(other)) <= Math.abs(Number(other)) * TOLERANCE;
 }

@@ -36,5 +36,12 @@ export async function copyAsColumns(connection: Connection): Promise<void> {
   for (const name of Object.keys(tables)) await connection.query(`ALTER TABLE ${name} SET TIFLASH REPLICA 1`);
   const missing = 'SELECT TABLE_NAME FROM information_schema.tiflash_replica WHERE AVAILABLE = 0';
   while (((await connection.query(missing))[0] as unknown[]).length > 0) await pause(realEnv.timers, 100);
-  await connection.query("SET SESSION tidb_isolation_read_engines = 'tiflash'");
+  await readFrom(connection, 'columns');
+}
+
+const ENGINES = { columns: 'tiflash', rows: 'tikv' } as const;
+
+/** From then on, and from nothing else. */
+export async function readFrom(connection: Connection, copy: keyof typeof ENGINES): Promise<void> {
+  await connection.query(`SET SESSION tidb_isolation_read_engines = '${ENGINES[copy]}'`);
 }

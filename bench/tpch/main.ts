@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- tpch [--json] [--scale 0.1] [--rounds 3] [--only 3,17] [--limit 60] [--peer mysql://root@host:port | duckdb]
- *                        [--columns] [--server mysql://root@host:port] [--keep]`
+ *                        [--columns] [--rows-too] [--server mysql://root@host:port] [--keep]`
  *
  * The 22 queries of TPC-H on Shoal and on a real MySQL or DuckDB, interleaved in one run; the answers must be the same. The
  * figure that counts is the geometric mean of the ratios. `--columns` (always beside DuckDB) has Shoal answer from columnar
- * copies alone. `--server` measures a Shoal that runs already; `--keep` takes the data that the servers have. A query ends after
- * `--limit` seconds.
+ * copies alone; with `--rows-too` it then answers each query once from its rows, which is compared and not part of the mean.
+ * `--server` measures a Shoal that runs already; `--keep` takes the data that the servers have. A query ends after `--limit` seconds.
  */
 
 import { parseArgs } from 'node:util';
@@ -14,9 +14,9 @@ import { startServer } from '../../test/support/server-process.ts';
 import { listenerOn } from '../oltp/cpu-time.ts';
 import { closePeer, openPeer } from '../oltp/peer.ts';
 import type { Target } from '../oltp/sysbench.ts';
-import { isSame } from './answers.ts';
+import { comparable, isSame } from './answers.ts';
 import { sizesOf } from './generate.ts';
-import { connect, copyAsColumns, DATABASE, load } from './load.ts';
+import { connect, copyAsColumns, DATABASE, load, readFrom } from './load.ts';
 import { QUERIES, queryAt } from './queries.ts';
 import { type Measured, openDuckDb, type Side, serverSide } from './sides.ts';
 
@@ -48,14 +48,17 @@ async function compare(query: number, shoal: Side, peer: Side, rounds: number, s
   }
   const cpu = pairs.map(([own, other]) => (own.cpuMs ?? Number.NaN) / Math.max(1, other.cpuMs ?? Number.NaN));
   const [first] = pairs;
+  if (first === undefined) throw new Error('--rounds has to be 1 at least');
+  const ownAnswer = await comparable(query, sql, shoal, first[0]);
+  const otherAnswer = await comparable(query, sql, peer, first[1]);
   return {
     query,
     ratio: median(pairs.map(([own, other]) => own.ms / other.ms)),
     cpuRatio: cpu.some(Number.isNaN) ? undefined : median(cpu),
     shoalMs: median(pairs.map(([own]) => own.ms)),
     peerMs: median(pairs.map(([, other]) => other.ms)),
-    isSame: first !== undefined && isSame(first[0].rows, first[1].rows),
-    failure: pairs.map(([own]) => own.failure).find((found) => found !== undefined),
+    isSame: isSame(query, ownAnswer, otherAnswer),
+    failure: ownAnswer.failure ?? pairs.at(-1)?.[0].failure,
   };
 }
 
@@ -79,6 +82,7 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
       server: { type: 'string' },
       keep: { type: 'boolean', default: false },
       columns: { type: 'boolean', default: false },
+      'rows-too': { type: 'boolean', default: false },
     },
   });
   const scale = Number(flags.scale);
@@ -99,15 +103,24 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
     return connection;
   };
   const lines: Line[] = [];
+  const linesOfRows: Line[] = [];
   try {
     const connection = await open(shoal);
     if (flags.columns || isDuckDb) await copyAsColumns(connection);
     const own = serverSide(connection, shoal);
     const other = rival === undefined ? await openDuckDb(sizesOf(scale)) : serverSide(await open(rival), rival);
-    for (const query of wanted) {
-      const line = await compare(query, own, other, Number(flags.rounds), scale);
-      lines.push(line);
-      if (!flags.json) console.log(describe(line, peerName));
+    const compareAll = async (rounds: number, into: Line[]): Promise<void> => {
+      for (const query of wanted) {
+        const line = await compare(query, own, other, rounds, scale);
+        into.push(line);
+        if (!flags.json) console.log(describe(line, peerName));
+      }
+    };
+    await compareAll(Number(flags.rounds), lines);
+    if (flags['rows-too']) {
+      if (!flags.json) console.log('from rows:');
+      await readFrom(connection, 'rows');
+      await compareAll(1, linesOfRows);
     }
     await Promise.all([own.close(), other.close()]);
   } finally {
@@ -116,8 +129,8 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
   }
   const ratio = geometricMean(lines.map((line) => line.ratio));
   const cpuRatio = geometricMean(lines.flatMap((line) => line.cpuRatio ?? []));
-  if (flags.json) console.log(JSON.stringify({ scale, ratio, cpuRatio, lines }));
+  if (flags.json) console.log(JSON.stringify({ scale, ratio, cpuRatio, lines, linesOfRows }));
   else
     console.log(`scale ${scale}: ${ratio.toFixed(2)} times ${peerName}'s time, ${cpuRatio.toFixed(2)} times its CPU`);
-  return lines.every((line) => line.isSame) ? 0 : 1;
+  return [...lines, ...linesOfRows].every((line) => line.isSame) ? 0 : 1;
 }

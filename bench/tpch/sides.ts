@@ -21,6 +21,8 @@ export interface Measured {
 
 export interface Side {
   ask(sql: string): Promise<Measured>;
+  /** With quotients of at least twelve digits behind the point. */
+  askPrecisely(sql: string): Promise<Measured>;
   close(): Promise<void>;
 }
 
@@ -45,12 +47,19 @@ async function measured(
 
 export function serverSide(connection: Connection, { pid }: Target): Side {
   const typeCast = (field: { string(): string | null }): string | null => field.string();
+  const ask = (sql: string): Promise<Measured> =>
+    measured(
+      () => cpuMicros(pid),
+      async () => (await connection.query({ sql, rowsAsArray: true, typeCast }))[0] as unknown as unknown[][],
+    );
   return {
-    ask: (sql) =>
-      measured(
-        () => cpuMicros(pid),
-        async () => (await connection.query({ sql, rowsAsArray: true, typeCast }))[0] as unknown as unknown[][],
-      ),
+    ask,
+    async askPrecisely(sql) {
+      await connection.query('SET SESSION div_precision_increment = 12');
+      const answer = await ask(sql);
+      await connection.query('SET SESSION div_precision_increment = DEFAULT');
+      return answer;
+    },
     close: () => connection.end(),
   };
 }
@@ -102,8 +111,7 @@ export async function openDuckDb(sizes: Sizes, place = process.cwd()): Promise<S
     const { user, system } = process.cpuUsage();
     return user + system;
   };
-  return {
-    ask: (sql) => measured(cpu, async () => (await connection.runAndReadAll(sql)).getRows()),
-    close: async () => connection.closeSync(),
-  };
+  const ask = (sql: string): Promise<Measured> =>
+    measured(cpu, async () => (await connection.runAndReadAll(sql)).getRows());
+  return { ask, askPrecisely: ask, close: async () => connection.closeSync() };
 }

@@ -5,17 +5,15 @@
 
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
-import { isSame } from '../../../bench/tpch/answers.ts';
+import { comparable, isSame } from '../../../bench/tpch/answers.ts';
 import { sizesOf } from '../../../bench/tpch/generate.ts';
-import { connect, copyAsColumns, DATABASE, load } from '../../../bench/tpch/load.ts';
+import { connect, copyAsColumns, DATABASE, load, readFrom } from '../../../bench/tpch/load.ts';
 import { QUERIES, queryAt } from '../../../bench/tpch/queries.ts';
 import { DUCKDB_PACKAGE, openDuckDb, serverSide } from '../../../bench/tpch/sides.ts';
 import { startServer } from '../../support/server-process.ts';
 import { folders } from '../clients/mysql-process.ts';
 import { prepareAll } from '../tools.ts';
 import { compareSeveralNodes } from './several-nodes.ts';
-
-const ENGINES = { columns: 'tiflash', rows: 'tikv' } as const;
 
 /** Ends with a line `N passed, N failed`; gives the exit code. */
 export async function runTpch([scaleText = '0.1']: readonly string[]): Promise<number> {
@@ -41,12 +39,12 @@ export async function runTpch([scaleText = '0.1']: readonly string[]): Promise<n
       const sql = queryAt(query, scale);
       const expected = await duckDb.ask(sql);
       if (expected.failure !== undefined) throw new Error(`DuckDB does not answer Q${query}: ${expected.failure}`);
-      for (const [name, engine] of Object.entries(ENGINES)) {
-        await connection.query(`SET SESSION tidb_isolation_read_engines = '${engine}'`);
-        const { rows, failure } = await shoal.ask(sql);
-        const isRight = failure === undefined && isSame(rows, expected.rows);
-        if (!isRight) failed++;
-        if (!isRight) console.log(`Q${query} from ${name}: ${failure ?? 'another answer than DuckDB'}`);
+      for (const copy of ['columns', 'rows'] as const) {
+        await readFrom(connection, copy);
+        const answer = await comparable(query, sql, shoal, await shoal.ask(sql));
+        if (isSame(query, answer, expected)) continue;
+        failed++;
+        console.log(`Q${query} from ${copy}: ${answer.failure ?? 'another answer than DuckDB'}`);
       }
     }
     await shoal.close();

@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { pause, realEnv } from '../../../base/index.ts';
 import { isSame } from '../../../bench/tpch/answers.ts';
-import { connect, copyAsColumns, DATABASE, load } from '../../../bench/tpch/load.ts';
+import { connect, copyAsColumns, DATABASE, load, readFrom } from '../../../bench/tpch/load.ts';
 import { QUERIES, queryAt } from '../../../bench/tpch/queries.ts';
 import { type Side, serverSide } from '../../../bench/tpch/sides.ts';
 import { type PlaygroundPart, PlaygroundProcess } from '../../support/playground-process.ts';
@@ -24,23 +24,19 @@ interface Cluster {
   readonly shoal: Side;
 }
 
-async function readFrom({ connection }: Cluster, engine: 'tikv' | 'tiflash'): Promise<void> {
-  await connection.query(`SET SESSION tidb_isolation_read_engines = '${engine}'`);
-}
-
 /** Answers how many queries are not answered from columns as from rows. */
 async function compare(cluster: Cluster, when: string): Promise<number> {
   let failed = 0;
   for (let query = 1; query <= QUERIES; query++) {
     const sql = queryAt(query, SCALE);
-    await readFrom(cluster, 'tikv');
+    await readFrom(cluster.connection, 'rows');
     const expected = await cluster.shoal.ask(sql);
-    await readFrom(cluster, 'tiflash');
-    const { rows, failure } = await cluster.shoal.ask(sql);
-    if (expected.failure === undefined && failure === undefined && isSame(rows, expected.rows)) continue;
+    await readFrom(cluster.connection, 'columns');
+    const answer = await cluster.shoal.ask(sql);
+    if (isSame(query, answer, expected)) continue;
     failed++;
     console.log(
-      `Q${query} over two nodes ${when}: ${failure ?? expected.failure ?? 'another answer than from the rows'}`,
+      `Q${query} over two nodes ${when}: ${answer.failure ?? expected.failure ?? 'another answer than from the rows'}`,
     );
   }
   return failed;
