@@ -1,10 +1,11 @@
 /** Constant folding: calls whose arguments are all constants become constants. */
 
+import { isBeyondBigint } from './cast/cast.ts';
 import { coercibilityOf } from './collation-aggregation.ts';
 import { compileExpression } from './compile.ts';
 import { NO_ROW } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import type { Expression } from './expression.ts';
+import type { CallExpression, Expression } from './expression.ts';
 import { findFunction } from './registry.ts';
 
 /**
@@ -16,6 +17,7 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   let changed = false;
   const args = expression.args.map((arg) => {
     const folded = foldConstants(arg, context);
+    if (overflowsCast(expression, folded)) return arg;
     if (folded !== arg) changed = true;
     return folded;
   });
@@ -33,4 +35,10 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   } catch {
     return call;
   }
+}
+
+/** A cast to an integer refuses such a value of a function, but not the same literal. */
+function overflowsCast({ name, type }: CallExpression, arg: Expression): boolean {
+  const isReal = arg.kind === 'constant' && arg.type.class === 'real';
+  return isReal && type.class === 'int' && name.startsWith('cast') && isBeyondBigint(arg.value as number);
 }

@@ -2,6 +2,7 @@
 
 import { castFunction, jsonTruthFunction, toDecimalFunction, toJsonFunction } from './cast/cast.ts';
 import { explicitCastFunctions } from './cast/explicit-cast.ts';
+import { losslessCastFunction } from './cast/lossless-cast.ts';
 import { operandCastFunctions } from './cast/operand-cast.ts';
 import type { FunctionDefinition } from './definition.ts';
 import { amountFunctions } from './functions/amounts.ts';
@@ -37,6 +38,7 @@ const functions = new Map<string, FunctionDefinition>();
 for (const definition of [
   castFunction,
   toDecimalFunction,
+  losslessCastFunction,
   toJsonFunction,
   jsonTruthFunction,
   ...explicitCastFunctions,

@@ -2,6 +2,7 @@
 
 import type { Datum } from '../types/datum.ts';
 import { castTo } from './cast/implicit-cast.ts';
+import { castToTextWhole } from './cast/lossless-cast.ts';
 import { aggregateCollations, type StringShape } from './collation-aggregation.ts';
 import { type CompiledNode, lift1, lift2, lift3, liftMany, liftNullary } from './compiled-node.ts';
 import type {
@@ -24,6 +25,8 @@ export interface ScalarSpec<K extends readonly ArgumentKind[]> {
   readonly optional?: number;
   readonly result: ResultRule;
   readonly pure?: boolean;
+  /** The function changes its first argument, whose collation the other texts take on. */
+  readonly followsFirst?: boolean;
   readonly evaluate: ScalarBody<K>;
 }
 
@@ -45,7 +48,7 @@ export function scalar<const K extends readonly ArgumentKind[]>(
     maxArgs: kinds.length,
     pure,
     sequential: false,
-    resolve: (args, options) => resolveWithKinds(name, args, (i) => kinds[i]!, spec.result, options),
+    resolve: (args, options) => resolveWithKinds(name, args, (i) => kinds[i]!, spec, options),
     compile: (call, args) => {
       const body = ('bind' in spec ? spec.bind(call) : spec.evaluate) as unknown as AnyBody;
       return liftBody(call, args, pure, body, (i) => kinds[i] === 'text');
@@ -101,7 +104,7 @@ function many<K extends ArgumentKind>(
     maxArgs: spec.maxArgs ?? Number.POSITIVE_INFINITY,
     pure,
     sequential: false,
-    resolve: (args, options) => resolveWithKinds(name, args, (i) => kindOf(i, args.length), spec.result, options),
+    resolve: (args, options) => resolveWithKinds(name, args, (i) => kindOf(i, args.length), spec, options),
     compile: (call, args) => {
       const plain = bodyOf(call);
       const textual = args.some((arg, i) => arg.type.class === 'bytes' && kindOf(i, args.length) === 'text');
@@ -127,15 +130,19 @@ function resolveWithKinds(
   name: string,
   args: readonly Expression[],
   kindOf: (index: number) => ArgumentKind,
-  rule: ResultRule,
+  { result: rule, followsFirst = false }: { readonly result: ResultRule; readonly followsFirst?: boolean },
   options: ResolveOptions,
 ): Expression {
-  const texts = args.filter((_, i) => kindOf(i) === 'text');
+  const texts = args.filter((_, i) => (followsFirst ? i === 0 : kindOf(i) === 'text'));
   const shape: StringShape =
     texts.length > 0
       ? aggregateCollations(texts, name, options, false)
       : { collation: options.collationConnection, coercibility: 4 };
-  const converted = args.map((arg, i) => castTo(arg, kindOf(i), shape.collation));
+  const converted = args.map((arg, i) =>
+    followsFirst && kindOf(i) === 'text'
+      ? castToTextWhole(arg, shape.collation)
+      : castTo(arg, kindOf(i), shape.collation),
+  );
   const answer: ResultShape | { type: ResultShape['type'] } =
     typeof rule === 'function'
       ? shapeOfAnswer(

@@ -13,6 +13,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { Json } from '../../types/json.ts';
 import { lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import { reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { compareJson } from '../json/compare-json.ts';
@@ -88,7 +89,7 @@ function toInt(source: Expression, unsigned: boolean): Converter {
         ? (_context, value) => asUnsigned(value as number)
         : (_context, value) => asSigned(value as number);
     case 'real':
-      return (_context, value) => intOfReal(value as number, unsigned);
+      return realToInt(source, unsigned);
     case 'decimal':
       return (context, value) => intOfDecimal(context, value as Decimal, unsigned);
     case 'datetime':
@@ -119,6 +120,27 @@ function toInt(source: Expression, unsigned: boolean): Converter {
       return (context, value) => intOfText(context, text(value), unsigned);
     }
   }
+}
+
+/** They answer one of their arguments. */
+const CHOICES: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least']);
+
+export function isBeyondBigint(real: number): boolean {
+  return real >= 2 ** 63 || real < -(2 ** 63);
+}
+
+/** What no BIGINT holds is an error where a function computed it, and the nearest one otherwise: of a column with a warning. */
+function realToInt(source: Expression, unsigned: boolean): Converter {
+  const isComputed = source.kind === 'call' && !CHOICES.has(source.name);
+  const warns = source.kind === 'column' && source.type.name === 'double';
+  return (context, value) => {
+    const real = value as number;
+    if (isBeyondBigint(real)) {
+      if (isComputed) throw sqlErrors.dataOutOfRange('BIGINT', printExpression(source, true));
+      if (warns) reportTruncated(context, 'INTEGER', textFunction(source.type)(real));
+    }
+    return intOfReal(real, unsigned);
+  };
 }
 
 /** hhmmss of a TIME, negative before zero. */

@@ -19,7 +19,7 @@ import { byteLength, datetimeType, stringType, textLength, withNullable, yearTyp
 import { binaryStringOf } from '../text/binary-string.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
-import { castNode, numberOfDate } from './implicit-cast.ts';
+import { castNode, isChoiceOfDates, numberOfDate, withAnswers } from './implicit-cast.ts';
 
 type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
@@ -28,6 +28,8 @@ type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum
  * parentheses, −1 where nothing was.
  */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
+  if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isChoiceOfDates(expression))
+    return withAnswers(expression, type, (answer) => resolveCast(answer, type));
   const target =
     type.length < 0 && (type.class === 'string' || type.class === 'bytes')
       ? stringType(lengthIn(expression.type, type.collation), type.collation)

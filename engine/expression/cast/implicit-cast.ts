@@ -57,7 +57,11 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
     return castTo(expression.args[0] as Expression, kind, collation);
   }
   if (isNumber && isTemporalSum(expression)) return castTo(numberOfDate(expression), kind, collation);
-  if (kind === 'real' && expression.kind === 'call' && isChoiceOfDates(expression)) return numberOfChoice(expression);
+  const chosen = TYPES_OF_CHOICES[kind];
+  if (chosen !== undefined && isChoiceOfDates(expression)) {
+    const type = chosen(expression);
+    return withAnswers(expression, type, (answer) => castNode(answer, type));
+  }
   const { type } = expression;
   switch (kind) {
     case 'any':
@@ -96,17 +100,33 @@ function dateBehind(branch: Expression): Expression | undefined {
   return inner !== undefined && isTemporal(inner.type.class) ? inner : undefined;
 }
 
-/** IF and CASE with dates in some branches and texts in others: a text, but where a number is wanted each branch gives its own. */
-function isChoiceOfDates(call: CallExpression): boolean {
-  const isChoice = (call.name === 'if' || call.name === 'case') && call.type.class === 'string';
+/** IF and CASE with dates in some branches and texts in others: a text, but where no text is wanted each branch gives its own. */
+export function isChoiceOfDates(call: Expression): call is CallExpression & { readonly name: 'if' | 'case' } {
+  if (call.kind !== 'call' || call.type.class !== 'string') return false;
+  const isChoice = call.name === 'if' || call.name === 'case';
   return isChoice && call.args.some((arg, i) => isAnswer(call, i) && dateBehind(arg) !== undefined);
 }
 
-function numberOfChoice(call: CallExpression): Expression {
-  const args = call.args.map((arg, i) =>
-    isAnswer(call, i) ? castTo(dateBehind(arg) ?? arg, 'real', call.type.collation) : arg,
-  );
-  return { ...call, args, type: withNullable(doubleType(), call.type.nullable) };
+const TYPES_OF_CHOICES: Partial<Record<ArgumentKind, (choice: Expression) => FieldType>> = {
+  int: () => bigintType(),
+  real: () => doubleType(),
+  datetime: (choice) => datetimeType(fractionOf(choice)),
+  time: (choice) => timeType(fractionOf(choice)),
+};
+
+/** The same choice among answers that `convert` has brought to `type`. */
+export function withAnswers(
+  choice: CallExpression,
+  type: FieldType,
+  convert: (answer: Expression) => Expression,
+): Expression {
+  const args = choice.args.map((arg, i) => (isAnswer(choice, i) ? convert(dateBehind(arg) ?? arg) : arg));
+  return {
+    kind: 'call',
+    name: choice.name,
+    args,
+    type: withNullable(type, choice.type.nullable || isTemporal(type.class)),
+  };
 }
 
 function isHex(expression: Expression): boolean {

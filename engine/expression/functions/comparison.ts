@@ -397,7 +397,8 @@ const inList: FunctionDefinition = {
   resolve: (args, options) => {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
-    if (args.every(({ type }) => isTextual(type.class))) return call('in', listComparable(args, ' IN ', options));
+    const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
+    if (areAlike) return call('in', listComparable(args, ' IN ', options));
     const pairs = items.map((item) => listComparable([value, item], ' IN ', options));
     const classes = new Set(pairs.filter((_, i) => items[i]!.type.class !== 'null').map(([left]) => left!.type.class));
     if (classes.size > 1)

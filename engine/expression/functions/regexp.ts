@@ -91,9 +91,9 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
       const { collation, coercibility } = aggregateCollations(args.slice(0, 2), spec.name, options, true);
       const converted = args.map((arg, i) => castTo(arg, spec.numbers.includes(i) ? 'int' : 'text', collation));
       const nullable = args.some((arg) => arg.type.nullable) || spec.name === 'regexp_substr';
+      converted[0] = inCollation(converted[0]!, collation);
       const type = withNullable(spec.type(converted), nullable);
-      const [text, ...others] = converted;
-      return { kind: 'call', name: spec.name, args: [inCollation(text!, collation), ...others], type, coercibility };
+      return { kind: 'call', name: spec.name, args: converted, type, coercibility };
     },
     compile: (call, args) => compileRegexp(spec, call, args),
   };

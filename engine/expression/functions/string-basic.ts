@@ -164,6 +164,7 @@ function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinit
     name,
     args: ['text', 'text'],
     optional: 1,
+    followsFirst: true,
     result: sameLength,
     evaluate: (_context: EvaluationContext, text: string, remove: string = ' ') => trim(text, remove, side),
   });
@@ -174,6 +175,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
   return scalar({
     name,
     args: ['text', 'int', 'text'],
+    followsFirst: true,
     result: (request) =>
       withNullable(textResult(({ originals }) => constantOr(originals[1], UNKNOWN_LENGTH))(request), true),
     bind: (call) => (context, text, length, pad) => {
@@ -274,6 +276,7 @@ function search(name: string, textAt: 0 | 1): FunctionDefinition {
 const insert = scalar({
   name: 'insert',
   args: ['text', 'int', 'int', 'text'],
+  followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) + lengthOf(originals[3])),
   evaluate: (_context, text, position, count, replacement) => {
     const start = bounded(position);
@@ -308,6 +311,7 @@ function replaceInPieces(text: string, from: string, to: string): string {
 const replace = scalar({
   name: 'replace',
   args: ['text', 'text', 'text'],
+  followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) * Math.max(1, lengthOf(originals[2]))),
   evaluate: (context, text, from, to) => {
     if (from === '') return text;
@@ -485,6 +489,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   scalar({
     name: 'substring_index',
     args: ['text', 'text', 'int'],
+    followsFirst: true,
     result: sameLength,
     evaluate: (_context, text, delimiter, count) => substringIndex(text, delimiter, bounded(count)),
   }),
