@@ -374,7 +374,7 @@ function addKeys(
     }
     if (action.kind !== 'add-constraint') continue;
     const { constraint } = action;
-    if (constraint.kind === 'check') checks.push({ definition: constraint, column: undefined });
+    if (constraint.kind === 'check') checks.push({ definition: constraint, column: undefined, isAdded: true });
     else if (constraint.kind === 'foreign-key') {
       const request = foreignKeyRequest(constraint);
       foreignKeys.push(request);

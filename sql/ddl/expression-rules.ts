@@ -16,6 +16,8 @@ export interface ExpressionOwner {
   readonly name: string;
   /** The column that the expression belongs to: defaults, generated columns, and checks declared with a column. */
   readonly column?: ColumnInfo | undefined;
+  /** It comes to a table that is there. */
+  readonly isAdded?: boolean | undefined;
 }
 
 interface OwnerErrors {
@@ -27,7 +29,7 @@ interface OwnerErrors {
   autoIncrement(): SqlError;
 }
 
-function errorsFor({ kind, name }: ExpressionOwner): OwnerErrors {
+function errorsFor({ kind, name, isAdded }: ExpressionOwner): OwnerErrors {
   switch (kind) {
     case 'generated column':
       return {
@@ -49,7 +51,10 @@ function errorsFor({ kind, name }: ExpressionOwner): OwnerErrors {
       };
     case 'check':
       return {
-        unknownColumn: (column) => sqlErrors.checkConstraintRefersUnknownColumn(name, column),
+        unknownColumn: (column) =>
+          isAdded
+            ? sqlErrors.badField(column, `check constraint ${name} expression`)
+            : sqlErrors.checkConstraintRefersUnknownColumn(name, column),
         query: () => sqlErrors.checkConstraintFunctionIsNotAllowed(name),
         namedFunction: (called) => sqlErrors.checkConstraintNamedFunctionIsNotAllowed(name, called),
         row: () => sqlErrors.checkConstraintRowValue(name),

@@ -4,18 +4,22 @@ import {
   type ColumnInfo,
   columnAssigner,
   type Datum,
+  defaultCollation,
   deriveEvaluation,
   type EvaluationContext,
+  type FieldType,
+  fieldTypes,
   implicitDefault,
   sqlErrors,
   type TableInfo,
+  textFunction,
 } from '../../engine/index.ts';
 import { rowBinder } from '../planner/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
 import type { DefinitionContext } from './definition-context.ts';
-import { sameForm } from './stored-form.ts';
+import { isCopyInMysql, sameForm } from './stored-form.ts';
 
 export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });
@@ -32,9 +36,10 @@ export function rowMapping(
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
-    const assign = columnAssigner(old.type, column);
+    const assign = assignerOf(old.type, column);
     return { offset: old.offset, assign: sameForm(old.type, column.type) && column.type.nullable ? undefined : assign };
   });
+  const isCopy = isCopyInMysql(before, after);
   const map: RowMapping = (row, number) => {
     const values: Datum[] = [];
     after.columns.forEach((column, i) => {
@@ -45,7 +50,7 @@ export function rowMapping(
         values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
       else {
         const value = row[source.offset] ?? null;
-        if (value === null && !column.type.nullable) values[i] = insteadOfNull(column, evaluation, number);
+        if (value === null && !column.type.nullable) values[i] = insteadOfNull(column, evaluation, number, isCopy);
         else values[i] = source.assign === undefined ? value : source.assign(evaluation, value, number);
       }
     });
@@ -55,10 +60,28 @@ export function rowMapping(
   return { map, lastAutomatic: () => numbering.last };
 }
 
-/** In a column that takes none from now on. Throws 1138 in strict mode. */
-function insteadOfNull({ name, type }: ColumnInfo, evaluation: EvaluationContext, number: number): Datum {
-  if (evaluation.sqlMode.strict) throw sqlErrors.invalidUseOfNull();
-  evaluation.warnError(sqlErrors.warnDataTruncated(name, number));
+/** Unlike in an INSERT, values go by their text into JSON, and a FLOAT does into a column of texts. */
+function assignerOf(from: FieldType, column: ColumnInfo): ReturnType<typeof columnAssigner> {
+  const isByText =
+    column.type.class === 'json'
+      ? !['json', 'string', 'bytes'].includes(from.class)
+      : column.type.class === 'string' && from.name === 'float';
+  if (!isByText) return columnAssigner(from, column);
+  const text = textFunction(from);
+  const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
+  return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
+}
+
+/** In a column that takes none from now on. Throws in strict mode: 1265 where MySQL copies the table, and else 1138. */
+function insteadOfNull(
+  { name, type }: ColumnInfo,
+  evaluation: EvaluationContext,
+  number: number,
+  isCopy: boolean,
+): Datum {
+  const truncated = sqlErrors.warnDataTruncated(name, number);
+  if (evaluation.sqlMode.strict) throw isCopy ? truncated : sqlErrors.invalidUseOfNull();
+  evaluation.warnError(truncated);
   return implicitDefault(type);
 }
 

@@ -72,7 +72,8 @@ export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
     const isSecond =
       column.isIndexExpression === true && before.columns.some(({ generated }) => generated !== undefined);
     if (old === undefined) return column.generated?.stored === true || isSecond;
-    return !sameForm(old.type, column.type) || (column.autoIncrement && !old.autoIncrement);
+    const isOtherType = old.type.name !== column.type.name || !sameForm(old.type, column.type);
+    return isOtherType || (column.autoIncrement && !old.autoIncrement);
   });
 }
 

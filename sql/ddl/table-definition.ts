@@ -241,6 +241,8 @@ export interface CheckRequest {
   readonly definition: Extract<ddl.TableConstraint, { kind: 'check' }>;
   /** The column whose definition holds the check: it may name no other. */
   readonly column: ColumnInfo | undefined;
+  /** By ALTER TABLE. */
+  readonly isAdded?: boolean;
 }
 
 export function columnChecks({ column, checks }: BuiltColumn): readonly CheckRequest[] {
@@ -249,14 +251,14 @@ export function columnChecks({ column, checks }: BuiltColumn): readonly CheckReq
 
 export function buildCheck(
   context: DefinitionContext,
-  { definition, column }: CheckRequest,
+  { definition, column, isAdded }: CheckRequest,
   columns: readonly ColumnInfo[],
   table: string,
   names: ConstraintNames,
 ): CheckInfo {
   const { expression, enforced } = definition;
   const name = definition.name?.name ?? names.next();
-  checkExpression({ kind: 'check', name, column }, expression, columns);
+  checkExpression({ kind: 'check', name, column, isAdded }, expression, columns);
   bindRowExpression(expression, table, columns, context.environment);
   return { name, text: expressionText(expression, columns), enforced };
 }
