@@ -3,12 +3,13 @@
  * small as it gets and told once for each kind.
  */
 
+import { Alterations } from './alterations.ts';
 import { type Answer, type Aspect, type Difference, difference, type Server } from './answers.ts';
 import { Changes } from './changes.ts';
 import { Choices } from './choices.ts';
 import { explanation } from './explained.ts';
 import { Expressions } from './expressions.ts';
-import { type Piece, piece, print, smaller } from './piece.ts';
+import { type Piece, print, smaller } from './piece.ts';
 import { Queries } from './queries.ts';
 import { randomTable, type Table } from './tables.ts';
 
@@ -36,6 +37,8 @@ export interface Servers {
 
 /** Each with new tables. */
 const STATEMENTS_PER_ROUND = 300;
+/** At the end of a round. */
+const ALTERATIONS_PER_TABLE = 8;
 const MAX_SHRINKING_STEPS = 300;
 const DATABASE = 'fuzz';
 
@@ -68,7 +71,7 @@ export class Differ {
     for (const { definition } of tables) {
       const answers = await this.#everywhere(definition);
       const found = differenceToAll(answers, true);
-      if (found !== undefined) this.#report(piece('other', definition), found, round);
+      if (found !== undefined) this.#report(definition, found, round);
       if (answers.some(({ error }) => error !== undefined)) return;
     }
     const expressions = new Expressions(choices, this.#oddness);
@@ -81,6 +84,25 @@ export class Differ {
         change === undefined ? queries.next() : { sql: change.sql, isOrdered: true, changed: change.table };
       await this.#compare(statement, round);
     }
+    for (const table of tables) await this.#alter(table, new Alterations(choices, this.#oddness, table), round);
+  }
+
+  /** Until the servers differ: what a change of the schema did cannot be rolled back. */
+  async #alter({ name }: Table, alterations: Alterations, round: number): Promise<void> {
+    const look = (): Promise<Answer[]> => this.#everywhere(`SHOW CREATE TABLE ${name}`);
+    const read = (): Promise<Answer[]> => this.#everywhere(`SELECT * FROM ${name} ORDER BY id`);
+    let [definitions, rows] = [await look(), await read()];
+    for (let i = 0; i < ALTERATIONS_PER_TABLE; i++) {
+      const sql = alterations.next(rows[1]?.columns.map((column) => column.replace(/:.*/, '')) ?? []);
+      const before = definitions[1]?.rows[0]?.[1]?.replace(/\s+/g, ' ') ?? '';
+      const answers = await this.#everywhere(sql);
+      this.progress.statements++;
+      if (answers[1]?.error !== undefined) this.progress.errors++;
+      [definitions, rows] = [await look(), await read()];
+      const found = [answers, definitions, rows].map((each) => differenceToAll(each, true)).find(Boolean);
+      if (found !== undefined) this.#report(sql, found, round, [before]);
+      if (!areAllAlike(definitions) || !areAllAlike(rows)) return;
+    }
   }
 
   async #compare(statement: Statement, round: number): Promise<void> {
@@ -88,12 +110,14 @@ export class Differ {
     const found = await this.#differ(statement, statement.sql, 'COMMIT');
     if (found === undefined) return;
     const { sql, found: reason } = await this.#shrink(statement, found);
-    this.#report(sql, reason, round);
+    this.#report(print(sql), reason, round);
   }
 
-  #report(sql: Piece, reason: Difference, round: number): void {
-    const text = print(sql);
-    const definitions = this.#tables.filter(({ name }) => text.includes(name)).map(({ definition }) => definition);
+  #definitionsFor(text: string): readonly string[] {
+    return this.#tables.filter(({ name }) => text.includes(name)).map(({ definition }) => definition);
+  }
+
+  #report(text: string, reason: Difference, round: number, definitions = this.#definitionsFor(text)): void {
     const why = explanation(text, reason, definitions.join('\n'));
     if (why !== undefined) {
       this.progress.explained.set(why, (this.progress.explained.get(why) ?? 0) + 1);
@@ -137,9 +161,7 @@ export class Differ {
     const answers = await this.#everywhere(text);
     if (answers[1]?.error !== undefined) this.progress.errors++;
     const rows = await this.#everywhere(`SELECT * FROM ${changed.name} ORDER BY id`);
-    const [ours = NOTHING, ...theirs] = rows;
-    const isSameEverywhere = theirs.every((other) => difference(ours, [other], true) === undefined);
-    await this.#everywhere(isSameEverywhere ? end : 'ROLLBACK');
+    await this.#everywhere(areAllAlike(rows) ? end : 'ROLLBACK');
     return differenceToAll(answers, isOrdered) ?? differenceToAll(rows, true);
   }
 
@@ -152,6 +174,10 @@ const NOTHING: Answer = { columns: [], rows: [], warnings: [] };
 
 function differenceToAll([ours = NOTHING, ...theirs]: readonly Answer[], isOrdered: boolean): Difference | undefined {
   return difference(ours, theirs, isOrdered);
+}
+
+function areAllAlike([ours = NOTHING, ...theirs]: readonly Answer[]): boolean {
+  return theirs.every((other) => difference(ours, [other], true) === undefined);
 }
 
 /** An error stays that error, and its absence its absence. */

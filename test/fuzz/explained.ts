@@ -23,6 +23,7 @@ function areAll(text: string, ...kinds: readonly RegExp[]): boolean {
   return text.split(' / ').every((message) => NO_MESSAGE.test(message) || kinds.some((kind) => kind.test(message)));
 }
 
+const SEVERAL_ALTERATIONS = /^ALTER .*, (MODIFY|CHANGE|ADD|DROP|ALTER) /;
 const DEPRECATION = /^Warning (1287|1681|4095|4096) /;
 const JSON_ORDER = /^Warning (1235 .*JSON|3986 )/;
 
@@ -294,6 +295,32 @@ const EXPLAINED: readonly Explained[] = [
   {
     reason: 'LOG with NULL among its arguments is NULL; MySQL looks at the base first',
     holds: (sql, { theirs }) => /\bLOG\(.*NULL/.test(sql) && /^(Warning )?3020 /.test(theirs),
+  },
+  {
+    reason: 'of two faults in one ALTER TABLE either may be told',
+    holds: (sql, { aspect, ours, theirs }) =>
+      aspect === 'error' && SEVERAL_ALTERATIONS.test(sql) && ![ours, theirs].includes('no error'),
+  },
+  {
+    reason: 'a generated column that is not stored may become an ordinary one',
+    holds: (sql, { theirs }) => sql.startsWith('ALTER') && theirs.startsWith("3106 'Changing the STORED status'"),
+  },
+  {
+    reason: 'an ALTER TABLE that need not copy the rows counts none',
+    holds: (sql, { aspect, ours }) =>
+      aspect === 'outcome' && sql.startsWith('ALTER') && ours.startsWith('0 Records: 0'),
+  },
+  {
+    reason: 'messages of ALTER TABLE name the column and its value; MySQL names its copy of the table, or row -1',
+    holds: (sql, { aspect, ours, theirs }) =>
+      aspect === 'error' &&
+      sql.startsWith('ALTER') &&
+      ours.slice(0, 5) === theirs.slice(0, 5) &&
+      /'#sql-|at row -1$/.test(theirs),
+  },
+  {
+    reason: 'only texts have prefixes in keys; MySQL takes one that is as long as the bytes of a number or date',
+    holds: (sql, { ours }) => ours.startsWith('1089 ') && /KEY \w+ \(.*\(2\)/.test(sql),
   },
 ];
 

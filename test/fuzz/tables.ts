@@ -72,12 +72,14 @@ function definitionOf(column: Column, choices: Choices): string {
 }
 
 /** One column in `oddness` has a type that few use. */
+export function randomColumn(name: string, choices: Choices, oddness: number): Column {
+  const [kind, type] = choices.of(choices.once(oddness) ? ODD_TYPES : TYPES);
+  return { name, kind, type, isGenerated: false };
+}
+
 export function randomTable(name: string, choices: Choices, oddness: number): Table {
   const columns: Column[] = [{ name: 'id', kind: 'number', type: 'INT', isGenerated: false }];
-  for (let i = 1; i <= choices.between(3, 9); i++) {
-    const [kind, type] = choices.of(choices.once(oddness) ? ODD_TYPES : TYPES);
-    columns.push({ name: `c${i}`, kind, type, isGenerated: false });
-  }
+  for (let i = 1; i <= choices.between(3, 9); i++) columns.push(randomColumn(`c${i}`, choices, oddness));
   if (choices.once(3)) {
     const [kind, type, value] = choices.of(GENERATED);
     const store = choices.of(['VIRTUAL', 'STORED']);
