@@ -31,7 +31,8 @@ export interface ClusterView {
   readonly slowStore?: StoreId | undefined;
   /** When regions came of a split, as far as that is remembered. */
   readonly splits?: ReadonlyMap<RegionId, number> | undefined;
-  readonly lastSplitAtMs?: number | undefined;
+  /** From the first to the last of the latest splits that followed each other closely. */
+  readonly splitRunMs?: number | undefined;
   /** A fresh id; undefined when none is at hand at the moment. */
   takePeerId(): PeerId | undefined;
 }
@@ -45,15 +46,21 @@ export function hasHeardEnough({ regions }: ClusterView): boolean {
 
 /** After a split its stores have enough to do with the new regions; to move their leaders would make as much work again. */
 const YOUNG_MS = 10_000;
-/** Splits that follow each other so closely are steps of one; its first regions wait for the last, but not for ever. */
-const SPLIT_STEP_MS = 2000;
-const MAX_YOUNG_MS = 60_000;
+/** Splits that follow each other so closely are steps of one. */
+export const SPLIT_STEP_MS = 2000;
+export const MAX_YOUNG_MS = 60_000;
 
-export function isYoung({ splits, lastSplitAtMs, nowMs }: ClusterView, regionId: RegionId): boolean {
+/** The first regions of a long split wait for the last, but not for ever; then they come of age at the pace at which they were made. */
+export function isYoung({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
   if (splitAtMs === undefined) return false;
-  const goesOn = lastSplitAtMs !== undefined && nowMs - lastSplitAtMs < SPLIT_STEP_MS;
-  return nowMs - splitAtMs < (goesOn ? MAX_YOUNG_MS : YOUNG_MS);
+  return nowMs - splitAtMs < Math.min(Math.max(YOUNG_MS, splitRunMs + SPLIT_STEP_MS), MAX_YOUNG_MS);
+}
+
+/** The regions of a long split are spread as slowly as they were made: it was slow because they are in use. */
+export function turnAfterSplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
+  const splitAtMs = splits?.get(regionId);
+  return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_YOUNG_MS);
 }
 
 /** Serves, and keeps up with what it gets: a place for leaders. */

@@ -10,7 +10,7 @@ import { checkBorders } from './checkers/border-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
-import { type ClusterView, hasHeardEnough } from './cluster-view.ts';
+import { type ClusterView, hasHeardEnough, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 import type { OperatorKind, OperatorPlan } from './operator.ts';
 import { OperatorController } from './operator-controller.ts';
@@ -30,7 +30,7 @@ const MAX_PAUSE_MS = 5000;
 export interface ScheduleMemory {
   readonly operators: OperatorController;
   readonly splits: RecentSplits;
-  readonly lastSplitAtMs: number | undefined;
+  readonly splitRunMs: number;
   /** Of the first tick; what was split before is not known. */
   readonly startedAtMs: number | undefined;
   readonly slowStore: StoreId | undefined;
@@ -42,7 +42,8 @@ export class Coordinator {
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
   readonly #recentSplits = new Map<RegionId, number>();
-  #lastSplitAtMs: number | undefined;
+  #lastSplitAtMs = Number.NEGATIVE_INFINITY;
+  #splitRunMs = 0;
   /** Regions that changed lately are looked at before their turn comes. */
   readonly #suspects = new Set<RegionId>();
   #cursor: Key = MIN_KEY;
@@ -72,13 +73,15 @@ export class Coordinator {
     return {
       operators: this.operators,
       splits: this.#recentSplits,
-      lastSplitAtMs: this.#lastSplitAtMs,
+      splitRunMs: this.#splitRunMs,
       startedAtMs: this.#startedAtMs,
       slowStore: this.#slowStore,
     };
   }
 
   regionsSplit(regionIds: readonly RegionId[], nowMs: number): void {
+    const sinceMs = nowMs - this.#lastSplitAtMs;
+    this.#splitRunMs = sinceMs < SPLIT_STEP_MS ? this.#splitRunMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
     for (const regionId of regionIds) {
       this.#recentSplits.delete(regionId);
@@ -124,12 +127,12 @@ export class Coordinator {
   }
 
   #withMemory(seen: ClusterView): ClusterView {
-    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits, lastSplitAtMs: this.#lastSplitAtMs };
+    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits, splitRunMs: this.#splitRunMs };
   }
 
   /** Operators that spread the regions; answers those that cannot be moved now. */
   scatter(regionIds: readonly RegionId[], view: ClusterView): readonly RegionId[] {
-    const { plans, unfit } = scatter(view, regionIds);
+    const { plans, unfit } = scatter(this.#withMemory(view), regionIds);
     for (const plan of plans) this.operators.add(plan, view);
     return unfit;
   }
@@ -214,7 +217,10 @@ export class Coordinator {
     }
     // One that is at its limit has found something, too.
     scheduler.isBusy = mayBegin <= 0 || begun.length > 0;
-    scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(MAX_PAUSE_MS, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
+    // Regions that came of age during a long pause would all be moved at once.
+    const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_YOUNG_MS;
+    const mostMs = awaitsRegions ? MIN_PAUSE_MS : MAX_PAUSE_MS;
+    scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
     scheduler.nextAtMs = view.nowMs + scheduler.pauseMs;
     return begun;
   }

@@ -234,7 +234,7 @@ function explainMerge({ view, operators, splits, startedAtMs }: Asked, info: Reg
   return not('waiting', why.join('; '));
 }
 
-function explainBalance({ view, operators, splits, lastSplitAtMs }: Asked, info: RegionInfo): readonly Reason[] {
+function explainBalance({ view, operators, splits, splitRunMs }: Asked, info: RegionInfo): readonly Reason[] {
   const scores = new Scores(view, operators);
   const { config, regions } = view;
   const paused = new Set(config.pausedSchedulers);
@@ -245,11 +245,11 @@ function explainBalance({ view, operators, splits, lastSplitAtMs }: Asked, info:
     ? { ...led, verdict: 'forbidden', text: 'balance-leader is paused (paused-schedulers)' }
     : config.leaderScheduleLimit === 0
       ? { ...led, verdict: 'forbidden', text: 'leader-schedule-limit is 0' }
-      : isYoung({ ...view, splits, lastSplitAtMs }, info.region.regionId)
+      : isYoung({ ...view, splits, splitRunMs }, info.region.regionId)
         ? {
             ...led,
             verdict: 'waiting',
-            text: 'its leader stays for ten seconds after a split, and up to a minute while others follow',
+            text: 'its leader stays for ten seconds after a split, or as long as that took, up to a minute',
           }
         : { ...led, verdict: 'fine', text: `is on store ${leaderStore}; leaders: ${leaders}` };
   const moved = { about: 'balance' as const };

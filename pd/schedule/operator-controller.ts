@@ -135,7 +135,7 @@ export class OperatorController {
       this.#end(operator, 'cancelled');
       return undefined;
     }
-    if (nowMs - operator.sentAtMs < config.resendMs) return undefined;
+    if (nowMs < operator.stepSinceMs || nowMs - operator.sentAtMs < config.resendMs) return undefined;
     const instruction = instructionFor(step, info);
     if (instruction === undefined) return undefined;
     if (instruction.kind === 'transfer-leader') {

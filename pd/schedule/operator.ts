@@ -17,6 +17,8 @@ export interface OperatorPlan {
   readonly steps: readonly Step[];
   /** Its leader need not move before others have. */
   readonly isPatient?: boolean;
+  /** Nothing is asked of the region before, and its time runs from then on. */
+  readonly notBeforeMs?: number;
   /** A waiting partner of a merge is only kept still. */
   readonly isPassive?: boolean;
   /** The region of the other half of a merge; both halves end together. */
@@ -48,7 +50,7 @@ export class Operator {
     this.plan = plan;
     this.weightBytes = weightOf(info);
     this.confVer = info.region.epoch.confVer;
-    this.stepSinceMs = nowMs;
+    this.stepSinceMs = Math.max(nowMs, plan.notBeforeMs ?? nowMs);
   }
 
   get step(): Step | undefined {

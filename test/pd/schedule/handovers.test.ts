@@ -54,3 +54,22 @@ test('they stay as long as the split goes on, but no longer than a minute', asyn
   await goOn(20);
   assert.ok(Math.max(...leaders(cluster)) <= 43, `${leaders(cluster)}`);
 });
+
+for (const isScattered of [false, true]) {
+  const how = isScattered ? 'are scattered' : 'are balanced';
+  test(`after a long split leaders ${how} at the pace at which their regions were made`, async () => {
+    const cluster = await start(3, 4);
+    const { world, driver, regions } = cluster;
+    const steps = 20;
+    const perStep = REGIONS / steps;
+    for (let step = 0; step < steps; step++) {
+      driver.reportBatchSplit(regions.slice(step * perStep));
+      await world.run(1000);
+    }
+    if (isScattered) await world.settle(driver.scatterRegions(regions.map(({ regionId }) => regionId)));
+    await world.run(4500);
+    const moved = REGIONS - leaders(cluster)[0]!;
+    assert.ok(moved > 0 && moved <= 6 * perStep, `${leaders(cluster)}`);
+    assert.ok(await world.run(20_000, () => Math.max(...leaders(cluster)) <= 43), `${leaders(cluster)}`);
+  });
+}
