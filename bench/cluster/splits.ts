@@ -4,7 +4,7 @@
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
-import { type Connection, createConnection } from 'mysql2/promise';
+import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster } from '../../test/support/cluster-process.ts';
 import { clusterStatus, untilReplicated } from '../../test/support/cluster-view.ts';
 
@@ -22,14 +22,19 @@ interface Times {
 }
 
 export interface SplitReport {
-  readonly before: Times;
+  /** Before or after everything, whichever has the lower p99. */
+  readonly atRest: Times;
   readonly during: Times;
+  /** From its end until the leaders of the new regions are spread over the stores. */
+  readonly balancing: Times;
   /** How long the splitting took. */
   readonly splitMs: number;
   /** Known to the placement driver in the end. */
   readonly regions: number;
 }
 
+/** Of all leaders, on the store that has the most. */
+const BALANCED_SHARE = 0.37;
 const ROWS_PER_INSERT = 500;
 /** From one key to the next: regions of less than a thousand keys are not made. */
 const STRIDE = 1000;
@@ -78,6 +83,12 @@ async function readDuring(
   return timesOf(measured);
 }
 
+async function untilLeadersAreSpread(connection: Connection): Promise<void> {
+  const share = 'SELECT MAX(LEADER_COUNT) / SUM(LEADER_COUNT) AS share FROM information_schema.tikv_store_status';
+  do await delay(1000);
+  while (Number((await connection.query<RowDataPacket[]>(share))[0][0]?.['share']) > BALANCED_SHARE);
+}
+
 export async function benchSplits({ regions, clients, rows, seconds }: SplitOptions): Promise<SplitReport> {
   const cluster = await startCluster({ stores: 3, gateways: 1, isMeasured: true });
   const connections: Connection[] = [];
@@ -95,20 +106,25 @@ export async function benchSplits({ regions, clients, rows, seconds }: SplitOpti
       definer.query(`SPLIT TABLE splits.t BETWEEN (0) AND (${rows * STRIDE}) REGIONS ${regions}`),
     );
     const splitMs = performance.now() - beganMs;
+    const balancing = await readDuring(readers, rows, () => untilLeadersAreSpread(definer));
+    const after = await readDuring(readers, rows, () => delay(seconds * 1000));
+    const atRest = before.p99Ms < after.p99Ms ? before : after;
     const status = await clusterStatus(cluster);
-    return { before, during, splitMs, regions: status.regions.length };
+    return { atRest, during, balancing, splitMs, regions: status.regions.length };
   } finally {
     for (const connection of connections) connection.destroy();
     await cluster.stop();
   }
 }
 
-export function printSplits({ before, during, splitMs, regions }: SplitReport): void {
+export function printSplits({ atRest, during, balancing, splitMs, regions }: SplitReport): void {
   const line = ({ reads, medianMs, p99Ms }: Times): string =>
     `${reads} point selects, median ${medianMs.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`;
-  console.log(`before a split ${line(before)}`);
+  console.log(`at rest ${line(atRest)}`);
   console.log(`while it splits ${line(during)}`);
+  console.log(`while leaders move ${line(balancing)}`);
+  const ratio = ({ p99Ms }: Times): string => `${(p99Ms / atRest.p99Ms).toFixed(2)}×`;
   console.log(
-    `${regions} regions after ${splitMs.toFixed(0)} ms; p99 while splitting ${(during.p99Ms / before.p99Ms).toFixed(2)}× of before`,
+    `${regions} regions after ${splitMs.toFixed(0)} ms; p99 while splitting ${ratio(during)} of that at rest, while leaders move ${ratio(balancing)}`,
   );
 }

@@ -18,7 +18,7 @@ export const SNAPSHOT_TIMEOUT_MS = 15 * 60 * 1000;
 export const SPLITS_PER_STEP = 8;
 /** How long stores rest between two steps, as a multiple of what the step took: of a region that nobody uses, and of one in use. */
 export const RESTS_PER_STEP = 2;
-export const RESTS_PER_STEP_IN_USE = 16;
+export const RESTS_PER_STEP_IN_USE = 32;
 export const MAX_SPLIT_REST_MS = 1000;
 
 /** Commands of one BatchCommands stream that are not answered yet; beyond it the stream is not read. */
