@@ -1,8 +1,8 @@
 /**
- * `npm run bench -- backup [--json] [--rows 300000] [--seconds 5] [--rounds 3]`
+ * `npm run bench -- backup [--json] [--rows 300000] [--seconds 5] [--rounds 3] [--below DIRECTORY]`
  *
  * How fast BACKUP copies into a directory, and what small requests of others wait meanwhile, beside what they wait on the
- * same server while it does nothing else.
+ * same server while it does nothing else. The copies lie below `--below`, or else on the disk of the server's data.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -40,11 +40,12 @@ export async function runBackup(argv: readonly string[]): Promise<number> {
       rows: { type: 'string', default: '300000' },
       seconds: { type: 'string', default: '5' },
       rounds: { type: 'string', default: '3' },
+      below: { type: 'string', default: tmpdir() },
     },
   });
   const [seconds, rounds] = [Number(flags.seconds), Number(flags.rounds)];
   const server = await startServer({ isMeasured: true });
-  const target = await mkdtemp(join(tmpdir(), 'shoal-bench-backup-'));
+  const target = await mkdtemp(join(flags.below, 'shoal-bench-backup-'));
   try {
     const address = { host: server.host, port: server.sqlPort };
     const options = { ...address, user: 'root', multipleStatements: true, flags: ['+LOCAL_FILES'] };

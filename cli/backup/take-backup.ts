@@ -3,16 +3,7 @@
  * the same timestamp, as long as that can still be read.
  */
 
-import {
-  type Clock,
-  type KeyRange,
-  MIN_KEY,
-  pause,
-  physicalMsOf,
-  type Timers,
-  type Ts,
-  untilNextTurn,
-} from '../../base/index.ts';
+import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { type BinaryLog, binlogStartKey, decodeBinlogStart } from '../../sql/index.ts';
 import {
@@ -24,6 +15,7 @@ import {
 } from '../../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
+import { GivingWay } from './giving-way.ts';
 import {
   type CopiedFile,
   type CopyPlan,
@@ -73,6 +65,8 @@ export interface CopyOptions {
   readonly concurrency: number;
   readonly maxBytesPerSecond: number;
   checkInterrupted(): void;
+  /** Whether a short statement of a client is under way. */
+  areOthersServed(): boolean;
   /** `share` of the whole, as far as its size is known. */
   progress(bytes: number, share: number): void;
 }
@@ -177,6 +171,7 @@ class Copying {
   readonly #snapshot: Snapshot;
   readonly #sinceMs: number;
   readonly #workers = new SideBySide();
+  readonly #way: GivingWay;
   #heldMs: number;
   #bytes = 0;
   #done = 0;
@@ -197,6 +192,7 @@ class Copying {
     this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
     this.#sinceMs = source.clock.monotonicMs();
     this.#heldMs = this.#sinceMs;
+    this.#way = new GivingWay(source.timers, options.areOthersServed);
   }
 
   async run(): Promise<readonly CopiedFile[]> {
@@ -293,6 +289,6 @@ class Copying {
       await garbage.hold(this.#snapshot.ts);
     }
     const aheadMs = (this.#bytes / maxBytesPerSecond) * 1000 - (nowMs - this.#sinceMs);
-    await (aheadMs >= 1 ? pause(timers, aheadMs) : untilNextTurn(timers));
+    await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#way.turn());
   }
 }
