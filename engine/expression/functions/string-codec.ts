@@ -10,7 +10,7 @@ import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultRequest } from '../definition.ts';
-import { reportDataError } from '../diagnostics.ts';
+import { reportDataError, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { printExpression } from '../print.ts';
@@ -88,17 +88,23 @@ const unhex = scalar({
   },
 });
 
+/** With a line break behind every 76 characters. */
+function base64Length(bytes: number): number {
+  const characters = Math.ceil(bytes / 3) * 4;
+  return characters + Math.floor(Math.max(characters - 1, 0) / 76);
+}
+
 const toBase64 = scalar({
   name: 'to_base64',
   args: ['bytes'],
-  result: ({ originals, options }) => {
-    const characters = Math.ceil(byteLength(originals[0]!.type) / 3) * 4;
-    return stringType(characters + Math.floor(Math.max(characters - 1, 0) / 76), options.collationConnection);
-  },
-  evaluate: (_context, bytes) =>
-    Buffer.from(bytes)
+  result: ({ originals, options }) =>
+    stringType(base64Length(byteLength(originals[0]!.type)), options.collationConnection),
+  evaluate: (context, bytes) => {
+    if (base64Length(bytes.length) > context.maxAllowedPacket) return tooLongForPacket(context, 'to_base64');
+    return Buffer.from(bytes)
       .toString('base64')
-      .replace(/.{76}(?=.)/g, '$&\n'),
+      .replace(/.{76}(?=.)/g, '$&\n');
+  },
 });
 
 const fromBase64 = scalar({
