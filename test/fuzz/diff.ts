@@ -153,9 +153,11 @@ export class Differ {
   ): Promise<Difference | undefined> {
     const text = print(sql);
     if (changed === undefined) {
-      const answers = await this.#everywhere(text);
+      const { ours, theirs } = this.#servers;
+      const answers = await askAll([ours, ...theirs.slice(0, 1)], text);
       if (answers[1]?.error !== undefined) this.progress.errors++;
-      return differenceToAll(answers, isOrdered);
+      if (differenceToAll(answers, isOrdered) === undefined) return undefined;
+      return differenceToAll([...answers, ...(await askAll(theirs.slice(1), text))], isOrdered);
     }
     await this.#everywhere('START TRANSACTION');
     const answers = await this.#everywhere(text);
@@ -166,8 +168,12 @@ export class Differ {
   }
 
   #everywhere(sql: string): Promise<Answer[]> {
-    return Promise.all([this.#servers.ours, ...this.#servers.theirs].map((server) => server.ask(sql)));
+    return askAll([this.#servers.ours, ...this.#servers.theirs], sql);
   }
+}
+
+function askAll(servers: readonly Server[], sql: string): Promise<Answer[]> {
+  return Promise.all(servers.map((server) => server.ask(sql)));
 }
 
 const NOTHING: Answer = { columns: [], rows: [], warnings: [] };
