@@ -155,6 +155,7 @@ export {
   withNullable,
   yearType,
 } from './expression/result-types.ts';
+export { takeCodePoints } from './expression/text/code-points.ts';
 export { aggregateTypes, castToAggregated, withAllDigits } from './expression/type-aggregation.ts';
 export {
   type Frame,

@@ -10,7 +10,6 @@ import {
   type Datum,
   type FieldType,
   type Handle,
-  handleLayoutOf,
   type IndexCodec,
   type IndexEntry,
   type IndexInfo,
@@ -18,6 +17,7 @@ import {
   sqlErrors,
   type TableInfo,
   type TimeZone,
+  takeCodePoints,
   textFunction,
 } from '../../engine/index.ts';
 import { type Transaction, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
@@ -429,19 +429,17 @@ export class TableWriter {
   /** 1062 for a key of `row`; undefined: its record key. */
   dupEntry(row: StoredRow, index: IndexCodec | undefined): SqlError {
     const { table } = this;
-    if (index === undefined) {
-      return sqlErrors.dupEntry(this.#keyText(row, handleLayoutOf(table).columnOffsets), `${table.name}.PRIMARY`);
-    }
-    const offsets = index.index.columns.map((part) => part.columnOffset);
-    return sqlErrors.dupEntry(this.#keyText(row, offsets), `${table.name}.${index.index.name}`);
+    const key = index?.index ?? table.indexes.find(({ primary }) => primary);
+    return sqlErrors.dupEntry(this.#keyText(row, key?.columns ?? []), `${table.name}.${key?.name ?? 'PRIMARY'}`);
   }
 
-  #keyText(row: StoredRow, offsets: readonly number[]): string {
-    return offsets
-      .map((offset) => {
-        const value = row.values[offset] ?? null;
-        const type = this.table.columns[offset]?.type as FieldType;
-        return value === null ? 'NULL' : textFunction(type)(value);
+  #keyText(row: StoredRow, parts: IndexInfo['columns']): string {
+    return parts
+      .map(({ columnOffset, prefixLength }) => {
+        const value = row.values[columnOffset] ?? null;
+        if (value === null) return 'NULL';
+        const text = textFunction(this.table.columns[columnOffset]?.type as FieldType)(value);
+        return prefixLength < 0 ? text : takeCodePoints(text, prefixLength);
       })
       .join('-');
   }
