@@ -18,7 +18,7 @@ import {
 import type * as ddl from '../../parser/index.ts';
 import { withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import { checkedCollation, collationForCharset } from '../planner/column-type.ts';
-import { type BuiltColumn, buildColumn, checkName, defaultValue } from './column-definition.ts';
+import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';
 import { columnCollation, type DefinitionContext } from './definition-context.ts';
@@ -173,6 +173,8 @@ function changeColumn(
     case 'set-default': {
       const column = namedNow(draft, action.column.name);
       if (column.generated !== undefined) throw sqlErrors.wrongUsage('DEFAULT', 'generated column');
+      if (action.value.kind === 'null' && !action.parenthesised && takesNoConstant(column.type))
+        throw sqlErrors.blobCantHaveDefault(column.name);
       const value = defaultValue(context, column.name, column.type, action.value, action.parenthesised);
       draft.replace({ ...column, default: value });
       return undefined;

@@ -176,12 +176,11 @@ export function defaultValue(
   if (value.kind === 'call' && value.name === 'now' && !parenthesised) return nowDefault(name, type, value);
   // Without parentheses MySQL takes constants only; CURRENT_DATE and its like must not be fixed to the day of the definition.
   if (parenthesised || value.kind === 'call') return { kind: 'expression', text: `(${expressionText(value)})` };
-  const isBlob = ['tinytext', 'text', 'mediumtext', 'longtext', 'tinyblob', 'blob', 'mediumblob', 'longblob', 'json'];
   if (value.kind === 'null') {
     if (!type.nullable) throw sqlErrors.invalidDefault(name);
     return { kind: 'value', value: null };
   }
-  if (isBlob.includes(type.name)) {
+  if (takesNoConstant(type)) {
     const error = sqlErrors.blobCantHaveDefault(name);
     const isEmpty = value.kind === 'string' && value.value === '';
     if (!isEmpty || context.statement.evaluation.sqlMode.strict) throw error;
@@ -199,6 +198,11 @@ export function defaultValue(
     if (error instanceof SqlError) throw sqlErrors.invalidDefault(name);
     throw error;
   }
+}
+
+/** TEXT, BLOB and JSON have expressions for defaults, or none. */
+export function takesNoConstant({ name }: FieldType): boolean {
+  return name === 'json' || name.endsWith('text') || name.endsWith('blob');
 }
 
 /** A default has to fit its column in any mode; zeros in dates are left to that, and what a TIMESTAMP makes zero. */

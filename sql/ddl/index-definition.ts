@@ -136,7 +136,7 @@ function checkSpatialColumn({ declaredType, type }: ColumnInfo): void {
   if (type.nullable) throw sqlErrors.spatialCantHaveNull();
 }
 
-function isLongString({ type }: ColumnInfo): boolean {
+export function isLongString({ type }: ColumnInfo): boolean {
   const isString = type.class === 'string' || type.class === 'bytes';
   return isString && !['char', 'varchar', 'binary', 'varbinary'].includes(type.name);
 }

@@ -60,13 +60,23 @@ export function rowMapping(
   return { map, lastAutomatic: () => numbering.last };
 }
 
-/** Unlike in an INSERT, values go by their text into JSON, and a FLOAT does into a column of texts. */
+/** Unlike in an INSERT, where a number is the place of a member, a DOUBLE gives up digits, and JSON needs a CAST. */
+function goesByText(from: FieldType, to: FieldType): boolean {
+  switch (to.class) {
+    case 'json':
+      return !['json', 'string', 'bytes'].includes(from.class);
+    case 'string':
+      return from.class === 'real';
+    case 'enum':
+    case 'set':
+      return ['int', 'decimal', 'real'].includes(from.class) && from.name !== 'bit';
+    default:
+      return false;
+  }
+}
+
 function assignerOf(from: FieldType, column: ColumnInfo): ReturnType<typeof columnAssigner> {
-  const isByText =
-    column.type.class === 'json'
-      ? !['json', 'string', 'bytes'].includes(from.class)
-      : column.type.class === 'string' && from.name === 'float';
-  if (!isByText) return columnAssigner(from, column);
+  if (!goesByText(from, column.type)) return columnAssigner(from, column);
   const text = textFunction(from);
   const assign = columnAssigner(fieldTypes.longtext(defaultCollation), column);
   return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);

@@ -165,7 +165,7 @@ export function ownPart(column: ColumnInfo): ddl.KeyPart {
 
 /**
  * MySQL's order: the primary key, unique keys without NULL columns, other unique keys, the rest, full-text ones. Of like
- * unique keys those over prefixes are last.
+ * unique keys those over prefixes are last, and of keys that are alike even so those over virtual columns.
  */
 export function sortIndexes(indexes: readonly IndexInfo[], columns: readonly ColumnInfo[]): IndexInfo[] {
   const rank = (index: IndexInfo): number => {
@@ -175,7 +175,9 @@ export function sortIndexes(indexes: readonly IndexInfo[], columns: readonly Col
     const mayBeNull = index.columns.some((part) => columns[part.columnOffset]?.type.nullable === true);
     return (mayBeNull ? 3 : 1) + (hasPrefix(index) ? 1 : 0);
   };
-  return indexes.toSorted((left, right) => rank(left) - rank(right));
+  const virtual = (index: IndexInfo): number =>
+    Number(index.columns.some((part) => columns[part.columnOffset]?.generated?.stored === false));
+  return indexes.toSorted((left, right) => rank(left) - rank(right) || virtual(left) - virtual(right));
 }
 
 function hasPrefix({ columns }: IndexInfo): boolean {

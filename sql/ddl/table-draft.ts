@@ -7,7 +7,7 @@ import type { IndexId } from '../../base/index.ts';
 import type { CheckInfo, ColumnInfo, ForeignKeyInfo, IndexInfo, TableInfo } from '../../engine/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { ColumnPosition } from '../../parser/index.ts';
-import type { IndexRequest } from './index-definition.ts';
+import { type IndexRequest, isLongString } from './index-definition.ts';
 import { handleKind, sortIndexes } from './table-definition.ts';
 
 interface DraftPart {
@@ -114,10 +114,11 @@ export class TableDraft {
   settleIndexParts(): void {
     this.indexes = this.indexes.flatMap((index) => {
       const parts = index.parts.flatMap((part): DraftPart[] => {
-        if (this.has(part.columnId)) return [part];
+        const column = this.columns.find(({ id }) => id === part.columnId);
+        if (column !== undefined) return [withFittingPrefix(part, column)];
         const old = this.before.columns.find(({ id }) => id === part.columnId);
         const heir = old && this.find(old.name);
-        return heir === undefined ? [] : [{ ...part, columnId: heir.id }];
+        return heir === undefined ? [] : [withFittingPrefix({ ...part, columnId: heir.id }, heir)];
       });
       if (parts.every((part, i) => part === index.parts[i]) && parts.length === index.parts.length) return [index];
       return parts.length === 0 ? [] : [{ info: { ...index.info, id: this.takeIndexId() }, parts }];
@@ -202,4 +203,12 @@ function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[]
     prefixLength,
     descending,
   }));
+}
+
+/** A column that is no text any more, or shorter than the prefix, is in the key as a whole. */
+function withFittingPrefix(part: DraftPart, column: ColumnInfo): DraftPart {
+  const { type } = column;
+  const isString = type.class === 'string' || type.class === 'bytes';
+  const fits = part.prefixLength < 0 || isLongString(column) || (isString && part.prefixLength <= type.length);
+  return fits ? part : { ...part, prefixLength: -1 };
 }
