@@ -299,7 +299,21 @@ const EXPLAINED: readonly Explained[] = [
   {
     reason: 'of two faults in one ALTER TABLE either may be told',
     holds: (sql, { aspect, ours, theirs }) =>
-      aspect === 'error' && SEVERAL_ALTERATIONS.test(sql) && ![ours, theirs].includes('no error'),
+      aspect === 'error' &&
+      ![ours, theirs].includes('no error') &&
+      (SEVERAL_ALTERATIONS.test(sql) || (/^ALTER .* CHANGE /.test(sql) && theirs.startsWith('3959 '))),
+  },
+  {
+    reason: 'so may either of two rows with the same key, and either of two such keys',
+    holds: (sql, { ours, theirs }) =>
+      sql.startsWith('ALTER') &&
+      ours.startsWith('1062 ') &&
+      ours.replace(/'.*' for/s, '') === theirs.replace(/'.*' for/s, ''),
+  },
+  {
+    reason: 'a text that is no number is an invalid default of a DECIMAL, too; MySQL calls it an incorrect value',
+    holds: (sql, { ours, theirs }) =>
+      / SET DEFAULT /.test(sql) && ours.startsWith('1067 ') && theirs.startsWith('1366 Incorrect decimal'),
   },
   {
     reason: 'a generated column that is not stored may become an ordinary one',
@@ -321,6 +335,11 @@ const EXPLAINED: readonly Explained[] = [
   {
     reason: 'only texts have prefixes in keys; MySQL takes one that is as long as the bytes of a number or date',
     holds: (sql, { ours }) => ours.startsWith('1089 ') && /KEY \w+ \(.*\(2\)/.test(sql),
+  },
+  {
+    reason: 'a TIME becomes the present YEAR, as in an INSERT; the ALTER TABLE of MySQL reads it as a number',
+    holds: (sql, _difference, tables) =>
+      new RegExp(`\`${/^ALTER .*(?:MODIFY|CHANGE) (\w+) (?:\w+ )?YEAR/.exec(sql)?.[1]}\` time\\b`).test(tables),
   },
 ];
 
