@@ -44,8 +44,11 @@ test('point reads stay fast while their region becomes four hundred', async () =
   times = [];
   const leader = await stores.leaderAt(rowKey(0));
   const keys = Array.from({ length: ROWS - 1 }, (_, i) => regionKeyOf(keyOf(rowKey(i + 1))));
-  const split = (region: Region, some: readonly Key[]): Promise<readonly Region[]> =>
-    leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
+  const split = async (region: Region, some: readonly Key[]): Promise<readonly Region[]> => {
+    const made = await leader.split(some.map((splitKey) => ({ splitKey, ...cluster.splitIds(region) })));
+    await stores.pd.reportBatchSplit(made);
+    return made;
+  };
   const { clock, timers } = cluster.node(leader.peer.storeId).machine;
   const parts = splitInSteps(leader.region, keys, split, { clock, timers, requests: () => leader.requests });
   assert.equal((await world.settle(parts)).length, ROWS);
