@@ -3,6 +3,7 @@
 import { type ColumnInfo, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { OutputColumn } from '../planner/block.ts';
+import { takesNoConstant } from './column-definition.ts';
 
 /** The column with what else its source says; the value of an expression that is never NULL has a zero for default. */
 export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { origin }: OutputColumn): ColumnInfo {
@@ -26,10 +27,6 @@ export function storedType({ origin, column, isExtreme = false }: OutputColumn):
 }
 
 function zeroDefault(type: FieldType): ColumnInfo['default'] {
-  const hasNone = type.nullable || type.class === 'datetime' || isUnlimited(type);
+  const hasNone = type.nullable || type.class === 'datetime' || takesNoConstant(type);
   return hasNone ? { kind: 'none' } : { kind: 'value', value: implicitDefault(type) };
-}
-
-function isUnlimited({ name }: FieldType): boolean {
-  return name === 'json' || name.endsWith('text') || name.endsWith('blob');
 }

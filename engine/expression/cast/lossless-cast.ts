@@ -1,6 +1,7 @@
 /** A text that has to go into the character set of another one with all of its characters: error 3854 where it cannot. */
 
 import type { Collation } from '../../charset/collation.ts';
+import { shownBytes } from '../../charset/valid-prefix.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Expression } from '../expression.ts';
 import { isTextual } from '../functions/type-groups.ts';
@@ -8,8 +9,6 @@ import { castDefinition, converter } from './cast.ts';
 import { castToText } from './implicit-cast.ts';
 
 const NAME = 'to charset';
-/** What a message shows of a text. */
-const SHOWN_BYTES = 6;
 
 export function castToTextWhole(expression: Expression, collation: Collation): Expression {
   const cast = castToText(expression, collation);
@@ -22,22 +21,15 @@ export function castToTextWhole(expression: Expression, collation: Collation): E
   return cannotFail ? cast : { kind: 'call', name: NAME, args: [expression], type: cast.type };
 }
 
-function shown(bytes: Uint8Array): string {
-  const parts = Array.from(bytes.subarray(0, SHOWN_BYTES), (byte) =>
-    byte >= 0x20 && byte < 0x7f ? String.fromCharCode(byte) : `\\x${byte.toString(16).toUpperCase().padStart(2, '0')}`,
-  );
-  return parts.join('') + (bytes.length > SHOWN_BYTES ? '...' : '');
-}
-
 export const losslessCastFunction = castDefinition(NAME, (call) => {
   const source = call.args[0]!;
   const convert = converter(source, call.type);
   const [from, to] = [source.type.charset, call.type.charset];
   return (context, value) => {
     if (value instanceof Uint8Array && to.decode(value) === undefined)
-      throw sqlErrors.cannotConvertString(shown(value), from.name, to.name);
+      throw sqlErrors.cannotConvertString(shownBytes(value), from.name, to.name);
     const text = convert(context, value) as string | null;
     if (text === null || to.canEncode(text)) return text;
-    throw sqlErrors.cannotConvertString(shown(from.encode(text)), from.name, to.name);
+    throw sqlErrors.cannotConvertString(shownBytes(from.encode(text)), from.name, to.name);
   };
 });
