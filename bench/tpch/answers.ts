@@ -10,7 +10,7 @@ const TOLERANCE = 1e-9;
 
 /** An answer that can be compared: `usual`, unless it has quotients, which MySQL rounds to too few digits for that. */
 export function comparable(query: number, sql: string, side: Side, usual: Measured): Measured | Promise<Measured> {
-  return usual.failure === undefined && query in QUOTIENTS ? side.askPrecisely(sql) : usual;
+  return usual.failure === undefined && query in QUOTIENTS ? (side.askPrecisely?.(sql) ?? usual) : usual;
 }
 
 /** The rows may come in any order: the queries leave that of some open. */

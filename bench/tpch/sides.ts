@@ -21,8 +21,8 @@ export interface Measured {
 
 export interface Side {
   ask(sql: string): Promise<Measured>;
-  /** With quotients of at least twelve digits behind the point. */
-  askPrecisely(sql: string): Promise<Measured>;
+  /** With quotients of at least twelve digits behind the point; missing where they always have that many. */
+  askPrecisely?(sql: string): Promise<Measured>;
   close(): Promise<void>;
 }
 
@@ -111,7 +111,8 @@ export async function openDuckDb(sizes: Sizes, place = process.cwd()): Promise<S
     const { user, system } = process.cpuUsage();
     return user + system;
   };
-  const ask = (sql: string): Promise<Measured> =>
-    measured(cpu, async () => (await connection.runAndReadAll(sql)).getRows());
-  return { ask, askPrecisely: ask, close: async () => connection.closeSync() };
+  return {
+    ask: (sql) => measured(cpu, async () => (await connection.runAndReadAll(sql)).getRows()),
+    close: async () => connection.closeSync(),
+  };
 }
