@@ -22,18 +22,18 @@ interface Times {
 }
 
 export interface SplitReport {
-  /** Before or after everything, whichever has the lower p99. */
-  readonly atRest: Times;
+  readonly before: Times;
   readonly during: Times;
   /** From its end until the leaders of the new regions are spread over the stores. */
   readonly balancing: Times;
+  readonly after: Times;
   /** How long the splitting took. */
   readonly splitMs: number;
   /** Known to the placement driver in the end. */
   readonly regions: number;
 }
 
-/** Of all leaders, on the store that has the most. */
+/** Of all leaders, on the store that has the most; of a few regions it may have one more than the others. */
 const BALANCED_SHARE = 0.37;
 const ROWS_PER_INSERT = 500;
 /** From one key to the next: regions of less than a thousand keys are not made. */
@@ -84,9 +84,10 @@ async function readDuring(
 }
 
 async function untilLeadersAreSpread(connection: Connection): Promise<void> {
-  const share = 'SELECT MAX(LEADER_COUNT) / SUM(LEADER_COUNT) AS share FROM information_schema.tikv_store_status';
+  const excess = `SELECT MAX(LEADER_COUNT) - GREATEST(${BALANCED_SHARE} * SUM(LEADER_COUNT), MIN(LEADER_COUNT) + 1) AS excess
+    FROM information_schema.tikv_store_status`;
   do await delay(1000);
-  while (Number((await connection.query<RowDataPacket[]>(share))[0][0]?.['share']) > BALANCED_SHARE);
+  while (Number((await connection.query<RowDataPacket[]>(excess))[0][0]?.['excess']) > 0);
 }
 
 export async function benchSplits({ regions, clients, rows, seconds }: SplitOptions): Promise<SplitReport> {
@@ -108,16 +109,16 @@ export async function benchSplits({ regions, clients, rows, seconds }: SplitOpti
     const splitMs = performance.now() - beganMs;
     const balancing = await readDuring(readers, rows, () => untilLeadersAreSpread(definer));
     const after = await readDuring(readers, rows, () => delay(seconds * 1000));
-    const atRest = before.p99Ms < after.p99Ms ? before : after;
     const status = await clusterStatus(cluster);
-    return { atRest, during, balancing, splitMs, regions: status.regions.length };
+    return { before, during, balancing, after, splitMs, regions: status.regions.length };
   } finally {
     for (const connection of connections) connection.destroy();
     await cluster.stop();
   }
 }
 
-export function printSplits({ atRest, during, balancing, splitMs, regions }: SplitReport): void {
+export function printSplits({ before, during, balancing, after, splitMs, regions }: SplitReport): void {
+  const atRest = before.p99Ms < after.p99Ms ? before : after;
   const line = ({ reads, medianMs, p99Ms }: Times): string =>
     `${reads} point selects, median ${medianMs.toFixed(2)} ms, p99 ${p99Ms.toFixed(2)} ms`;
   console.log(`at rest ${line(atRest)}`);
