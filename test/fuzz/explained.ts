@@ -304,7 +304,7 @@ const EXPLAINED: readonly Explained[] = [
       (SEVERAL_ALTERATIONS.test(sql) || (/^ALTER .* CHANGE /.test(sql) && theirs.startsWith('3959 '))),
   },
   {
-    reason: 'so may either of two rows with the same key, and either of two such keys',
+    reason: 'so may any of the values that stand twice in a new unique key',
     holds: (sql, { ours, theirs }) =>
       sql.startsWith('ALTER') &&
       ours.startsWith('1062 ') &&
