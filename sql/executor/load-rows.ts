@@ -12,8 +12,9 @@ import type { StatementContext, StatementOutcome } from '../statement/statement-
 import type { RisingKeys } from '../table/rising-keys.ts';
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
-import { locksOf } from './execution-context.ts';
-import { type CompiledInitialSubquery, compileInitial, openWriting } from './initial-subqueries.ts';
+import { forgetSpools } from './compile-plan.ts';
+import { type ExecutionContext, locksOf } from './execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, evaluateInitial, openWriting } from './initial-subqueries.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
 import { okOutcome } from './write-outcome.ts';
 
@@ -61,15 +62,26 @@ export class LoadPlan {
   }
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial);
+    const { initial, repeatsInitial } = this.#bound;
+    const opened = openWriting(statement, initial.slotCount, repeatsInitial ? [] : this.#initial);
     return chain(opened, (context) => {
       const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
       const run = this.#inserter.begin(session, batch.totals.records);
-      return chain(this.#inserter.insert(run, this.#feedOf(batch)), () =>
+      const feed = this.#feedOf(batch);
+      return chain(repeatsInitial ? this.#insertEach(run, feed, context) : this.#inserter.insert(run, feed), () =>
         chain(run.ids.finish(), (lastInsertId) => this.#finish(run, batch, lastInsertId)),
       );
     });
+  }
+
+  async #insertEach(run: InsertRun, feed: RowFeed, context: ExecutionContext): Promise<void> {
+    for (let at = 0; at < feed.count; at++) {
+      const fields = feed.input(at);
+      await evaluateInitial(this.#initial, context);
+      await forgetSpools(context, [...context.spools.keys()]);
+      await this.#inserter.insert(run, { count: 1, items: feed.items, input: () => fields });
+    }
   }
 
   /** A missing field reaches its AssignedValue as undefined. */

@@ -58,6 +58,8 @@ export interface BoundInsert {
   readonly partitions: readonly number[] | undefined;
   /** For the initial subqueries of the row expressions. */
   readonly initial: PreparedPlan;
+  /** LOAD DATA … SET: they run again for every row, as they may read its variables or call stored functions. */
+  readonly repeatsInitial?: boolean;
   readonly context: BindContext;
 }
 
@@ -217,6 +219,9 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     viewChecks: target.viewChecks,
     partitions: target.partitions,
     initial: planLogical(oneRow, context),
+    repeatsInitial: context.initialSubqueries.some(
+      ({ plan }) => given.length < node.columns.length || plan.kind === 'stored-call',
+    ),
     context,
   };
 }

@@ -134,3 +134,23 @@ test('a list of variables alone leaves every column to SET and its default', asy
     [12, 'Y', 7],
   ]);
 });
+
+test('subqueries and stored functions of SET are asked for every row', async () => {
+  await connection.query('CREATE TABLE cities (id INT PRIMARY KEY, name VARCHAR(9))');
+  await connection.query("INSERT INTO cities VALUES (1, 'Oslo'), (2, 'Lima')");
+  await connection.query('CREATE TABLE people (id INT, city INT, twice INT, turn INT)');
+  await connection.query('CREATE FUNCTION twice(n INT) RETURNS INT DETERMINISTIC RETURN 2 * n');
+  await connection.query('CREATE FUNCTION turn() RETURNS INT NO SQL RETURN @turn := IFNULL(@turn, 0) + 1');
+  await load(
+    'INTO TABLE people (@id, @city) SET id = @id, city = (SELECT id FROM cities WHERE name = @city), twice = twice(@id)',
+    '1\tLima\n2\tOslo\n3\tRome\n',
+  );
+  await load('INTO TABLE people (id) SET turn = turn()', '4\n5\n');
+  assert.deepEqual(await rows('SELECT * FROM people ORDER BY id'), [
+    [1, 2, 2, null],
+    [2, 1, 4, null],
+    [3, null, 6, null],
+    [4, null, null, 1],
+    [5, null, null, 2],
+  ]);
+});
