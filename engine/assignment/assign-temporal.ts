@@ -174,7 +174,8 @@ function fitDateTime(value: DateTime, to: FieldType, text: () => string, site: S
 
 function fitTimestamp(value: DateTime, text: () => string, site: Site): Datum {
   if (value.isZero) return value;
-  const utc = value.hasZeroPart ? 0 : timestampToUtc(value, site.context.timeZone).toEpochMicros();
+  const isMoment = !value.hasZeroPart && dateFollowsRules(value, LENIENT_DATES);
+  const utc = !isMoment ? 0 : timestampToUtc(value, site.context.timeZone).toEpochMicros();
   if (utc >= MIN_TIMESTAMP && utc <= MAX_TIMESTAMP) return value;
   reportFault('out of range', text(), site);
   return DateTime.zero;

@@ -3,7 +3,7 @@
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { castNode, castTo, fractionOf, jsonText } from '../cast/implicit-cast.ts';
+import { castNode, castTo, castToText, fractionOf, jsonText } from '../cast/implicit-cast.ts';
 import { dateOrText } from '../cast/operand-cast.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
@@ -109,12 +109,17 @@ const nullIf = control({
   name: 'nullif',
   minArgs: 2,
   maxArgs: 2,
-  resolve: ([value, other], options) => ({
-    kind: 'call',
-    name: 'nullif',
-    args: [value!, compareExpressions('=', value!, other!, options)],
-    type: withNullable(value!.type, true),
-  }),
+  resolve: ([value, other], options) => {
+    // NULLIF(?, ''): a marker is a text beside one, also where a date is bound to it.
+    const isBoundDate = value!.kind === 'parameter' && value!.origin === 'marker' && value!.type.class === 'datetime';
+    const compared = isBoundDate && other!.type.class === 'string' ? castToText(value!, other!.type.collation) : value!;
+    return {
+      kind: 'call',
+      name: 'nullif',
+      args: [value!, compareExpressions('=', compared, other!, options)],
+      type: withNullable(value!.type, true),
+    };
+  },
   row: (_call, args) => {
     const [value, equal] = args as [CompiledNode, CompiledNode];
     return (row, context) => (equal.row(row, context) === 1 ? null : value.row(row, context));
