@@ -7,6 +7,8 @@ import { makePasswordKey, makeServerCertificate, type TlsCredentials } from '../
 
 const KEY_FILE = 'server-key.pem';
 const CERTIFICATE_FILE = 'server-cert.pem';
+/** Put there by whoever wants clients to show certificates. */
+const AUTHORITY_FILE = 'ca.pem';
 const PASSWORD_KEY_FILE = 'private_key.pem';
 const PUBLIC_PASSWORD_KEY_FILE = 'public_key.pem';
 
@@ -20,6 +22,16 @@ function belongTogether(key: string, certificate: string): boolean {
     return new X509Certificate(certificate).checkPrivateKey(createPrivateKey(key));
   } catch {
     return false;
+  }
+}
+
+async function authorityIn(disk: Disk, path: string): Promise<string | undefined> {
+  const authority = await readText(disk, path);
+  try {
+    if (authority !== undefined) new X509Certificate(authority);
+    return authority;
+  } catch {
+    throw new ConfigError(`${path} is no certificate in PEM; without it clients are not asked for theirs`);
   }
 }
 
@@ -43,8 +55,9 @@ export async function certificateIn(
   const keyPath = join(directory, KEY_FILE);
   const certificatePath = join(directory, CERTIFICATE_FILE);
   const [key, certificate] = await Promise.all([readText(disk, keyPath), readText(disk, certificatePath)]);
+  const authority = await authorityIn(disk, join(directory, AUTHORITY_FILE));
   if (key !== undefined && certificate !== undefined) {
-    if (belongTogether(key, certificate)) return async () => ({ key, certificate });
+    if (belongTogether(key, certificate)) return async () => ({ key, certificate, authority });
     throw new ConfigError(`${keyPath} and ${certificatePath} are damaged; without them a start makes new ones`);
   }
   let making: Promise<TlsCredentials> | undefined;
@@ -54,7 +67,7 @@ export async function certificateIn(
       const made = await makeServerCertificate(clock.nowMs());
       await disk.replaceFile(keyPath, Buffer.from(made.key));
       await disk.replaceFile(certificatePath, Buffer.from(made.certificate));
-      return made;
+      return { ...made, authority };
     } catch (error) {
       making = undefined;
       throw error;

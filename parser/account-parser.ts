@@ -221,22 +221,26 @@ export abstract class AccountParser extends DdlParser {
 
   #passwordOption(): string {
     const first = this.index;
-    if (this.accept('PASSWORD')) {
-      const word = this.expectOneOf('EXPIRE', 'HISTORY', 'REUSE', 'REQUIRE');
-      if (word === 'REUSE') this.expect('INTERVAL');
-      else if (word === 'REQUIRE') this.expect('CURRENT');
-      if (this.accept('INTERVAL')) {
-        this.integer();
-        this.expect('DAY');
-      } else if (this.type === TOKEN.integer) {
-        this.integer();
-        this.accept('DAY');
-      } else this.acceptOneOf('DEFAULT', 'NEVER', 'OPTIONAL');
-    } else {
-      this.expectOneOf('FAILED_LOGIN_ATTEMPTS', 'PASSWORD_LOCK_TIME');
+    if (this.accept('PASSWORD')) this.#passwordRule();
+    else if (this.accept('FAILED_LOGIN_ATTEMPTS')) this.integer();
+    else {
+      this.expect('PASSWORD_LOCK_TIME');
       if (!this.accept('UNBOUNDED')) this.integer();
     }
     return this.wordsFrom(first);
+  }
+
+  #passwordRule(): void {
+    const word = this.expectOneOf('EXPIRE', 'HISTORY', 'REUSE', 'REQUIRE');
+    if (word === 'REUSE') this.expect('INTERVAL');
+    else if (word === 'REQUIRE') this.expect('CURRENT');
+    if (this.accept('DEFAULT')) return;
+    if (word === 'HISTORY') this.integer();
+    else if (word === 'REQUIRE') this.accept('OPTIONAL');
+    else if (word === 'REUSE' || this.accept('INTERVAL')) {
+      this.integer();
+      this.expect('DAY');
+    } else this.accept('NEVER');
   }
 
   /** RENAME USER, the cursor behind USER. */

@@ -4,6 +4,7 @@
  * (`%-.64s`) are cut here too.
  */
 
+import { accountErrors } from './account-errors.ts';
 import { definitionErrors } from './definition-errors.ts';
 import { fileErrors } from './file-errors.ts';
 import { foreignKeyErrors } from './foreign-key-errors.ts';
@@ -31,6 +32,7 @@ export const sqlErrors = {
   ...partitionErrors,
   ...placementErrors,
   ...programErrors,
+  ...accountErrors,
   ...resourceErrors,
   canNotCreateTable: (table: string, errno: number, reason: string) =>
     error(1005, 'HY000', `Can't create table '${table}' (errno: ${errno} - ${reason})`),

@@ -1,9 +1,12 @@
 /** Accounts and grants as tables: information_schema.*_PRIVILEGES and the grant tables of the mysql schema. */
 
+import { Json } from '../../engine/index.ts';
+import { metadataOf, userAttributes } from '../privilege/account-options.ts';
 import { type Account, accountName, type Grant, splitAccountName } from '../privilege/account-store.ts';
 import { allPrivilegesAt, routineOf } from '../privilege/grants.ts';
 import { GLOBAL_PRIVILEGES } from '../privilege/privilege-names.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
+import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const CATALOG = 'def';
@@ -144,8 +147,13 @@ export const privilegeRows: RowProviders = {
     }
   },
   *user_attributes(context) {
-    for (const { user, host, comment } of knownAccounts(context)) {
-      yield { USER: user, HOST: host, ATTRIBUTE: comment === undefined ? null : JSON.stringify({ comment }) };
+    for (const account of knownAccounts(context)) {
+      const metadata = metadataOf(account);
+      yield {
+        USER: account.user,
+        HOST: account.host,
+        ATTRIBUTE: metadata === undefined ? null : new Json(metadata).toString(),
+      };
     }
   },
 };
@@ -171,24 +179,51 @@ function privilegeFlags(grant: Grant | undefined): Record<string, string> {
   return flags;
 }
 
-function userRow(account: Account): VirtualRow {
+function tlsColumns({ requireTls, certificate }: Account): VirtualRow {
+  if (!requireTls || certificate === undefined) return { ssl_type: requireTls ? 'ANY' : '' };
+  const { cipher = '', issuer = '', subject = '' } = certificate;
+  return {
+    ssl_type: Object.keys(certificate).length === 0 ? 'X509' : 'SPECIFIED',
+    ssl_cipher: Buffer.from(cipher),
+    x509_issuer: Buffer.from(issuer),
+    x509_subject: Buffer.from(subject),
+  };
+}
+
+function userRow(account: Account, context: VirtualContext): VirtualRow {
+  const { limits = {}, policy = {}, passwordChangedMs } = account;
+  const attributes = userAttributes(account);
   return {
     Host: account.host,
     User: account.user,
     ...privilegeFlags(account.grants.find((grant) => levelOf(grant) === 'global')),
-    ssl_type: account.requireTls ? 'ANY' : '',
+    ...tlsColumns(account),
+    max_questions: limits.max_queries_per_hour ?? 0,
+    max_updates: limits.max_updates_per_hour ?? 0,
+    max_connections: limits.max_connections_per_hour ?? 0,
+    max_user_connections: limits.max_user_connections ?? 0,
     plugin: account.plugin,
     authentication_string: account.authentication,
     password_expired: account.expired ? 'Y' : 'N',
-    password_last_changed: null,
+    password_last_changed: passwordChangedMs === undefined ? null : timeOf(passwordChangedMs, context),
+    password_lifetime: policy.lifetimeDays ?? null,
     account_locked: account.locked ? 'Y' : 'N',
-    User_attributes: null,
+    Password_reuse_history: policy.history ?? null,
+    Password_reuse_time: policy.reuseDays ?? null,
+    Password_require_current: policy.requiresCurrent === undefined ? null : policy.requiresCurrent ? 'Y' : 'N',
+    User_attributes: attributes === undefined ? null : new Json(attributes),
   };
 }
 
 export const mysqlRows: RowProviders = {
-  *user({ server }) {
-    for (const account of server.accounts.all()) yield userRow(account);
+  *user(context) {
+    for (const account of context.server.accounts.all()) yield userRow(account, context);
+  },
+  *password_history(context) {
+    for (const { user, host, formerPasswords = [] } of context.server.accounts.all()) {
+      for (const { authentication, sinceMs } of formerPasswords)
+        yield { Host: host, User: user, Password_timestamp: timeOf(sinceMs, context), Password: authentication };
+    }
   },
   *db(context) {
     for (const { account, grant } of grantsAt(context, 'schema')) {

@@ -65,6 +65,16 @@ function changesOnlyCredentials({ options, defaultRoles }: Extract<Statement, { 
   return resources.length === 0 && password.length === 0 && settings.every((setting) => setting === undefined);
 }
 
+/** Two passwords at a time are not for everybody, not even their own. */
+function secondPasswordNeeds(
+  users: readonly { readonly retainCurrent: boolean; readonly discardOld?: boolean }[],
+): readonly Need[] {
+  const hasSecond = users.some(({ retainCurrent, discardOld }) => retainCurrent || discardOld === true);
+  return hasSecond
+    ? [{ kind: 'global', anyOf: ['CREATE USER', 'APPLICATION_PASSWORD_ADMIN'], orOnSystem: 'UPDATE' }]
+    : [];
+}
+
 function accountsOf(users: readonly UserSpecification[]): readonly AccountName[] {
   return users.map(({ account }) => account);
 }
@@ -74,7 +84,10 @@ export const accountNeeds: { readonly [K in AccountKind]: NeedsOf<K> } = {
     const creating: Need = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
     return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
   },
-  'alter-user': (statement) => changing(accountsOf(statement.users), 'UPDATE', changesOnlyCredentials(statement)),
+  'alter-user': (statement) => [
+    ...changing(accountsOf(statement.users), 'UPDATE', changesOnlyCredentials(statement)),
+    ...secondPasswordNeeds(statement.users),
+  ],
   'drop-user': ({ accounts }) => changing(accounts, 'DELETE'),
   'rename-user': ({ renames }) =>
     changing(
@@ -83,10 +96,14 @@ export const accountNeeds: { readonly [K in AccountKind]: NeedsOf<K> } = {
     ),
   'create-role': () => [{ kind: 'global', anyOf: ['CREATE USER', 'CREATE ROLE'] }],
   'drop-role': dropRoleNeeds,
-  'set-password': ({ account }) => {
-    const key = account && keyOf(account);
-    if (key === undefined) return NO_NEEDS;
-    return [{ kind: 'self', account: key, otherwise: { kind: 'database', database: 'mysql', privileges: ['UPDATE'] } }];
+  'set-password': (statement) => {
+    const key = statement.account && keyOf(statement.account);
+    const second = secondPasswordNeeds([statement]);
+    if (key === undefined) return second;
+    return [
+      { kind: 'self', account: key, otherwise: { kind: 'database', database: 'mysql', privileges: ['UPDATE'] } },
+      ...second,
+    ];
   },
   'set-role': () => NO_NEEDS,
   'set-default-role': ({ accounts }) => changing(accounts, 'UPDATE', true),

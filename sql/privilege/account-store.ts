@@ -16,6 +16,43 @@ export interface AccountCredentials {
   readonly authenticationString: Uint8Array;
   readonly locked: boolean;
   readonly requireTls: boolean;
+  /** That of the password before, where it was retained. */
+  readonly secondAuthenticationString?: Uint8Array | undefined;
+  readonly certificate?: RequiredCertificate | undefined;
+  /** Clients that cannot deal with that are refused. */
+  readonly isExpired?: boolean;
+  /** Is told of every password that a client gave. Throws SqlError 3955. */
+  tried?(isRight: boolean): void;
+}
+
+/** What of a client's certificate has to be so; any that the server's authority has signed where nothing is said. */
+export interface RequiredCertificate {
+  readonly subject?: string;
+  readonly issuer?: string;
+  readonly cipher?: string;
+}
+
+export const LIMIT_NAMES = [
+  'max_queries_per_hour',
+  'max_updates_per_hour',
+  'max_connections_per_hour',
+  'max_user_connections',
+] as const;
+
+/** What is absent is as the server's variables say. */
+export interface PasswordPolicy {
+  /** 0: it never expires. */
+  readonly lifetimeDays?: number | undefined;
+  readonly history?: number | undefined;
+  readonly reuseDays?: number | undefined;
+  readonly requiresCurrent?: boolean | undefined;
+  readonly failedAttempts?: number;
+  readonly lockDays?: number;
+}
+
+export interface FormerPassword {
+  readonly authentication: string;
+  readonly sinceMs: number;
 }
 
 export interface Account {
@@ -35,6 +72,20 @@ export interface Account {
   readonly defaultRoles: readonly string[];
   /** What its statements count for; absent: the default group. */
   readonly resourceGroup?: string | undefined;
+  /** The text of a JSON object; `comment` goes before its member of that name. */
+  readonly attribute?: string | undefined;
+  /** Counts with `requireTls` only. */
+  readonly certificate?: RequiredCertificate | undefined;
+  /** 0 is no limit. */
+  readonly limits?: { readonly [Name in (typeof LIMIT_NAMES)[number]]?: number };
+  readonly policy?: PasswordPolicy;
+  /** Absent: not known, and the password does not age. */
+  readonly passwordChangedMs?: number;
+  readonly secondAuthentication?: string | undefined;
+  /** As far as the policy asks for them: the newest first, which is the present one. */
+  readonly formerPasswords?: readonly FormerPassword[] | undefined;
+  /** Changes where all gateways are to forget the wrong passwords that they have counted. */
+  readonly unlocking?: number;
 }
 
 export interface Grant {
@@ -235,5 +286,8 @@ export function credentialsOf(account: Account): AccountCredentials {
     authenticationString: Buffer.from(account.authentication, 'latin1'),
     locked: account.locked || account.isRole,
     requireTls: account.requireTls,
+    secondAuthenticationString:
+      account.secondAuthentication === undefined ? undefined : Buffer.from(account.secondAuthentication, 'latin1'),
+    certificate: account.certificate,
   };
 }

@@ -1,4 +1,4 @@
-/** Grants of an account: adding, removing, and the texts of SHOW GRANTS and SHOW CREATE USER. */
+/** Grants of an account: adding, removing, and the texts of SHOW GRANTS. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Privilege, PrivilegeLevel } from '../../parser/index.ts';
@@ -242,19 +242,4 @@ export function grantTexts(account: Account, using: readonly Account[] = []): re
     if (names.length > 0) rows.push(`GRANT ${names.sort().join(',')} TO ${to}${withAdmin ? ' WITH ADMIN OPTION' : ''}`);
   }
   return rows;
-}
-
-/** The text of SHOW CREATE USER. */
-export function createUserText(account: Account): string {
-  const printable = /^[\x20-\x7e]*$/.test(account.authentication) && !/['\\]/.test(account.authentication);
-  const secret = printable
-    ? `'${account.authentication}'`
-    : `0x${Buffer.from(account.authentication, 'latin1').toString('hex').toUpperCase()}`;
-  const as = account.authentication === '' ? '' : ` AS ${secret}`;
-  const require = account.requireTls ? 'SSL' : 'NONE';
-  return (
-    `CREATE USER ${quoted(account.user)}@${quoted(account.host)} IDENTIFIED WITH '${account.plugin}'${as} ` +
-    `REQUIRE ${require} PASSWORD EXPIRE${account.expired ? '' : ' DEFAULT'} ACCOUNT ${account.locked ? 'LOCK' : 'UNLOCK'} ` +
-    'PASSWORD HISTORY DEFAULT PASSWORD REUSE INTERVAL DEFAULT PASSWORD REQUIRE CURRENT DEFAULT'
-  );
 }

@@ -6,10 +6,10 @@
  * damage ends with this connection.
  */
 
-import type { SecureContext } from 'node:tls';
 import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
+import { admit } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
 import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
@@ -34,7 +34,7 @@ import type {
   SessionStateChange,
   SqlSession,
 } from './session-port.ts';
-import type { Transport, TransportListener } from './transport.ts';
+import type { TlsContext, Transport, TransportListener } from './transport.ts';
 import { CompressedStream } from './wire/compressed-stream.ts';
 import { Capability, Command, Status } from './wire/constants.ts';
 import { PacketBuffer } from './wire/packet-buffer.ts';
@@ -49,7 +49,7 @@ export interface ConnectionHost {
   readonly sessions: SessionFactory;
   readonly authenticator: Authenticator;
   readonly version: string;
-  readonly secureContext: (() => ValueOrPromise<SecureContext>) | undefined;
+  readonly secureContext: (() => ValueOrPromise<TlsContext>) | undefined;
   readonly requireSecureTransport: boolean;
   readonly connectTimeoutMs: number;
   readonly capabilities: number;
@@ -175,12 +175,10 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     checkClientCharset(response.collationId);
     const account = await this.#host.sessions.findAccount(response.user, host);
     const verdict = await this.#host.authenticator.verify(account, this.#authenticationExchange(response, nonce));
-    if (account === undefined || !verdict.accepted) {
-      throw sqlErrors.accessDenied(response.user, host, verdict.usedPassword);
-    }
     const tls = this.#transport?.tls ?? false;
-    if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
-    if (account.requireTls && !tls) throw sqlErrors.accessDenied(response.user, host, verdict.usedPassword);
+    const certificate = account?.certificate && this.#transport?.clientCertificate();
+    const handlesExpiredPassword = (this.capabilities & Capability.CAN_HANDLE_EXPIRED_PASSWORDS) !== 0;
+    admit(account, { ...verdict, user: response.user, host, tls, certificate, handlesExpiredPassword });
     this.#identity = {
       user: response.user,
       host,

@@ -2,7 +2,7 @@
 
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
-import { createSecureContext, type SecureContext } from 'node:tls';
+import { createSecureContext } from 'node:tls';
 import { type Address, type Env, Rounds, type ValueOrPromise, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
@@ -10,7 +10,7 @@ import { Connection, type ConnectionHost } from './connection.ts';
 import { QueryFigures } from './query-figures.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
-import { Transport } from './transport.ts';
+import { type TlsContext, Transport } from './transport.ts';
 import { Capability } from './wire/constants.ts';
 
 const TIMEOUT_CHECK_MS = 1000;
@@ -39,6 +39,7 @@ const CAPABILITIES =
   Capability.PLUGIN_AUTH |
   Capability.CONNECT_ATTRS |
   Capability.PLUGIN_AUTH_LENENC |
+  Capability.CAN_HANDLE_EXPIRED_PASSWORDS |
   Capability.SESSION_TRACK |
   Capability.DEPRECATE_EOF |
   Capability.OPTIONAL_RESULTSET_METADATA;
@@ -206,7 +207,7 @@ export class MySqlServer {
   }
 }
 
-function secureContextOf(tls: NonNullable<MySqlServerOptions['tls']>): () => ValueOrPromise<SecureContext> {
+function secureContextOf(tls: NonNullable<MySqlServerOptions['tls']>): () => ValueOrPromise<TlsContext> {
   let context = typeof tls === 'function' ? undefined : makeSecureContext(tls);
   return () =>
     context ??
@@ -216,11 +217,13 @@ function secureContextOf(tls: NonNullable<MySqlServerOptions['tls']>): () => Val
     });
 }
 
-function makeSecureContext({ key, certificate, authority }: TlsCredentials): SecureContext {
-  return createSecureContext({
+function makeSecureContext({ key, certificate, authority }: TlsCredentials): TlsContext {
+  const secureContext = createSecureContext({
     key,
     cert: certificate,
     minVersion: 'TLSv1.2',
-    ...(authority === undefined ? {} : { ca: authority }),
+    // Without a name OpenSSL refuses to resume a session in which a certificate was asked for.
+    ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
   });
+  return { secureContext, requestCert: authority !== undefined };
 }

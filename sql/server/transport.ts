@@ -6,6 +6,23 @@
 import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type SecureContext, TLSSocket } from 'node:tls';
+import type { ClientCertificate } from './auth/admission.ts';
+
+export interface TlsContext {
+  readonly secureContext: SecureContext;
+  /** Clients are asked for a certificate; they need not have one. */
+  readonly requestCert: boolean;
+}
+
+/** Node sets `authorized` only on the sockets of its own TLS server, by asking this. */
+interface VerifiedSocket {
+  readonly ssl: { verifyError(): Error | null };
+}
+
+/** As OpenSSL writes names in one line, and MySQL's users do behind REQUIRE. */
+function oneLine(name: string | undefined): string {
+  return (name ?? '').replace(/^|\n/g, '/').replace(/\\([,+"\\<>;# ])/g, '$1');
+}
 
 export interface TransportListener {
   onData(chunk: Buffer): void;
@@ -23,6 +40,7 @@ export class Transport {
   readonly #listener: TransportListener;
   #closed = false;
   #tls = false;
+  #asksForCertificate = false;
 
   constructor(socket: Duplex, listener: TransportListener) {
     this.#socket = socket;
@@ -45,6 +63,15 @@ export class Transport {
   tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
     if (!(this.#socket instanceof TLSSocket)) return undefined;
     return { version: this.#socket.getProtocol() ?? '', cipher: this.#socket.getCipher()?.name ?? '' };
+  }
+
+  /** Undefined unless the client has shown one that the authority has signed, and that holds today. */
+  clientCertificate(): ClientCertificate | undefined {
+    const socket = this.#socket;
+    if (!(socket instanceof TLSSocket) || !this.#asksForCertificate) return undefined;
+    if ((socket as unknown as VerifiedSocket).ssl.verifyError() !== null) return undefined;
+    const shown = socket.getPeerX509Certificate();
+    return shown && { subject: oneLine(shown.subject), issuer: oneLine(shown.issuer), cipher: socket.getCipher().name };
   }
 
   /** Bytes written that the operating system has not taken yet. */
@@ -75,7 +102,7 @@ export class Transport {
   }
 
   /** Switches to TLS; `rest` are bytes already read that belong to the TLS handshake. */
-  startTls(context: SecureContext, rest: Buffer): void {
+  startTls(context: TlsContext, rest: Buffer): void {
     const plain = this.#socket;
     plain.removeAllListeners('data');
     plain.removeAllListeners('drain');
@@ -83,7 +110,8 @@ export class Transport {
     plain.on('error', () => plain.destroy());
     plain.pause();
     if (rest.length > 0) plain.unshift(rest);
-    const secure = new TLSSocket(plain, { isServer: true, secureContext: context });
+    const secure = new TLSSocket(plain, { ...context, isServer: true, rejectUnauthorized: false });
+    this.#asksForCertificate = context.requestCert;
     this.#socket = secure;
     this.#tls = true;
     this.#attach(secure);

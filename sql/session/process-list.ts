@@ -22,6 +22,8 @@ export interface Process {
   readonly connectionId: number;
   readonly user: string;
   readonly host: string;
+  /** user@host of the account that it logged in as. */
+  readonly account: string;
   /** Only others with SYSTEM_USER may kill it. */
   readonly isSystemUser: boolean;
   database(): string | null;

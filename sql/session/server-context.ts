@@ -5,6 +5,7 @@ import type { TimeZone } from '../../engine/index.ts';
 import type { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
 import type { AccountStore } from '../privilege/account-store.ts';
+import type { AccountUsage } from '../privilege/account-usage.ts';
 import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
@@ -46,6 +47,7 @@ export interface ServerContext {
   /** The general, slow and audit log. */
   readonly logs: ServerLogs;
   readonly activities: AccountActivities;
+  readonly usage: AccountUsage;
   /** Those of this server's connections. */
   readonly userLocks: UserLocks;
   readonly branches: PreparedBranches;

@@ -8,6 +8,7 @@ import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { AccountAccess, fullAccess } from '../privilege/account-access.ts';
 import type { AccountCredentials } from '../privilege/account-store.ts';
 import { type Account, AccountStore, credentialsOf } from '../privilege/account-store.ts';
+import { AccountUsage } from '../privilege/account-usage.ts';
 import type { RoleSettings } from '../privilege/roles.ts';
 import { serverVersion } from '../server/server-options.ts';
 import type {
@@ -21,6 +22,7 @@ import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
 import { AccountActivities } from './account-activity.ts';
+import { AccountRestraints, checkConnections, isExpired } from './account-restraints.ts';
 import { ClusterLocks } from './cluster-locks.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
@@ -141,6 +143,7 @@ export async function openServerContext(
     resources,
     summaries: new StatementSummaries(env.clock),
     activities: new AccountActivities(),
+    usage: new AccountUsage(env.clock),
     userLocks,
     branches: new PreparedBranches(),
     clusterLocks: sync && new ClusterLocks({ env, storage, gateways: sync, local: userLocks, cut }),
@@ -233,7 +236,13 @@ export class SqlSessionFactory implements SessionFactory {
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
     const account = await this.#match(user, host);
-    return account === undefined ? undefined : credentialsOf(account);
+    if (account === undefined) return undefined;
+    const { globals, usage } = this.#server;
+    return {
+      ...credentialsOf(account),
+      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
+      tried: (isRight) => usage.tried(account, isRight),
+    };
   }
 
   async #match(user: string, host: string): Promise<Account | undefined> {
@@ -259,7 +268,9 @@ export class SqlSessionFactory implements SessionFactory {
       if (!planner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
       access.enter(identity.database);
     }
+    checkConnections(this.#server, account);
     const session = new Session(this.#server, identity, control, access);
+    session.restraints = new AccountRestraints(this.#server, account);
     processes.add(session);
     this.#server.logs.connected(session.log.names, { tls: identity.tls, errno: 0, attributes: identity.attributes });
     activities.of(identity.user, identity.host).connections++;

@@ -26,6 +26,10 @@ export function computedVariables(session: Session): ReadonlyMap<string, Compute
     ['warning_count', () => session.state.previousWarningCount],
     ['error_count', () => session.state.previousErrorCount],
     ['last_insert_id', () => session.state.lastInsertId],
+    [
+      'max_user_connections',
+      () => session.restraints?.maxConnections ?? session.server.globals.number('max_user_connections'),
+    ],
     ['identity', () => session.state.lastInsertId],
   ]);
 }

@@ -55,6 +55,7 @@ import { type ExecutablePlan, type OwnLocks, SchemaMoved } from '../statement/st
 import { RoutedStorage } from '../temporary/routed-storage.ts';
 import { TemporaryTables } from '../temporary/temporary-tables.ts';
 import type { AccountActivity } from './account-activity.ts';
+import type { AccountRestraints } from './account-restraints.ts';
 import { afterDrop } from './after-drop.ts';
 import { CapturingWriter } from './capture.ts';
 import { textWithValues, trimmedText, withText } from './change-notes.ts';
@@ -133,6 +134,8 @@ export class Session implements SqlSession, RunningSession, Process {
   readonly transaction: TransactionControl;
   /** That of the program's definer while one runs. */
   access: SessionAccess;
+  /** The server's own sessions have none. */
+  restraints: AccountRestraints | undefined;
   readonly programs = new SessionPrograms(this);
   readonly functions: SessionFunctionsView;
   readonly plans = new SessionPlans(this, () => this.#temporaryTables());
@@ -235,9 +238,11 @@ export class Session implements SqlSession, RunningSession, Process {
     return this.server.env;
   }
 
-  /** What a statement may do depends on more than its plan: LOCK TABLES, GTID_NEXT and XA. */
+  /** What a statement may do depends on more than its plan: LOCK TABLES, GTID_NEXT, XA, the restraints of the account. */
   get isApart(): boolean {
-    return this.locks.hasTables || this.gtidNext.isGiven || this.branch !== undefined;
+    return (
+      this.locks.hasTables || this.gtidNext.isGiven || this.branch !== undefined || this.restraints?.isWatching === true
+    );
   }
 
   get ownLocks(): OwnLocks | undefined {
@@ -396,6 +401,7 @@ export class Session implements SqlSession, RunningSession, Process {
   /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1064 and 1065. */
   parsePrepared(text: Buffer): PreparedStatement {
     const statement = parse(text, { sqlMode: this.state.sqlMode });
+    this.restraints?.checkPassword(statement);
     if (isPlanned(statement)) this.#authorize(statement);
     return { statement, source: text, parameterCount: countParameters(statement), plan: undefined };
   }
@@ -413,6 +419,7 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   useDatabase(name: string): void {
+    this.restraints?.checkPassword();
     if (name === '') throw sqlErrors.noDb();
     this.access.checkDatabase(name);
     if (!this.server.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
@@ -439,6 +446,7 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   fieldList(table: string): readonly ResultColumn[] {
+    this.restraints?.checkPassword();
     const columns = this.server.planner.fieldList(this.state.database, table);
     if (this.state.database !== null) this.access.check([seeingNeed(this.state.database, table)]);
     return columns;
@@ -463,10 +471,12 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   registerReplica(replica: ReplicaRegistration): void {
+    this.restraints?.checkPassword();
     registerReplica(this, replica);
   }
 
   async dumpLog(command: DumpCommand, open: () => DumpClient): Promise<void> {
+    this.restraints?.checkPassword();
     this.#begin(command.gtids === undefined ? 'Binlog Dump' : 'Binlog Dump GTID', undefined);
     return this.#whole(() => dumpLog(this, command, open));
   }
@@ -708,12 +718,18 @@ export class Session implements SqlSession, RunningSession, Process {
   // ---- statements -----------------------------------------------------------------------------------------------------
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
-    this.server.status.queries++;
+    this.#count(statement);
     if (isDiagnostics(statement)) return runCommand(this, statement, source, answer);
     this.state.startDiagnostics();
     if (startsTransaction(statement)) return createInTransaction(this, statement, source, answer);
     const run = (): ValueOrPromise<void> => this.#runAllowed(statement, source, answer);
     return this.gtidNext.isGiven ? runUnderGtid(this, statement, answer, run) : run();
+  }
+
+  #count(statement: Statement): void {
+    this.server.status.queries++;
+    const isClients = this.restraints?.isWatching === true && this.programs.running.length === 0;
+    if (isClients && statement.kind !== 'execute') this.restraints?.admit(statement);
   }
 
   #runAllowed(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
@@ -828,7 +844,7 @@ export class Session implements SqlSession, RunningSession, Process {
       this.unbound = parameters;
       return this.runStatement(statement, source, answer);
     }
-    this.server.status.queries++;
+    this.#count(statement);
     this.state.startDiagnostics();
     const run = (): ValueOrPromise<void> =>
       chain(this.#clearWay(statement), () => this.#planPrepared(prepared, parameters, answer));

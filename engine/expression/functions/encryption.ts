@@ -11,6 +11,7 @@ import type { CipherRequest, KeyDerivation } from '../host-codecs.ts';
 import { bigintType, binaryCollation, byteLength, bytesType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
+import { validatePasswordStrength } from './password-strength.ts';
 
 const BLOCK = 16;
 const MIN_ITERATIONS = 1000;
@@ -113,6 +114,7 @@ function uncompress(context: EvaluationContext, bytes: Uint8Array): Uint8Array |
 export const encryptionFunctions: readonly FunctionDefinition[] = [
   aes('aes_encrypt', (context, request, bytes) => context.codecs.encrypt(request, bytes)),
   aes('aes_decrypt', (context, request, bytes) => context.codecs.decrypt(request, bytes) ?? null),
+  validatePasswordStrength,
   scalar({
     name: 'compress',
     args: ['bytes'],

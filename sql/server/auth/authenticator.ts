@@ -50,7 +50,6 @@ const FAST_AUTH_SUCCESS = 0x03;
 const PERFORM_FULL_AUTH = 0x04;
 const REQUEST_PUBLIC_KEY = 0x02;
 const KEY_REQUEST_OF_SHA256 = 0x01;
-const NOTHING = new Uint8Array();
 const SWITCH_REQUEST = 0xfe;
 
 const generateKeys = promisify(generateKeyPair);
@@ -61,9 +60,15 @@ export async function makePasswordKey(): Promise<string> {
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
+/** The authentication strings of all passwords that let a client in. */
+export function storedPasswords(account: AccountCredentials): readonly Uint8Array[] {
+  const { authenticationString: first, secondAuthenticationString: second } = account;
+  return second === undefined ? [first] : [first, second];
+}
+
 export class Authenticator {
-  /** account → the authentication string the digest belongs to, and the digest. */
-  readonly #digests = new Map<string, { readonly stored: string; readonly twice: Buffer }>();
+  /** By account and authentication string. */
+  readonly #digests = new Map<string, Buffer>();
   readonly #makeKey: () => Promise<string>;
   #privateKey: Promise<KeyObject> | undefined;
 
@@ -92,17 +97,15 @@ export class Authenticator {
     }
     // Some clients answer the empty password with a single NUL.
     const isEmpty = response.length === 0 || (response.length === 1 && response[0] === 0);
-    const stored = account?.authenticationString;
-    if (isEmpty) return { accepted: stored !== undefined && stored.length === 0, usedPassword: false };
+    if (isEmpty) return { accepted: account?.authenticationString.length === 0, usedPassword: false };
+    const passwords = account === undefined ? [] : storedPasswords(account);
     if (plugin === 'mysql_native_password') {
-      return { accepted: stored !== undefined && checkNativePassword(stored, nonce, response), usedPassword: true };
+      return { accepted: passwords.some((stored) => checkNativePassword(stored, nonce, response)), usedPassword: true };
     }
     if (plugin === 'sha256_password') {
       const password = await this.#readPassword(exchange, nonce, response, KEY_REQUEST_OF_SHA256);
-      return {
-        accepted: password !== undefined && checkSha256Password(stored ?? NOTHING, password),
-        usedPassword: true,
-      };
+      const accepted = password !== undefined && passwords.some((stored) => checkSha256Password(stored, password));
+      return { accepted, usedPassword: true };
     }
     return { accepted: await this.#verifySha2(account, exchange, nonce, response), usedPassword: true };
   }
@@ -113,19 +116,20 @@ export class Authenticator {
     nonce: Buffer,
     response: Buffer,
   ): Promise<boolean> {
-    const stored = account === undefined ? '' : Buffer.from(account.authenticationString).toString('latin1');
-    const name = account === undefined ? '' : `${account.user}@${account.hostPattern}`;
-    const known = this.#digests.get(name);
-    if (known !== undefined && known.stored === stored && checkFastResponse(known.twice, nonce, response)) {
+    const passwords = account === undefined ? [] : storedPasswords(account);
+    const keyOf = (stored: Uint8Array): string =>
+      `${account?.user}@${account?.hostPattern}\0${Buffer.from(stored).toString('latin1')}`;
+    const known = passwords.map((stored) => this.#digests.get(keyOf(stored)));
+    if (known.some((twice) => twice !== undefined && checkFastResponse(twice, nonce, response))) {
       exchange.send(Buffer.from([MORE_DATA, FAST_AUTH_SUCCESS]));
       return true;
     }
     exchange.send(Buffer.from([MORE_DATA, PERFORM_FULL_AUTH]));
     const password = await this.#readPassword(exchange, nonce, await exchange.receive(), REQUEST_PUBLIC_KEY);
-    if (password === undefined || account === undefined) return false;
-    if (!checkPassword(account.authenticationString, password)) return false;
+    const right = password && passwords.find((stored) => checkPassword(stored, password));
+    if (password === undefined || right === undefined) return false;
     if (this.#digests.size >= MAX_CACHED_DIGESTS) this.#digests.clear();
-    this.#digests.set(name, { stored, twice: doubleDigest(password) });
+    this.#digests.set(keyOf(right), doubleDigest(password));
     return true;
   }
 

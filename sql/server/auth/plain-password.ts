@@ -1,8 +1,9 @@
 /** Lets somebody in whose password arrives as it is, over HTTP or gRPC for instance, with what their account may do. */
 
-import { sqlErrors } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
 import type { ConnectionControl, SessionFactory, SqlSession } from '../session-port.ts';
+import { admit } from './admission.ts';
+import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
 import { hashNativePassword } from './native-password.ts';
 import { checkSha256Password } from './sha256-password.ts';
@@ -16,23 +17,22 @@ export interface PlainCredentials {
   readonly tls?: boolean;
 }
 
-function isPasswordOf({ plugin, authenticationString }: AccountCredentials, password: string): boolean {
-  if (password === '' || authenticationString.length === 0) return password === '' && authenticationString.length === 0;
-  if (plugin === 'caching_sha2_password') return checkPassword(authenticationString, Buffer.from(password, 'utf8'));
-  if (plugin === 'sha256_password') return checkSha256Password(authenticationString, Buffer.from(password, 'utf8'));
-  return Buffer.from(authenticationString).toString('latin1').toUpperCase() === hashNativePassword(password);
+export function isPasswordOf(plugin: AccountCredentials['plugin'], stored: Uint8Array, password: string): boolean {
+  if (password === '' || stored.length === 0) return password === '' && stored.length === 0;
+  if (plugin === 'caching_sha2_password') return checkPassword(stored, Buffer.from(password, 'utf8'));
+  if (plugin === 'sha256_password') return checkSha256Password(stored, Buffer.from(password, 'utf8'));
+  return Buffer.from(stored).toString('latin1').toUpperCase() === hashNativePassword(password);
 }
 
-/** Throws SqlError 1045, and 3118 for a locked account. */
+/** Throws what `admit` does. */
 export async function checkPlainPassword(
   sessions: SessionFactory,
   { user, password, host, tls = false }: PlainCredentials,
 ): Promise<void> {
   const account = await sessions.findAccount(user, host);
-  if (account === undefined || (account.requireTls && !tls) || !isPasswordOf(account, password)) {
-    throw sqlErrors.accessDenied(user, host, password !== '');
-  }
-  if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
+  const accepted =
+    account !== undefined && storedPasswords(account).some((stored) => isPasswordOf(account.plugin, stored, password));
+  admit(account, { user, host, tls, accepted, usedPassword: password !== '' });
 }
 
 /** Throws what `checkPlainPassword` does. The caller closes the session. */

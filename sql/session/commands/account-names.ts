@@ -15,6 +15,7 @@ import type {
   SetDefaultRole,
   SetPassword,
   SetRole,
+  UserSpecification,
 } from '../../../parser/index.ts';
 import type { Session } from '../session.ts';
 
@@ -38,4 +39,18 @@ export function resolveAccount(session: Session, name: AccountName): { readonly 
   if (name.kind === 'account') return { user: name.user, host: name.host.toLowerCase() };
   const at = session.account.lastIndexOf('@');
   return { user: session.account.slice(0, at), host: session.account.slice(at + 1) };
+}
+
+/** What ALTER USER would say for it. */
+export function specificationOf({ account, password, replace, retainCurrent }: SetPassword): UserSpecification {
+  return {
+    account: account ?? { kind: 'current-user' },
+    plugin: undefined,
+    password,
+    randomPassword: password === undefined,
+    authenticationString: undefined,
+    replace,
+    retainCurrent,
+    discardOld: false,
+  };
 }

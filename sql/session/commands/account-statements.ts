@@ -14,20 +14,25 @@ import type {
   SetDefaultRole,
   SetPassword,
   SetRole,
-  UserOptions,
   UserSpecification,
 } from '../../../parser/index.ts';
 import { changeKeys } from '../../catalog/change-keys.ts';
+import { withOptions } from '../../privilege/account-options.ts';
 import { type Account, accountName, newAccount } from '../../privilege/account-store.ts';
 import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routineOf } from '../../privilege/grants.ts';
 import { roleListText } from '../../privilege/roles.ts';
-import { hashCachingSha2Password } from '../../server/auth/caching-sha2-password.ts';
-import { hashNativePassword } from '../../server/auth/native-password.ts';
-import { hashSha256Password } from '../../server/auth/sha256-password.ts';
 import type { Answer, Session } from '../session.ts';
-import { type AccountStatement, resolveAccount } from './account-names.ts';
+import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+import {
+  authenticationBy,
+  changeTimeMs,
+  withFirstPassword,
+  withNextPassword,
+  withPasswordRemembered,
+} from './account-passwords.ts';
 import { accountText } from './account-text.ts';
 import { tellStatement } from './logged-statements.ts';
+import { answerPasswords, withRandomPasswords } from './random-passwords.ts';
 import { requireGroup } from './resource-groups.ts';
 
 type Changes = Map<string, Account | undefined>;
@@ -48,23 +53,27 @@ export async function runAccountStatement(
   if (group !== undefined) requireGroup(session, group);
   await session.transaction.commit();
   const { serverLocks } = session.server.planner.locks;
-  await serverLocks.define(session.locks.patience, () => changeAccounts(session, statement, source));
-  session.ok(answer);
+  const { complete, made } = withRandomPasswords(session, statement);
+  const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
+  const told = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
+  if (told.length === 0) session.ok(answer);
+  else answerPasswords(session, told, answer);
 }
 
 async function changeAccounts(
   session: Session,
   statement: Exclude<AccountStatement, SetRole>,
   source: Buffer,
-): Promise<void> {
+): Promise<Changes> {
   await session.server.accounts.refresh();
+  if (ownPassword(session, statement) === undefined) session.restraints?.checkPassword();
   const changes: Changes = new Map();
   switch (statement.kind) {
     case 'create-user':
       createUsers(session, statement, changes);
       break;
     case 'alter-user':
-      alterUsers(session, statement, changes);
+      await alterUsers(session, statement, changes);
       break;
     case 'drop-user':
       dropAccounts(session, statement.accounts, statement.ifExists, 'DROP USER', changes);
@@ -79,7 +88,7 @@ async function changeAccounts(
       dropAccounts(session, statement.roles, statement.conditional, 'DROP ROLE', changes);
       break;
     case 'set-password':
-      setPassword(session, statement, changes);
+      await setPassword(session, statement, changes);
       break;
     default:
       changeGrants(session, statement, changes);
@@ -88,6 +97,10 @@ async function changeAccounts(
   const tell = tellStatement(session, accountText(session, statement, source, hashOf));
   if (changes.size > 0) await session.server.accounts.change([...changes], tell);
   else if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
+  const own = changes.get(session.account);
+  const isRenewed = own?.expired === false && ownPassword(session, statement) !== undefined;
+  if (session.restraints !== undefined && isRenewed) session.restraints.isExpired = false;
+  return changes;
 }
 
 function changeGrants(
@@ -159,51 +172,20 @@ function refuse(
 
 // ---- users ----------------------------------------------------------------------------------------------------------
 
-const PLUGINS: readonly Account['plugin'][] = ['caching_sha2_password', 'mysql_native_password', 'sha256_password'];
-
-function pluginOf(name: string): Account['plugin'] {
-  const plugin = PLUGINS.find((known) => known === name.toLowerCase());
-  if (plugin !== undefined) return plugin;
-  throw sqlErrors.pluginIsNotLoaded(name);
-}
-
-function hashPassword(session: Session, plugin: Account['plugin'], password: string): string {
-  if (plugin === 'mysql_native_password') return hashNativePassword(password);
-  const hash = plugin === 'sha256_password' ? hashSha256Password : hashCachingSha2Password;
-  return hash(password, session.env.random.bytes(20));
-}
-
-/** The account with the credentials of IDENTIFIED …; unchanged where nothing is said. */
-function withCredentials(session: Session, account: Account, given: UserSpecification): Account {
-  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
-  if (given.authenticationString !== undefined) {
-    const authentication = Buffer.from(given.authenticationString).toString('latin1');
-    return { ...account, plugin, authentication, expired: false };
-  }
-  if (given.password !== undefined) {
-    return { ...account, plugin, authentication: hashPassword(session, plugin, given.password), expired: false };
-  }
-  if (given.randomPassword) throw sqlErrors.notSupportedYet('RANDOM PASSWORD');
-  return given.plugin === undefined ? account : { ...account, plugin, authentication: '' };
+/** What a statement says of the next password of the session's own account. */
+function ownPassword(session: Session, statement: AccountStatement): UserSpecification | undefined {
+  const named = statement.kind === 'alter-user' ? statement.users : [];
+  return (statement.kind === 'set-password' ? [specificationOf(statement)] : named).find(
+    ({ account, password, authenticationString }) =>
+      (password ?? authenticationString) !== undefined && keyOfAccount(session, account) === session.account,
+  );
 }
 
 /** What the account has by now; those that IF NOT EXISTS left alone would have got a hash of their own. */
 function authenticationOf(session: Session, given: UserSpecification, changes: Changes): string {
   const { user, host } = resolveAccount(session, given.account);
   const account = changes.get(accountName(user, host));
-  return (account ?? withCredentials(session, newAccount(user, host), given)).authentication;
-}
-
-function withOptions(account: Account, options: UserOptions): Account {
-  const { require, locked, comment, password, resourceGroup } = options;
-  return {
-    ...account,
-    ...(require === undefined ? {} : { requireTls: require !== 'none' }),
-    ...(locked === undefined ? {} : { locked }),
-    ...(comment === undefined ? {} : { comment }),
-    ...(resourceGroup === undefined ? {} : { resourceGroup }),
-    ...(password.some((words) => words === 'password expire') ? { expired: true } : {}),
-  };
+  return account?.authentication ?? authenticationBy(session, newAccount(user, host), given) ?? '';
 }
 
 function createUsers(session: Session, statement: CreateUser, changes: Changes): void {
@@ -214,14 +196,15 @@ function createUsers(session: Session, statement: CreateUser, changes: Changes):
   for (const given of statement.users) {
     if (existing.includes(given.account)) continue;
     const { user, host } = resolveAccount(session, given.account);
-    const account = withOptions(withCredentials(session, newAccount(user, host), given), statement.options);
+    const identified = withFirstPassword(session, newAccount(user, host), given);
+    const account = withPasswordRemembered(session, withOptions(identified, statement.options, changeTimeMs(session)));
     const defaultRoles = knownRoles(session, statement.defaultRoles, changes, sqlErrors.noSuchAuthid);
     const roles = defaultRoles.map((role) => ({ role, adminOption: false }));
     changes.set(accountName(user, host), { ...account, roles, defaultRoles });
   }
 }
 
-function alterUsers(session: Session, statement: AlterUser, changes: Changes): void {
+async function alterUsers(session: Session, statement: AlterUser, changes: Changes): Promise<void> {
   const missing = statement.users
     .map(({ account }) => account)
     .filter((name) => current(session, changes, keyOfAccount(session, name)) === undefined);
@@ -230,7 +213,8 @@ function alterUsers(session: Session, statement: AlterUser, changes: Changes): v
     const key = keyOfAccount(session, given.account);
     const account = current(session, changes, key);
     if (account === undefined) continue;
-    const changed = withOptions(withCredentials(session, account, given), statement.options);
+    const next = withOptions(await withNextPassword(session, account, given), statement.options, changeTimeMs(session));
+    const changed = next.authentication === account.authentication ? next : withPasswordRemembered(session, next);
     const { defaultRoles } = statement;
     const roles = defaultRoles === undefined ? changed.defaultRoles : selectedRoles(session, changed, defaultRoles);
     changes.set(key, { ...changed, defaultRoles: roles });
@@ -281,14 +265,12 @@ function isRole(session: Session, key: string): boolean {
   return session.server.accounts.all().some(({ roles }) => roles.some(({ role }) => role === key));
 }
 
-function setPassword(session: Session, statement: SetPassword, changes: Changes): void {
-  const name = statement.account ?? { kind: 'current-user' };
-  const key = keyOfAccount(session, name);
+async function setPassword(session: Session, statement: SetPassword, changes: Changes): Promise<void> {
+  const given = specificationOf(statement);
+  const key = keyOfAccount(session, given.account);
   const account = current(session, changes, key);
   if (account === undefined) throw sqlErrors.passwordNoMatch();
-  if (statement.password === undefined) throw sqlErrors.notSupportedYet('SET PASSWORD TO RANDOM');
-  const authentication = hashPassword(session, account.plugin, statement.password);
-  changes.set(key, { ...account, authentication, expired: false });
+  changes.set(key, withPasswordRemembered(session, await withNextPassword(session, account, given)));
 }
 
 // ---- roles ----------------------------------------------------------------------------------------------------------

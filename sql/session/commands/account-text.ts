@@ -19,7 +19,7 @@ import { type GrantLevel, levelOf } from '../../privilege/grants.ts';
 import { ALL, GLOBAL_PRIVILEGES } from '../../privilege/privilege-names.ts';
 import { escapedText, trimmedText } from '../change-notes.ts';
 import type { Session } from '../session.ts';
-import { type AccountStatement, resolveAccount } from './account-names.ts';
+import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 
 type HashOf = (given: UserSpecification) => string;
 
@@ -78,17 +78,8 @@ function alterText(session: Session, { users, ifExists, options }: AlterUser, ha
   return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
 }
 
-function passwordText(session: Session, { account, password, retainCurrent }: SetPassword, hashOf: HashOf): string {
-  const given: UserSpecification = {
-    account: account ?? { kind: 'current-user' },
-    plugin: undefined,
-    password,
-    randomPassword: password === undefined,
-    authenticationString: undefined,
-    replace: undefined,
-    retainCurrent,
-    discardOld: false,
-  };
+function passwordText(session: Session, statement: SetPassword, hashOf: HashOf): string {
+  const given = specificationOf(statement);
   return `ALTER USER ${nameText(session, given.account)}${credentialsText(session, given, hashOf, false)}`;
 }
 

@@ -56,7 +56,11 @@ export async function runFlush(session: Session, statement: FlushStatement, answ
     session.handlers.rewind();
     await flushTables(session, statement);
   }
-  if (statement.targets.includes('privileges')) await session.server.accounts.reload();
+  if (statement.targets.includes('privileges')) {
+    await session.server.accounts.reload();
+    session.server.usage.forgetAll();
+  }
+  if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
   session.ok(answer);

@@ -9,8 +9,9 @@ import {
   type ShowTarget,
   type TableName,
 } from '../../../parser/index.ts';
+import { createUserText } from '../../privilege/account-options.ts';
 import { type Account, accountName } from '../../privilege/account-store.ts';
-import { createUserText, grantTexts } from '../../privilege/grants.ts';
+import { grantTexts } from '../../privilege/grants.ts';
 import { parseRoleList, roleListText, withInherited } from '../../privilege/roles.ts';
 import type { Answer, Session } from '../session.ts';
 import type { CreateText } from '../statement-planner.ts';

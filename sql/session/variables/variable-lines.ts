@@ -658,6 +658,14 @@ transaction_write_set_extraction|b|enum|XXHASH64|OFF,MURMUR32,XXHASH64
 unique_checks|b|bool|ON
 updatable_views_with_limit|b|enum|YES|NO,YES
 use_secondary_engine|s|enum|ON|OFF,ON,FORCED
+validate_password.check_user_name|g|bool|ON
+validate_password.dictionary|g|str|
+validate_password.enable|g|bool|OFF
+validate_password.length|g|int|8|0|2147483647
+validate_password.mixed_case_count|g|int|1|0|2147483647
+validate_password.number_count|g|int|1|0|2147483647
+validate_password.policy|g|enum|MEDIUM|LOW,MEDIUM,STRONG
+validate_password.special_char_count|g|int|1|0|2147483647
 version|g|str!|
 version_comment|g|str!|
 version_compile_machine|g|str!|x86_64

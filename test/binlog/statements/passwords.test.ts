@@ -12,8 +12,8 @@ test('no statement tells a password', async () => {
     const events = await server.log([
       "CREATE USER a IDENTIFIED BY 'secret'",
       "CREATE USER IF NOT EXISTS a IDENTIFIED BY 'secret'",
-      "ALTER USER a IDENTIFIED BY 'secret'",
-      "ALTER USER a IDENTIFIED BY 'secret' REPLACE 'secret' DEFAULT ROLE NONE",
+      "ALTER USER USER() IDENTIFIED BY 'secret'",
+      "ALTER USER USER() IDENTIFIED BY 'secret' REPLACE 'secret' DEFAULT ROLE NONE",
       "SET PASSWORD FOR a = 'secret'",
     ]);
     const texts = events
@@ -24,7 +24,7 @@ test('no statement tells a password', async () => {
       assert.ok(!text.includes('secret'));
       assert.match(
         text,
-        /^(CREATE|ALTER) USER (IF NOT EXISTS )?'a'@'%' IDENTIFIED WITH 'caching_sha2_password' AS '\$A\$005\$/,
+        /^(CREATE|ALTER) USER (IF NOT EXISTS )?('a'@'%'|'root'@'localhost') IDENTIFIED WITH 'caching_sha2_password' AS '\$A\$005\$/,
       );
     }
     const { rows } = await server.sql.query("SELECT authentication_string FROM mysql.user WHERE user = 'a'");

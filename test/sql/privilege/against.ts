@@ -1,7 +1,7 @@
 /**
  * `node dist/test/sql/privilege/against.js mysql://root@host:port [--rewrite]`: holds a MySQL server to the cases and scripts
  * that Shoal is held to, so that they say what MySQL does; with `--rewrite` the scripts take its answers. It makes and drops
- * the databases d, e and new, and accounts without passwords.
+ * the databases d, e and new, and accounts.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

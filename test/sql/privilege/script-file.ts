@@ -1,7 +1,8 @@
 /**
  * What several accounts do one after the other, and what they see. Each line `name: statement` is run in the session of that
  * name, which the account before its dot opens when it comes first (`app.2` is another session of `app`); the indented
- * lines below are the answer: rows, `ok`, `nothing` for no rows, or the error.
+ * lines below are the answer: rows, `ok`, `nothing` for no rows, or the error, which may be that of the login. A password stands
+ * behind a slash (`app.2/secret`); clients of sessions like `app.old` cannot deal with one that has expired.
  */
 
 import { type Connection, createConnection } from 'mysql2/promise';
@@ -22,7 +23,7 @@ export function parseScript(text: string): readonly ScriptStep[] {
       steps.at(-1)?.answer.push(line.slice(2));
       continue;
     }
-    const [, session, sql] = /^([\w.]+): (.*)$/.exec(line) ?? [];
+    const [, session, sql] = /^([\w./]+): (.*)$/.exec(line) ?? [];
     if (session === undefined || sql === undefined) throw new Error(`not a step: ${line}`);
     steps.push({ session, sql, answer: [] });
   }
@@ -35,9 +36,9 @@ export function printScript(steps: readonly ScriptStep[]): string {
     .join('');
 }
 
-async function answerOf(connection: Connection, sql: string): Promise<readonly string[]> {
+async function answerOf(connection: Promise<Connection>, sql: string): Promise<readonly string[]> {
   try {
-    const [rows] = await connection.query({ sql, rowsAsArray: true });
+    const [rows] = await (await connection).query({ sql, rowsAsArray: true });
     if (!Array.isArray(rows)) return ['ok'];
     const lines = (rows as unknown[][]).map((row) =>
       row.map((value) => String(value ?? 'NULL').replaceAll('\n', '\\n')).join('|'),
@@ -52,16 +53,16 @@ async function answerOf(connection: Connection, sql: string): Promise<readonly s
 /** The same steps with the answers of a server. */
 export async function playScript(steps: readonly ScriptStep[], address: ServerAddress): Promise<readonly ScriptStep[]> {
   const sessions = new Map<string, Connection>();
+  const open = async (session: string): Promise<Connection> => {
+    const [name = '', password = ''] = session.split('/');
+    const [user = '', kind = ''] = name.split('.');
+    const flags = kind.startsWith('old') ? [] : ['CAN_HANDLE_EXPIRED_PASSWORDS'];
+    const connection = sessions.get(session) ?? (await createConnection({ ...address, user, password, flags }));
+    sessions.set(session, connection);
+    return connection;
+  };
   const played: ScriptStep[] = [];
-  for (const { session, sql } of steps) {
-    let connection = sessions.get(session);
-    if (connection === undefined) {
-      const [user = ''] = session.split('.');
-      connection = await createConnection({ ...address, user });
-      sessions.set(session, connection);
-    }
-    played.push({ session, sql, answer: await answerOf(connection, sql) });
-  }
+  for (const { session, sql } of steps) played.push({ session, sql, answer: await answerOf(open(session), sql) });
   for (const connection of sessions.values()) connection.destroy();
   return played;
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
+import { createUserText } from '../../../sql/privilege/account-options.ts';
 import { AccountStore } from '../../../sql/privilege/account-store.ts';
-import { addGrant, createUserText, grantTexts, removeGrant } from '../../../sql/privilege/grants.ts';
+import { addGrant, grantTexts, removeGrant } from '../../../sql/privilege/grants.ts';
 import { hostMatches, hostRank } from '../../../sql/privilege/host-pattern.ts';
 import { serverUuid } from '../../../sql/session/server-uuid.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';

@@ -1,0 +1,37 @@
+/** Errors about passwords and the options of accounts. */
+
+import { SqlError } from './sql-error.ts';
+
+function error(errno: number, message: string): SqlError {
+  return new SqlError(errno, 'HY000', message);
+}
+
+export const accountErrors = {
+  optionUsedTwice: (option: string) => error(1225, `Option '${option}' used twice in statement`),
+  notValidPassword: () => error(1819, 'Your password does not satisfy the current policy requirements'),
+  passwordFormat: () => error(1827, "The password hash doesn't have the expected format."),
+  contradictsPasswordHistory: (user: string, host: string) =>
+    error(
+      3638,
+      `Cannot use these credentials for '${user}@${host}' because they contradict the password history policy`,
+    ),
+  secondPasswordEmpty: (user: string, host: string) =>
+    error(3878, `Empty password can not be retained as second password for user '${user}'@'${host}'.`),
+  incorrectCurrentPassword: () =>
+    error(3891, 'Incorrect current password. Specify the correct password which has to be replaced.'),
+  missingCurrentPassword: () =>
+    error(3892, 'Current password needs to be specified in the REPLACE clause in order to change it.'),
+  currentPasswordNotRequired: () =>
+    error(3893, 'Do not specify the current password while changing it for other users.'),
+  passwordNotRetained: (user: string, host: string, reason: 'plugin' | 'empty') =>
+    error(
+      reason === 'plugin' ? 3894 : 3895,
+      `Current password can not be retained for user '${user}'@'${host}' because ${reason === 'plugin' ? 'authentication plugin is being changed' : 'new password is empty'}.`,
+    ),
+  accountBlocked: (user: string, host: string, days: string, remaining: string, attempts: number) =>
+    error(
+      3955,
+      `Access denied for user '${user}'@'${host}'. Account is blocked for ${days} day(s) (${remaining} day(s) remaining) due to ${attempts} consecutive failed logins.`,
+    ),
+  invalidUserAttribute: () => error(3982, 'The user attribute must be a valid JSON object'),
+} as const;

@@ -1,0 +1,50 @@
+/** How strong a password is by the variables `validate_password.…`, and the function that tells it. */
+
+import type { Datum } from '../../types/datum.ts';
+import type { FunctionDefinition } from '../definition.ts';
+import { bigintType, withNullable } from '../result-types.ts';
+import { scalar } from '../scalar.ts';
+
+const SHORTEST = 4;
+const POLICIES = { LOW: 50, MEDIUM: 75, STRONG: 100 } as const;
+
+/** The value of `validate_password.NAME`. */
+export type PasswordSetting = (name: string) => Datum;
+
+/** 0, 25 where it is too short, 50 where kinds of characters are missing, 75 with a word of the dictionary, else 100. */
+function passwordStrength(password: string, user: string, setting: PasswordSetting): number {
+  const characters = [...password];
+  const isName = user !== '' && (password === user || characters.toReversed().join('') === user);
+  if (characters.length < SHORTEST || (isName && setting('check_user_name') === 1)) return 0;
+  if (characters.length < Number(setting('length'))) return 25;
+  const has = (kind: RegExp, count: string): boolean =>
+    characters.filter((character) => kind.test(character)).length >= Number(setting(count));
+  const isMixed =
+    has(/\p{Ll}/u, 'mixed_case_count') &&
+    has(/\p{Lu}/u, 'mixed_case_count') &&
+    has(/\d/, 'number_count') &&
+    has(/[^\p{L}\d]/u, 'special_char_count');
+  if (!isMixed) return POLICIES.LOW;
+  const lower = password.toLowerCase();
+  const words = String(setting('dictionary') ?? '').split(';');
+  const hasWord = words.some((word) => word.length >= SHORTEST && lower.includes(word.toLowerCase()));
+  return hasWord ? POLICIES.MEDIUM : POLICIES.STRONG;
+}
+
+/** `user` is the one who sets it. Every password is, unless `validate_password.enable` is on. */
+export function isStrongEnough(password: string, user: string, setting: PasswordSetting): boolean {
+  if (setting('enable') !== 1) return true;
+  return passwordStrength(password, user, setting) >= POLICIES[setting('policy') as keyof typeof POLICIES];
+}
+
+export const validatePasswordStrength: FunctionDefinition = scalar({
+  name: 'validate_password_strength',
+  args: ['text'],
+  pure: false,
+  result: withNullable(bigintType(), true),
+  evaluate: ({ session }, password) => {
+    const setting: PasswordSetting = (name) => session.systemVariable('global', `validate_password.${name}`).value;
+    const user = session.user();
+    return setting('enable') === 1 ? passwordStrength(password, user.slice(0, user.lastIndexOf('@')), setting) : 0;
+  },
+});

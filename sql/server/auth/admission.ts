@@ -1,0 +1,36 @@
+/** What an account asks of a client beside its password, whichever way that came. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type { AccountCredentials } from '../../privilege/account-store.ts';
+import type { AuthenticationVerdict } from './authenticator.ts';
+
+/** Of a client whose certificate the server's authority has signed; names as `/C=SE/CN=app`. */
+export interface ClientCertificate {
+  readonly subject: string;
+  readonly issuer: string;
+  readonly cipher: string;
+}
+
+export interface LoginAttempt extends AuthenticationVerdict {
+  readonly user: string;
+  readonly host: string;
+  readonly tls: boolean;
+  readonly certificate?: ClientCertificate | undefined;
+  /** It can go on with a session that does nothing but set another password. */
+  readonly handlesExpiredPassword?: boolean;
+}
+
+/** Throws SqlError 1045, 1862, 3118 and 3955. */
+export function admit(account: AccountCredentials | undefined, attempt: LoginAttempt): void {
+  const denied = (): Error => sqlErrors.accessDenied(attempt.user, attempt.host, attempt.usedPassword);
+  account?.tried?.(attempt.accepted);
+  if (account === undefined || !attempt.accepted) throw denied();
+  if (account.locked) throw sqlErrors.accountHasBeenLocked(account.user, account.hostPattern);
+  if (account.requireTls && !(attempt.tls && isCertified(account, attempt.certificate))) throw denied();
+  if (account.isExpired === true && attempt.handlesExpiredPassword !== true) throw sqlErrors.mustChangePasswordLogin();
+}
+
+function isCertified({ certificate: required }: AccountCredentials, shown: ClientCertificate | undefined): boolean {
+  if (required === undefined || shown === undefined) return required === undefined;
+  return (['subject', 'issuer', 'cipher'] as const).every((name) => (required[name] ?? shown[name]) === shown[name]);
+}
