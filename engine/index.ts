@@ -104,7 +104,13 @@ export {
 } from './expression/compile.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { ResolveOptions } from './expression/definition.ts';
-export { countWarnings, deriveEvaluation, type EvaluationChanges, ignoring } from './expression/derived-evaluation.ts';
+export {
+  countWarnings,
+  deriveEvaluation,
+  type EvaluationChanges,
+  ignoring,
+  strictly,
+} from './expression/derived-evaluation.ts';
 export { reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
   EvaluationContext,
@@ -136,6 +142,7 @@ export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';
 export { mergePatch } from './expression/json/change-json.ts';
+export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
 export { printExpression } from './expression/print.ts';
@@ -215,6 +222,7 @@ export {
   type IndexColumn,
   type IndexInfo,
   identityOf,
+  isOrderedIndex,
   type ReferentialAction,
   type SchemaState,
   type TableInfo,

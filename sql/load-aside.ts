@@ -6,7 +6,15 @@
  */
 
 import { AssertionError, type TableId } from '../base/index.ts';
-import { type IndexInfo, identityOf, recordRange, sqlErrors, type TableInfo, tableRange } from '../engine/index.ts';
+import {
+  type IndexInfo,
+  identityOf,
+  isOrderedIndex,
+  recordRange,
+  sqlErrors,
+  type TableInfo,
+  tableRange,
+} from '../engine/index.ts';
 import type { LoadData } from '../parser/index.ts';
 import type { Transaction } from '../tikv-lite/index.ts';
 import { writeBinlogNote } from './catalog/binlog-records.ts';
@@ -83,8 +91,8 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
  * Entries in the order of the file would fall all over an index, and the store would write what it has again and again to
  * keep it in order. Unique indexes are needed from the first row on: they decide which rows there are.
  */
-function mayComeLater({ kind, unique }: IndexInfo): boolean {
-  return !unique && (kind === 'btree' || kind === 'hash');
+function mayComeLater(index: IndexInfo): boolean {
+  return !index.unique && isOrderedIndex(index);
 }
 
 function indexLoad({ catalog, context }: AsideLoad): IndexLoad {

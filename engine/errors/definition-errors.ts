@@ -97,6 +97,10 @@ export const definitionErrors = {
     error(3903, `Invalid JSON value for CAST for functional index '${index}'.`),
   functionalIndexJsonOutOfRange: (index: string) =>
     error(3904, `Out of range JSON value for CAST for functional index '${index}'.`),
+  functionalIndexTooLong: (index: string) =>
+    new SqlError(3907, '22001', `Data too long for functional index '${index}'.`),
+  notScalarInIndex: (index: string) =>
+    error(3908, `Cannot store an array or an object in a scalar key part of the index '${index}'.`),
   multipleConstraintsWithSameName: (name: string, clause: string) =>
     error(
       3939,

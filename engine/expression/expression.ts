@@ -61,6 +61,12 @@ export interface ParameterExpression {
 /** A scalar function or operator, named as in the function registry (`registry.ts`): '+', 'concat', 'if', 'case', 'cast', 'in' … */
 export interface CallExpression {
   readonly kind: 'call';
+  /** For the planner: that argument, which is over these columns, has its elements in the hidden columns at `offsets`. */
+  readonly indexed?: {
+    readonly argument: number;
+    readonly offsets: readonly number[];
+    readonly uids: readonly number[];
+  };
   readonly name: string;
   readonly args: readonly Expression[];
   readonly type: FieldType;

@@ -118,6 +118,8 @@ export interface ColumnInfo {
   readonly invisible: boolean;
   /** Holds the values of an expression that an index is over; it has no name for statements, and is invisible, too. */
   readonly isIndexExpression?: boolean | undefined;
+  /** That expression is `CAST(… AS … ARRAY)`: the column holds a JSON array of such values. */
+  readonly elementType?: FieldType | undefined;
   readonly state: SchemaState;
 }
 
@@ -135,7 +137,8 @@ export interface IndexInfo {
   readonly unique: boolean;
   readonly primary: boolean;
   readonly invisible: boolean;
-  readonly kind: 'btree' | 'hash' | 'fulltext' | 'spatial';
+  /** 'array': multi-valued, one of its columns has an `elementType`. */
+  readonly kind: 'btree' | 'hash' | 'fulltext' | 'spatial' | 'array';
   readonly comment: string;
   readonly state: SchemaState;
   /** Came with a foreign key, and goes when another index can serve it. */
@@ -164,4 +167,9 @@ export interface CheckInfo {
   readonly name: string;
   readonly text: string;
   readonly enforced: boolean;
+}
+
+/** Each row has one entry in it, in the order of its columns. */
+export function isOrderedIndex({ kind }: IndexInfo): boolean {
+  return kind === 'btree' || kind === 'hash';
 }

@@ -45,7 +45,14 @@ import {
 import { MetadataLocks, type TableWait } from './metadata-locks.ts';
 import type { Policies } from './policy-store.ts';
 import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from './schema-history.ts';
-import { claimKey, KNOWS_LANGUAGES, KNOWS_PARTITIONS, KNOWS_PROGRAMS, KNOWS_WORDS } from './schema-records.ts';
+import {
+  claimKey,
+  KNOWS_ARRAYS,
+  KNOWS_LANGUAGES,
+  KNOWS_PARTITIONS,
+  KNOWS_PROGRAMS,
+  KNOWS_WORDS,
+} from './schema-records.ts';
 import type { SchemaSync } from './schema-sync.ts';
 import { ServerLocks } from './server-locks.ts';
 import { TableStatistics } from './table-statistics.ts';
@@ -427,6 +434,11 @@ export class Catalog {
   /** The same for columns whose keys are in the order of a language. */
   async allKnowLanguages(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_LANGUAGES));
+  }
+
+  /** The same for multi-valued indexes. */
+  async allKnowArrays(): Promise<boolean> {
+    return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_ARRAYS));
   }
 
   /** The same for partitions: a server that does not know them looks for their rows in vain. So does one that writes the log. */

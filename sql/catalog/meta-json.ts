@@ -96,6 +96,8 @@ interface TableJson {
     readonly options: Readonly<Record<string, string>>;
     /** Ids of the columns that hold expressions of indexes; `hidden` alone is an invisible column. */
     readonly expressions?: readonly number[];
+    /** By column id: the types of the elements of multi-valued indexes. */
+    readonly elements?: Readonly<Record<string, TypeJson>>;
     /** By column id: declared types that are kept as bytes. */
     readonly declaredTypes?: Readonly<Record<string, string>>;
     /** By column id: the reference systems of spatial columns. */
@@ -126,7 +128,7 @@ const states: readonly SchemaState[] = [
   'delete-reorganization',
   'public',
 ];
-const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial'];
+const indexKinds: readonly IndexInfo['kind'][] = ['btree', 'hash', 'fulltext', 'spatial', 'array'];
 
 function nameJson(name: string): NameJson {
   return { O: name, L: name.toLowerCase() };
@@ -183,6 +185,9 @@ export function encodeTable(info: TableInfo): Buffer {
   const srids = info.columns.flatMap(({ id, type }) =>
     type.geometry?.srid === undefined ? [] : [[id, type.geometry.srid] as const],
   );
+  const elements = info.columns.flatMap(({ id, elementType }) =>
+    elementType === undefined ? [] : [[id, encodeType(elementType)] as const],
+  );
   const collated = info.columns.filter((column) => column.namesCollation === true).map(({ id }) => id);
   const expressions = info.columns.filter((column) => column.isIndexExpression === true).map(({ id }) => id);
   const json: TableJson = {
@@ -213,6 +218,7 @@ export function encodeTable(info: TableInfo): Buffer {
       ...(words.length > 0 ? { words } : {}),
       ...(ngrams.length > 0 ? { ngrams } : {}),
       ...(expressions.length > 0 ? { expressions } : {}),
+      ...(elements.length > 0 ? { elements: Object.fromEntries(elements) } : {}),
       ...(declared.length > 0 ? { declaredTypes: Object.fromEntries(declared) } : {}),
       ...(srids.length > 0 ? { srids: Object.fromEntries(srids) } : {}),
       ...(collated.length > 0 ? { collated } : {}),
@@ -240,10 +246,12 @@ export function decodeTable(databaseId: DatabaseId, bytes: Uint8Array): TableInf
     columns: json.cols.map((column) => {
       const { declaredTypes, srids, collated, expressions } = json.shoal;
       const declared = declaredTypes?.[column.id];
+      const element = json.shoal.elements?.[column.id];
       const decoded = decodeColumn(column, expressions?.includes(column.id) === true);
       return {
         ...decoded,
         ...(declared === undefined ? {} : declaredAs(decoded.type, declared, srids?.[column.id])),
+        ...(element === undefined ? {} : { elementType: decodeType(element) }),
         ...(collated?.includes(column.id) === true ? { namesCollation: true } : {}),
       };
     }),

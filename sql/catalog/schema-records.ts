@@ -38,7 +38,7 @@ export interface GatewayRecord {
   readonly acknowledged: readonly string[];
   /**
    * Which ways of changing the schema it knows: 1, the states of indexes; 2, notes of changed rows; 3, heeding `locks`; 4, stored
-   * programs; 5, entries of FULLTEXT indexes; 6, partitions; 7, keys in the order of a language.
+   * programs; 5, entries of FULLTEXT indexes; 6, partitions; 7, keys in the order of a language; 8, multi-valued indexes.
    * Absent: none of them.
    */
   readonly ways?: number | undefined;
@@ -60,7 +60,7 @@ export interface LockRecord {
 }
 
 /** What this program knows. */
-export const KNOWN_WAYS = 7;
+export const KNOWN_WAYS = 8;
 /** From this one on a gateway heeds the locks of others. */
 export const HEEDS_LOCKS = 3;
 /** From this one on a gateway runs stored programs. */
@@ -71,6 +71,8 @@ export const KNOWS_WORDS = 5;
 export const KNOWS_PARTITIONS = 6;
 /** From this one on a gateway writes keys in the order of their column's language. */
 export const KNOWS_LANGUAGES = 7;
+/** From this one on a gateway writes the entries of multi-valued indexes. */
+export const KNOWS_ARRAYS = 8;
 
 /** A schema change has a table to itself, on all gateways that acknowledged. */
 export interface ClaimRecord {

@@ -25,6 +25,8 @@ export interface DefinitionContext {
   readonly source: Uint8Array;
   /** Whether new columns sort as their language: every server of the cluster then writes their keys alike. */
   readonly byLanguage?: boolean | undefined;
+  /** False while a gateway of the cluster would not keep multi-valued indexes. */
+  readonly knowsArrays?: boolean;
   /** The record of the statement; temporary tables leave none. */
   readonly job?: JobNote | undefined;
   /** Placement policies, where the statement may name some. */

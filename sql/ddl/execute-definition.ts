@@ -36,7 +36,8 @@ export async function executeDefinition(
   copier: RowCopier,
 ): Promise<StatementOutcome> {
   const byLanguage = await context.catalog.allKnowLanguages();
-  const affectedRows = await run(statement, await withPolicies({ ...context, byLanguage }), copier);
+  const knowsArrays = await context.catalog.allKnowArrays();
+  const affectedRows = await run(statement, await withPolicies({ ...context, byLanguage, knowsArrays }), copier);
   const changed = changedTables(statement);
   if (changed.length > 0) {
     await refreshViews(

@@ -90,6 +90,12 @@ export function withoutRedundant(requests: readonly IndexRequest[]): readonly In
 
 function replaces(other: IndexRequest, implied: IndexRequest, isLater: boolean): boolean {
   if (other === implied || other.type === 'fulltext' || other.type === 'spatial') return false;
+  if (
+    other.parts.some(
+      (part) => part.kind === 'expression' && part.expression.kind === 'cast' && part.expression.type.array,
+    )
+  )
+    return false;
   const isLonger = other.parts.length > implied.parts.length;
   if (other.implied === true && !isLonger && !(isLater && other.parts.length === implied.parts.length)) return false;
   return implied.parts.every((part, i) => {

@@ -1,8 +1,15 @@
 /** Key parts that are expressions: each is kept in a generated column of its own, which no statement can name. */
 
-import type { ColumnId } from '../../base/index.ts';
-import { type ColumnInfo, type FieldType, plainColumn, sqlErrors } from '../../engine/index.ts';
-import { type Expression, parseExpression } from '../../parser/index.ts';
+import { type ColumnId, defined } from '../../base/index.ts';
+import {
+  type ColumnInfo,
+  type FieldType,
+  fieldTypes,
+  findCollation,
+  plainColumn,
+  sqlErrors,
+} from '../../engine/index.ts';
+import { type CastType, type Expression, parseExpression } from '../../parser/index.ts';
 import { expressionText } from '../planner/expression-text.ts';
 import { bindRowExpression } from '../planner/table-expression.ts';
 import { columnCollation, type DefinitionContext } from './definition-context.ts';
@@ -13,6 +20,10 @@ export const FUNCTIONAL_INDEX = 'functional_index';
 
 /** A longer text is a TEXT to MySQL. */
 const MAX_CHARACTERS = 512;
+
+const ARRAY: FieldType = { ...fieldTypes.json(), nullable: true };
+const AS_IN_JSON = defined(findCollation('utf8mb4_0900_bin'), 'a collation of MySQL');
+const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
 
 export interface ExpressionPlace {
   readonly index: string;
@@ -32,13 +43,28 @@ export function expressionColumn(
   if (expression.kind === 'column') throw sqlErrors.functionalIndexOnField();
   const named = columns.filter((column) => column.isIndexExpression !== true);
   checkExpression({ kind: 'functional index', name: index }, expression, named);
+  const isArray = expression.kind === 'cast' && expression.type.array === true;
+  if (isArray) checkElements(context, expression.type);
+  const type = expressionType(context, expression, named);
   return {
-    ...plainColumn(offset, freeName(`_V$_${index}_${position}`, columns), expressionType(context, expression, named)),
+    ...plainColumn(offset, freeName(`_V$_${index}_${position}`, columns), isArray ? ARRAY : type),
+    ...(isArray && { elementType: type.class === 'string' ? { ...type, collation: AS_IN_JSON } : type }),
     id: id as ColumnId,
     generated: { text: expressionText(expression, named), stored: false },
     invisible: true,
     isIndexExpression: true,
   };
+}
+
+/** Throws 1235. */
+function checkElements({ knowsArrays }: DefinitionContext, { name, length, charset }: CastType): void {
+  if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
+  if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_CHARACTERS))
+    throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
+  if (charset !== undefined && charset !== 'utf8mb4' && charset !== 'binary')
+    throw sqlErrors.notSupportedYet('specifying charset for multi-valued index');
+  if (knowsArrays === false)
+    throw sqlErrors.notSupportedYet('multi-valued indexes while an older gateway is in the cluster');
 }
 
 function freeName(name: string, columns: readonly ColumnInfo[]): string {
@@ -56,6 +82,7 @@ export function refreshedExpression(
 ): ColumnInfo {
   const named = columns.filter((other) => other.isIndexExpression !== true);
   const type = expressionType(context, parseExpression(column.generated?.text ?? ''), named);
+  if (column.elementType !== undefined) return column;
   const { name, length, scale, unsigned, collation } = column.type;
   const isSame =
     type.name === name &&

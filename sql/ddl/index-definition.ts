@@ -60,6 +60,10 @@ export function buildIndex(
   const columns = table.columns();
   const isOfGeometries = parts.every(({ columnOffset }) => columns[columnOffset]?.type.geometry !== undefined);
   if (request.options?.using === 'rtree' && !isOfGeometries) throw sqlErrors.spatialMustHaveGeometry();
+  const arrays = parts.filter(({ columnOffset }) => columns[columnOffset]?.elementType !== undefined);
+  if (arrays.length > 1) throw sqlErrors.notSupportedYet('more than one multi-valued key part per index');
+  if (arrays.length > 0 && parts.some(({ descending }) => descending))
+    throw sqlErrors.wrongUsage('multi-valued index', 'explicit index order');
   if (!isText) checkLength(parts, columns);
   if (request.type === 'primary') checkPrimary(parts, columns, existing, request);
   return {
@@ -69,7 +73,7 @@ export function buildIndex(
     unique: request.type === 'primary' || request.type === 'unique',
     primary: request.type === 'primary',
     invisible: request.options?.visible === false,
-    kind: request.type === 'fulltext' || request.type === 'spatial' ? request.type : 'btree',
+    kind: isText ? request.type : arrays.length > 0 ? 'array' : 'btree',
     comment: request.options?.comment ?? '',
     state: 'public',
     ...(request.implied === true ? { implied: true } : {}),
@@ -150,7 +154,8 @@ export function checkKeyColumn(column: ColumnInfo, hasLength: boolean): void {
 function checkLength(parts: readonly IndexColumn[], columns: readonly ColumnInfo[]): void {
   let total = 0;
   for (const part of parts) {
-    const type = columns.find((column) => column.offset === part.columnOffset)?.type;
+    const column = columns.find(({ offset }) => offset === part.columnOffset);
+    const type = column?.elementType ?? column?.type;
     if (type === undefined || (type.class !== 'string' && type.class !== 'bytes')) {
       total += 8;
       continue;

@@ -5,6 +5,7 @@ import {
   type ForeignKeyInfo,
   INTEGER_BYTES,
   type IndexInfo,
+  isOrderedIndex,
   sqlErrors,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -131,10 +132,12 @@ function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): vo
 /** An index whose leading columns are `offsets`, in that order and whole. */
 export function findIndex(table: TableInfo, offsets: readonly number[]): IndexInfo | undefined {
   return table.indexes.find(
-    ({ kind, columns, state }) =>
-      state === 'public' &&
-      (kind === 'btree' || kind === 'hash') &&
-      offsets.every((offset, i) => columns[i]?.columnOffset === offset && (columns[i]?.prefixLength ?? -1) < 0),
+    (index) =>
+      index.state === 'public' &&
+      isOrderedIndex(index) &&
+      offsets.every(
+        (offset, i) => index.columns[i]?.columnOffset === offset && (index.columns[i]?.prefixLength ?? -1) < 0,
+      ),
   );
 }
 

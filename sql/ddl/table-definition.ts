@@ -214,7 +214,7 @@ export function checkAutoIncrement(table: Keyed): void {
   const automatic = table.columns.filter((column) => column.autoIncrement);
   const [only] = automatic;
   if (only === undefined) return;
-  const isKey = table.indexes.some((index) => index.columns[0]?.columnOffset === only.offset);
+  const isKey = table.indexes.some(({ kind, columns }) => kind !== 'array' && columns[0]?.columnOffset === only.offset);
   if (automatic.length > 1 || !isKey) throw sqlErrors.wrongAutoKey();
 }
 

@@ -4,8 +4,15 @@
  */
 
 import type { IndexId } from '../../base/index.ts';
-import type { CheckInfo, ColumnInfo, ForeignKeyInfo, IndexInfo, TableInfo } from '../../engine/index.ts';
-import { sqlErrors } from '../../engine/index.ts';
+import {
+  type CheckInfo,
+  type ColumnInfo,
+  type ForeignKeyInfo,
+  type IndexInfo,
+  isOrderedIndex,
+  sqlErrors,
+  type TableInfo,
+} from '../../engine/index.ts';
 import type { ColumnPosition } from '../../parser/index.ts';
 import { type IndexRequest, isLongString } from './index-definition.ts';
 import { handleKind, sortIndexes } from './table-definition.ts';
@@ -193,7 +200,7 @@ function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | 
 
 /** By whole columns. */
 function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
-  if (info.kind === 'fulltext' || info.kind === 'spatial') return false;
+  if (!isOrderedIndex(info)) return false;
   return columnIds.every((id, i) => parts[i]?.columnId === id && (parts[i]?.prefixLength ?? -1) < 0);
 }
 

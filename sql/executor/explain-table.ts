@@ -217,6 +217,7 @@ function accessType(plan: Access): string {
   const { points, low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;
   if (isRange || points.some(({ values }) => values.length !== 1)) return 'range';
+  if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
   if (points.length > 0) return 'ref';
   return plan.index === undefined ? 'ALL' : 'index';
 }

@@ -201,7 +201,13 @@ function indexesOf(table: TableInfo): readonly IndexInfo[] {
 /** A rectangle of four numbers, which is what such an index has of a value. */
 const SPATIAL_KEY_BYTES = 32;
 
-const INDEX_TYPES = { btree: 'BTREE', hash: 'BTREE', fulltext: 'FULLTEXT', spatial: 'SPATIAL' } as const;
+const INDEX_TYPES = {
+  btree: 'BTREE',
+  hash: 'BTREE',
+  array: 'BTREE',
+  fulltext: 'FULLTEXT',
+  spatial: 'SPATIAL',
+} as const;
 
 function* statistics(context: VirtualContext): Generator<VirtualRow> {
   for (const { schema, table, isVirtual } of wantedTables(context)) {

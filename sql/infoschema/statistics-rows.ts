@@ -1,6 +1,6 @@
 /** What is known of the tables' data, as MySQL shows it: histograms, and InnoDB's statistics in pages. */
 
-import { DateTime, type IndexInfo, type TableInfo } from '../../engine/index.ts';
+import { DateTime, type IndexInfo, isOrderedIndex, type TableInfo } from '../../engine/index.ts';
 import { histogramJson } from '../statistics/histogram.ts';
 import { PAGE_BYTES, type TableSummary } from '../statistics/table-summary.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
@@ -94,7 +94,7 @@ function* indexStatistics(context: VirtualContext): Generator<VirtualRow> {
     };
     if (primary === undefined) yield* rows('GEN_CLUST_INDEX', ['DB_ROW_ID'], undefined);
     for (const index of table.indexes) {
-      if (index.state !== 'public' || index.kind === 'fulltext' || index.kind === 'spatial') continue;
+      if (index.state !== 'public' || !isOrderedIndex(index)) continue;
       const names = namesOf(table, index);
       const behind = index.unique || index.primary ? [] : keys.filter((name) => !names.includes(name));
       yield* rows(index.name, [...names, ...behind], index);

@@ -95,7 +95,7 @@ export function weightOf(prepared: PreparedPlan, parameters: readonly Datum[], t
   function weigh(part: PhysicalPlan): Effort {
     switch (part.kind) {
       case 'scan': {
-        if (isRestricted(part.ranges)) return reading(part.estimatedRows, part.kind);
+        if (isRestricted(part.ranges) || part.array !== undefined) return reading(part.estimatedRows, part.kind);
         isFixed = false;
         return reading(Math.max(tableRows(part.table.id), part.estimatedRows), part.kind);
       }

@@ -10,15 +10,19 @@ import {
   type FieldType,
   fieldTypes,
   type IndexInfo,
+  isPure,
   MATCH,
   needsRestoredData,
+  resolveCast,
   type TableInfo,
 } from '../../engine/index.ts';
+import { arrayPosition } from '../table/array-index.ts';
+import { columnUids } from './expressions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 import { type KeyFact, keyFacts } from './key-facts.ts';
 import { MAX_RANGES, rangeCount, rangesBehind } from './key-tail.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from './logical-plan.ts';
-import type { KeyCondition, KeyPoint, KeyRanges } from './physical-plan.ts';
+import { type ArraySearch, type KeyCondition, type KeyPoint, type KeyRanges } from './physical-plan.ts';
 
 export interface AccessPath {
   /** Undefined: the records in handle order. */
@@ -26,6 +30,7 @@ export interface AccessPath {
   readonly ranges: KeyRanges;
   /** The records that a text search finds, whatever the ranges say. */
   readonly search?: { readonly number: number; readonly match: Expression } | undefined;
+  readonly array?: ArraySearch | undefined;
   /** All parts of a unique key are equal to one value each: at most one row. */
   readonly isPoint: boolean;
   readonly covering: boolean;
@@ -55,7 +60,7 @@ export function providesOrder(
 ): 'forward' | 'reverse' | undefined {
   if (readsColumns(source)) return undefined;
   if (path.isPoint) return 'forward';
-  if (path.search !== undefined) return undefined;
+  if (path.search !== undefined || path.array !== undefined) return undefined;
   // Each partition has an order of its own.
   if (source.table.partitioning !== undefined) return undefined;
   const { parts, isUnique } = entryOrder(source.table, path.index);
@@ -134,7 +139,9 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
   if (readsColumns(source)) return [columnsOf(source)];
   const facts = conjunctsOf(keyFacts(source));
   const records = pathOver(source, undefined, facts);
-  const indexes = usableIndexes(source).map((index) => pathOver(source, index, facts));
+  const indexes = usableIndexes(source).flatMap((index) =>
+    index.kind === 'array' ? arrayPaths(source, index, facts) : pathOver(source, index, facts),
+  );
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = searchPath(source);
   return search === undefined
@@ -163,6 +170,42 @@ function searchPath(source: DataSource): AccessPath | undefined {
 }
 
 const MATCHING_SHARE = 0.05;
+/** Of the rows, those that have a given element. */
+const ELEMENT_SHARE = 0.01;
+
+/** One for each condition on the array of a multi-valued index, where the parts before it are given. */
+function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
+  const position = arrayPosition(source.table, index);
+  const offset = index.columns[position]?.columnOffset ?? -1;
+  const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
+  const { points } = leading.ranges;
+  if (points.length < position) return [];
+  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SHARE);
+  return source.conditions.flatMap((condition) => {
+    if (condition.kind !== 'call' || condition.indexed?.offsets.includes(offset) !== true) return [];
+    const { argument, uids } = condition.indexed;
+    const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
+    const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
+    const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
+    if (!isAsBound || !isPure(wanted) || [...columnUids(wanted)].some(isOwn)) return [];
+    return {
+      index,
+      ranges: { points, low: undefined, high: undefined },
+      array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST + estimatedRows * (1 + LOOKUP_COST),
+    };
+  });
+}
+
+function asDocument(condition: string, wanted: Expression): Expression {
+  const type = { ...fieldTypes.json(), nullable: true };
+  if (condition === 'member of') return { kind: 'call', name: 'json_array', args: [wanted], type };
+  return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);
+}
 
 /** Locks are taken on rows. */
 export function readsColumns({ isColumnar, lock }: DataSource): boolean {

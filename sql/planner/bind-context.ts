@@ -113,6 +113,8 @@ export class BindContext {
   leadingSelect: Select | undefined;
   /** The whole statement, where it is a query. */
   statement: QueryExpression | undefined;
+  /** What is bound is part of a table's definition. */
+  isOfTable = false;
   #setsVariables: boolean | undefined;
   readonly #steps: BinderSteps;
   /** Ids of the stored tables that the statement names, also by way of views. */

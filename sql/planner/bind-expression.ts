@@ -20,7 +20,7 @@ import { textForBytes } from '../statement/literal-collation.ts';
 import { bindAggregate } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindSpecialForm } from './bind-functions.ts';
-import { bindIndexedExpression } from './bind-indexed-expression.ts';
+import { bindIndexedExpression, withIndexedArrays } from './bind-indexed-expression.ts';
 import { bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindInSubquery, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
@@ -130,8 +130,8 @@ export class ExpressionBinder implements EnclosingClause {
   /** A single value; rows are error 1241. */
   bind(node: ast.Expression): Expression {
     const { indexed } = this.block.scope;
-    const found = indexed.length === 0 ? undefined : bindIndexedExpression(this, indexed, node);
-    return asBytes(found ?? this.#bindNode(node));
+    if (indexed.length === 0) return asBytes(this.#bindNode(node));
+    return asBytes(bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
   }
 
   /** What a column is to take: a literal's text needs no way by bytes under SET NAMES binary. */

@@ -4,6 +4,7 @@ import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import { arrayText } from '../table/array-index.ts';
 import { type BindContext, guardOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindJsonTable } from './bind-json-table.ts';
@@ -192,6 +193,8 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
     const origin = originOf(relation.database, table, column);
     const scopeColumn = { uid, type, name, relation, origin, hidden };
     if (column.isIndexExpression !== true) scopeColumns.push(scopeColumn);
+    else if (column.elementType !== undefined)
+      indexed.push({ text: arrayText(column), column: scopeColumn, arrayOffset: column.offset });
     else indexed.push({ text: column.generated?.text ?? '', column: scopeColumn });
   }
   if (stored && !table.pkIsHandle && !table.isCommonHandle) {

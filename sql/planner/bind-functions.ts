@@ -68,6 +68,7 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
     case 'case':
       return bindCase(binder, node);
     case 'cast':
+      if (node.type.array && !binder.context.isOfTable) throw sqlErrors.notSupportedYet(ARRAY_OUTSIDE_INDEX);
       return resolveCast(castOperand(binder, node), castType(binder, node.type));
     case 'convert-using':
       return resolveConvertUsing(binder.bind(node.operand), collationOfCharset(node.charset));
@@ -291,6 +292,8 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
   }
 }
 
+const ARRAY_OUTSIDE_INDEX =
+  'Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions';
 const MAX_CAST_LENGTH = 2 ** 32 - 1;
 
 function checkCastLength({ name, length = 0 }: ast.CastType): void {

@@ -8,7 +8,7 @@ import type * as ast from '../../parser/index.ts';
 import type { BindContext } from './bind-context.ts';
 import type { Block } from './block.ts';
 import { ExpressionText } from './expression-text.ts';
-import { columnOf } from './expressions.ts';
+import { columnOf, columnUids } from './expressions.ts';
 import { quoteIdentifier } from './quoting.ts';
 import type { ClauseName, IndexedExpression, ScopeColumn } from './scope.ts';
 
@@ -34,12 +34,48 @@ const PLAIN: ReadonlySet<ast.Expression['kind']> = new Set([
   'column',
 ]);
 
+/** Which of their two arguments may be the array of a row. */
+const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
+  'member of': [1],
+  json_contains: [0],
+  json_overlaps: [0, 1],
+};
+
 export function bindIndexedExpression(
-  { context, block, clause }: Binder,
+  binder: Binder,
   indexed: readonly IndexedExpression[],
   node: ast.Expression,
 ): Expression | undefined {
-  if (PLAIN.has(node.kind) || !CLAUSES.has(clause)) return undefined;
+  if (PLAIN.has(node.kind) || !CLAUSES.has(binder.clause)) return undefined;
+  const [found] = matching(
+    binder,
+    indexed.filter(({ arrayOffset }) => arrayOffset === undefined),
+    node,
+  );
+  return found && columnOf(found.column);
+}
+
+/** MEMBER OF, JSON_CONTAINS and JSON_OVERLAPS over an array that indexes hold: `bound`, with a note of them. */
+export function withIndexedArrays(binder: Binder, node: ast.Expression, bound: Expression): Expression {
+  if (bound.kind !== 'call' || !CLAUSES.has(binder.clause)) return bound;
+  const args = node.kind === 'member-of' ? [node.operand, node.array] : node.kind === 'call' ? node.args : [];
+  const arrays = binder.block.scope.indexed.filter(({ arrayOffset }) => arrayOffset !== undefined);
+  for (const argument of args.length === 2 ? (ARRAY_ARGUMENTS[bound.name] ?? []) : []) {
+    const offsets = matching(binder, arrays, args[argument] as ast.Expression).map(
+      ({ arrayOffset }) => arrayOffset as number,
+    );
+    const uids = [...columnUids(bound.args[argument] as Expression)];
+    if (offsets.length > 0) return { ...bound, indexed: { argument, offsets, uids } };
+  }
+  return bound;
+}
+
+function matching(
+  { context, block, clause }: Binder,
+  indexed: readonly IndexedExpression[],
+  node: ast.Expression,
+): readonly IndexedExpression[] {
+  if (indexed.length === 0) return [];
   const named: ScopeColumn[] = [];
   let isForeign = false;
   const printer = new ExpressionText({
@@ -57,14 +93,14 @@ export function bindIndexedExpression(
   });
   const text = printer.print(node);
   const [first] = named;
-  if (isForeign || first === undefined) return undefined;
-  const found = indexed.find(
+  if (isForeign || first === undefined) return [];
+  const found = indexed.filter(
     ({ text: known, column }) => known === text && named.every(({ relation }) => relation === column.relation),
   );
-  if (found === undefined) return undefined;
+  if (found.length === 0) return found;
   for (const column of named) context.needsColumn(column);
   fixLiterals(context, node);
-  return columnOf(found.column);
+  return found;
 }
 
 /** The plan holds for these literals only. */

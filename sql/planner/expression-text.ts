@@ -394,13 +394,15 @@ export class ExpressionText {
     const zone = timeZone === undefined ? '' : ` AT TIME ZONE ${quoteText(timeZone)}`;
     const head = `cast(${this.print(node.operand)}${zone} as `;
     const array = type.array ? ' array' : '';
+    if (type.array && (type.name === 'char' || type.name === 'binary'))
+      return `${head}${type.charset === 'binary' ? 'binary' : type.name}${length} array)`;
     switch (type.name) {
       case 'binary':
-        return `${head}char${length} charset binary${array})`;
+        return `${head}char${length} charset binary)`;
       case 'char':
-        return `${head}char${length} charset ${type.charset ?? 'utf8mb4'}${type.binaryCollation ? ' binary' : ''}${array})`;
+        return `${head}char${length} charset ${type.charset ?? 'utf8mb4'}${type.binaryCollation ? ' binary' : ''})`;
       case 'decimal':
-        return `${head}decimal(${type.length ?? 10},${type.scale ?? 0})${array})`;
+        return `${head}decimal(${type.length ?? 10},${type.array ? ' ' : ''}${type.scale ?? 0})${array})`;
       default:
         return `${head}${type.name}${length}${array})`;
     }

@@ -38,8 +38,12 @@ export function groupedPath(source: DataSource, groupBy: readonly Expression[]):
   return best.cost <= readCost(source) + estimateRows(source) * HASHED_ROW ? best : undefined;
 }
 
-function comesInGroups(source: DataSource, { index, ranges, isPoint }: AccessPath, groups: Set<number>): boolean {
-  if (isPoint || readsColumns(source) || source.table.partitioning !== undefined) return false;
+function comesInGroups(
+  source: DataSource,
+  { index, ranges, isPoint, array }: AccessPath,
+  groups: Set<number>,
+): boolean {
+  if (isPoint || array !== undefined || readsColumns(source) || source.table.partitioning !== undefined) return false;
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   for (const offset of fixed) if (offset !== undefined) groups.delete(offset);

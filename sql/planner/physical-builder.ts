@@ -207,6 +207,7 @@ function buildPath(
     reverse: order !== undefined && providesOrder(plan, path, order) === 'reverse',
     conditions: rows.all(path.residual),
     ...(givenBy === undefined ? {} : { givenBy }),
+    ...(path.array && { array: { ...path.array, wanted: values.expression(path.array.wanted) } }),
     ...(readsColumns(plan) ? { isColumnar: true } : {}),
   };
   const { search } = path;

@@ -41,8 +41,8 @@ export function findLookup(plan: Join): KeyLookup | undefined {
   const asked = sourceOf(pushDownPredicates(select(plan.right, plan.conditions)));
   if (asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
-  const named = accessPaths(asked).filter(({ ranges }) =>
-    rangeExpressions(ranges).some((value) => touches(value, left)),
+  const named = accessPaths(asked).filter(
+    ({ ranges, array }) => array === undefined && rangeExpressions(ranges).some((value) => touches(value, left)),
   );
   if (named.length === 0) return undefined;
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));

@@ -128,6 +128,14 @@ export interface PhysicalPointGet extends PhysicalBase, TableAccess {
 }
 
 /** Rows of ranges of the records or of an index, in key order. */
+/** What a multi-valued index is asked for, behind the parts that `ranges` give. */
+export interface ArraySearch {
+  /** JSON: one element, or an array of them. */
+  readonly wanted: Expression;
+  /** Rows must have all of them, not just one. */
+  readonly needsAll: boolean;
+}
+
 export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly kind: 'scan';
   /** Undefined: the records themselves. */
@@ -139,6 +147,7 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly conditions: readonly Expression[];
   /** Number of the index join, or of the text search, that says which ranges are read. */
   readonly givenBy?: number | undefined;
+  readonly array?: ArraySearch | undefined;
   /** Where the table's columnar copy is at hand it answers the rows, in any order; else they are read as ever. */
   readonly isColumnar?: boolean | undefined;
 }

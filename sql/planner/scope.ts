@@ -59,6 +59,8 @@ export interface IndexedExpression {
   /** As the schema keeps it. */
   readonly text: string;
   readonly column: ScopeColumn;
+  /** The column holds the elements of that expression instead; where it is in its table. */
+  readonly arrayOffset?: number;
 }
 
 const NO_EXPRESSIONS: readonly IndexedExpression[] = [];

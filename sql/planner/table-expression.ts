@@ -30,8 +30,10 @@ export function bindRowExpression(
     })),
     relation,
   );
+  const context = newBindContext({ ...environment, parameterTypes: [] });
+  context.isOfTable = true;
   const binder = new ExpressionBinder({
-    context: newBindContext({ ...environment, parameterTypes: [] }),
+    context,
     block: newBlock(undefined, undefined, scope),
     clause,
     applies: [],

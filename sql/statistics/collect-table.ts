@@ -10,6 +10,7 @@ import {
   type FieldType,
   findTimeZone,
   type IndexInfo,
+  isOrderedIndex,
   type TableInfo,
 } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
@@ -68,7 +69,7 @@ export async function collectTable(table: TableInfo, options: CollectOptions): P
   }
   const indexes = new Map<number, IndexStatistics>();
   for (const index of table.indexes) {
-    if (index.state !== 'public' || index.kind === 'fulltext' || index.kind === 'spatial') continue;
+    if (index.state !== 'public' || !isOrderedIndex(index)) continue;
     indexes.set(index.id, await indexStatistics(codec, index, sample, columns, options));
   }
   const { rows, rowBytes, sampledRows } = sample;

@@ -5,7 +5,7 @@
  */
 
 import { defined, type Env, pause, type TimerHandle, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, identityOf, type SqlMode, type TableInfo } from '../../engine/index.ts';
+import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
@@ -156,8 +156,8 @@ export class StatisticsKeeper {
   #lookForNewIndexes(table: TableInfo): void {
     const indexes = this.#collected.get(identityOf(table))?.summary?.indexes;
     if (indexes === undefined || this.#suspects.has(table.id)) return;
-    for (const { id, state, kind } of table.indexes) {
-      if (state !== 'public' || kind === 'fulltext' || kind === 'spatial' || indexes[id] !== undefined) continue;
+    for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
+      if (state !== 'public' || indexes[id] !== undefined) continue;
       this.#suspects.add(table.id);
       this.#plan(FIRST_ROUND_MS);
       return;

@@ -45,6 +45,12 @@ export interface TableCheck {
   readonly indexes: readonly IndexCheck[];
 }
 
+interface Checked {
+  readonly codec: IndexCodec;
+  /** Those that a row asks for. */
+  keys(values: readonly Datum[], handle: Handle): readonly Key[];
+}
+
 const BUCKETS = 4096;
 const PAGE_ROWS = 256;
 const MAX_FAULTS = 10;
@@ -81,24 +87,36 @@ function bucketOf(hash: number): number {
 
 /** Throws what a record throws that cannot be read. */
 export async function checkIndexes(host: CheckHost, table: TableInfo): Promise<TableCheck> {
-  const codecs = tableCodec(table).indexes.filter(({ index }) => index.state === 'public');
-  const tallies = codecs.map(() => new Tally());
+  const { indexes: ordered, arrays } = tableCodec(table);
+  const checked = [
+    ...ordered.map(
+      (codec): Checked => ({ codec, keys: (values, handle) => [codec.encodeKey(values, handle, host.zone)] }),
+    ),
+    ...arrays.map(
+      (array): Checked => ({
+        codec: array.codec,
+        keys: (values, handle) => array.entries(values, handle, host.zone).map(({ key }) => key),
+      }),
+    ),
+  ].filter(({ codec }) => codec.index.state === 'public');
+  const tallies = checked.map(() => new Tally());
   let rows = 0;
   await eachRow(host, table, (handle, values) => {
     rows++;
-    for (let i = 0; i < codecs.length; i++) {
-      tallies[i]?.add((codecs[i] as IndexCodec).encodeKey(values, handle, host.zone), handle, 1);
+    for (let i = 0; i < checked.length; i++) {
+      for (const key of (checked[i] as Checked).keys(values, handle)) tallies[i]?.add(key, handle, 1);
     }
   });
   const indexes: IndexCheck[] = [];
-  for (const [i, codec] of codecs.entries()) {
+  for (const [i, index] of checked.entries()) {
+    const { codec } = index;
     const tally = tallies[i] as Tally;
     await eachEntry(host, table, codec, (key, handle) => {
       tally.entries++;
       tally.add(key, handle, -1);
     });
     const bucket = tally.unbalanced;
-    const faults = bucket === undefined ? [] : await faultsIn(host, table, codec, bucket);
+    const faults = bucket === undefined ? [] : await faultsIn(host, table, index, bucket);
     indexes.push({ index: codec.index.name, entries: tally.entries, faults });
   }
   return { rows, indexes };
@@ -131,7 +149,7 @@ async function eachEntry(
 }
 
 export async function eachPair(
-  { reader, breathe }: CheckHost,
+  { reader, breathe }: Omit<CheckHost, 'zone'>,
   range: KeyRange,
   visit: (key: Key, value: Uint8Array) => void,
 ): Promise<void> {
@@ -154,16 +172,17 @@ export async function eachPair(
 async function faultsIn(
   host: CheckHost,
   table: TableInfo,
-  codec: IndexCodec,
+  { codec, keys }: Checked,
   bucket: number,
 ): Promise<readonly EntryFault[]> {
   const faults = new Map<string, EntryFault>();
   const { columns } = codec.index;
   await eachRow(host, table, (handle, values) => {
-    const key = codec.encodeKey(values, handle, host.zone);
-    if (bucketOf(hashOf(key, handle)) !== bucket) return;
-    const indexed = columns.map(({ columnOffset }) => values[columnOffset] ?? null);
-    faults.set(key + handle, { kind: 'missing', handle: handleText(table, handle), values: indexed });
+    for (const key of keys(values, handle)) {
+      if (bucketOf(hashOf(key, handle)) !== bucket) continue;
+      const indexed = columns.map(({ columnOffset }) => values[columnOffset] ?? null);
+      faults.set(key + handle, { kind: 'missing', handle: handleText(table, handle), values: indexed });
+    }
   });
   await eachEntry(host, table, codec, (key, handle, value) => {
     if (bucketOf(hashOf(key, handle)) !== bucket || faults.delete(key + handle)) return;

@@ -10,6 +10,7 @@ import {
   encodeHandleValues,
   type ForeignKeyInfo,
   type IndexInfo,
+  isOrderedIndex,
   type SqlError,
   sqlErrors,
   type TableInfo,
@@ -173,7 +174,7 @@ async function findRows(
 ): Promise<readonly StoredRow[]> {
   const codec = tableCodec(table);
   const writer = new TableWriter(table);
-  const indexes = table.indexes.filter((candidate) => startsWith(candidate, offsets));
+  const indexes = table.indexes.filter((candidate) => isOrderedIndex(candidate) && startsWith(candidate, offsets));
   const index = indexes.find(({ state }) => state === 'public') ?? indexes[0];
   if (index === undefined) return [];
   const values: Datum[] = table.columns.map(() => null);

@@ -87,7 +87,9 @@ async function resume(
 async function largestId(reader: Reader, table: TableInfo, { offset }: ColumnInfo): Promise<Datum | undefined> {
   const codec = tableCodec(table);
   const zone = findTimeZone('UTC');
-  const index = table.indexes.find(({ columns, state }) => state === 'public' && columns[0]?.columnOffset === offset);
+  const index = table.indexes.find(
+    ({ columns, state, kind }) => state === 'public' && kind !== 'array' && columns[0]?.columnOffset === offset,
+  );
   if (index === undefined || zone === undefined) return undefined;
   const isClustered = index.primary && (table.pkIsHandle || table.isCommonHandle);
   const ranges = isClustered ? recordRanges(table) : indexRanges(table, index.id);

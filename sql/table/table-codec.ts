@@ -11,6 +11,7 @@ import {
   handleLayoutOf,
   IndexCodec,
   type IndexInfo,
+  isOrderedIndex,
   isStoredInHandle,
   RowDecoder,
   RowEncoder,
@@ -21,6 +22,7 @@ import {
 } from '../../engine/index.ts';
 import { type PartitionFunction, partitionFunction } from '../partition/partition-function.ts';
 import { idInHandle, idInKey, LocalIndexCodec, recordKeyIn } from '../partition/partition-keys.ts';
+import { ArrayIndex } from './array-index.ts';
 import { WordIndex } from './word-index.ts';
 
 export class TableCodec {
@@ -33,6 +35,8 @@ export class TableCodec {
   readonly fading: readonly IndexCodec[];
   /** FULLTEXT indexes that rows have entries in, one for each word. */
   readonly texts: readonly WordIndex[];
+  /** Multi-valued indexes: rows have one entry for each element. */
+  readonly arrays: readonly ArrayIndex[];
   readonly hasUniqueIndex: boolean;
   /** Rows have no key of their own: their handles are hidden ids. */
   readonly hasRowId: boolean;
@@ -53,7 +57,10 @@ export class TableCodec {
     this.texts = table.indexes
       .filter(({ hasWords, state }) => hasWords === true && state !== 'none')
       .map((index) => new WordIndex(table, index));
-    this.hasUniqueIndex = this.indexes.some(({ index }) => index.unique);
+    this.arrays = table.indexes
+      .filter(({ kind, state }) => kind === 'array' && state !== 'none')
+      .map((index) => new ArrayIndex(table, index, newIndexCodec));
+    this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;
     this.#stored = table.columns.filter((column) => !isStoredInHandle(table, column));
@@ -114,7 +121,7 @@ export class TableCodec {
 
   indexCodec(index: IndexInfo): IndexCodec {
     const found = this.indexes.find((codec) => codec.index.id === index.id);
-    return found ?? newIndexCodec(this.table, index);
+    return found ?? this.arrays.find((array) => array.index.id === index.id)?.codec ?? newIndexCodec(this.table, index);
   }
 }
 
@@ -158,7 +165,7 @@ class PartitionedTableCodec extends TableCodec {
 }
 
 function hasEntries(table: TableInfo, index: IndexInfo): boolean {
-  if (index.state === 'none' || index.kind === 'fulltext' || index.kind === 'spatial') return false;
+  if (index.state === 'none' || !isOrderedIndex(index)) return false;
   return !(index.primary && (table.pkIsHandle || table.isCommonHandle));
 }
 

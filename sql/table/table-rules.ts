@@ -16,6 +16,7 @@ import {
   type TableInfo,
   zeroValue,
 } from '../../engine/index.ts';
+import { arrayText, arrayValue } from './array-index.ts';
 import { indexExpression } from './index-expression.ts';
 
 /** Binds the text of an expression over one row of a table, as the schema keeps it; the planner's, which stands above. */
@@ -88,6 +89,11 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
     }),
     generated: table.columns.flatMap((column) => {
       if (column.generated === undefined) return [];
+      const { offset, elementType } = column;
+      if (elementType !== undefined) {
+        const document = fromText(`cast(${arrayText(column)} as json)`, column);
+        return [{ offset, value: arrayValue(table, column, elementType, document) }];
+      }
       const value = fromText(column.generated.text, column);
       return [
         {

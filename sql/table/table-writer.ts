@@ -22,12 +22,13 @@ import {
 } from '../../engine/index.ts';
 import { type Transaction, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { type ArrayEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
 import { WORD_VALUE } from './word-index.ts';
 import { KEYS_PER_LOCK, type WriteSession } from './write-session.ts';
 
-/** A row on its way into the table: its entries, one per index of the codec, are encoded once. */
+/** A row on its way into the table: its entries, one per index of the codec and then its `ArrayEntry`s, are encoded once. */
 export interface NewRow extends StoredRow {
   readonly entries: readonly IndexEntry[];
 }
@@ -41,8 +42,9 @@ export interface RowChange {
 }
 
 interface EntryChange {
-  readonly before: Key;
-  /** Undefined: the index takes no new entries. */
+  /** Undefined: an element that the array did not have. */
+  readonly before: Key | undefined;
+  /** Undefined: the index takes no new entries, or the element is gone. */
   readonly after: IndexEntry | undefined;
 }
 
@@ -62,6 +64,7 @@ export interface Conflict {
   error(): SqlError;
 }
 
+const NO_ENTRIES: readonly ArrayEntry[] = [];
 const NOTE = new Uint8Array([1]);
 
 /** Another transaction's lock, or a row. */
@@ -89,7 +92,14 @@ export class TableWriter {
 
   encode(session: WriteSession, row: StoredRow): NewRow {
     const { handle, values } = row;
-    return { handle, values, entries: this.codec.indexes.map((index) => index.encode(values, handle, session.zone)) };
+    const entries = this.codec.indexes.map((index) => index.encode(values, handle, session.zone));
+    if (this.codec.arrays.length === 0) return { handle, values, entries };
+    return { handle, values, entries: [...entries, ...this.#arrayEntries(row, session.zone)] };
+  }
+
+  #arrayEntries({ values, handle }: StoredRow, zone: TimeZone): readonly ArrayEntry[] {
+    const { arrays } = this.codec;
+    return arrays.length === 0 ? NO_ENTRIES : arrays.flatMap((array) => array.entries(values, handle, zone));
   }
 
   /** Locks the unique keys of the row. Throws 1062 when one is taken. */
@@ -201,6 +211,7 @@ export class TableWriter {
   erase(transaction: Transaction, row: StoredRow, zone: TimeZone): void {
     transaction.delete(this.codec.recordKey(row.handle));
     for (const index of this.codec.indexes) transaction.delete(index.encodeKey(row.values, row.handle, zone));
+    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
     this.#deleteWords(transaction, row, zone);
   }
 
@@ -213,12 +224,17 @@ export class TableWriter {
     if (!this.#hasRowId && (await valueAt(transaction, record)) !== undefined) throw this.dupEntry(row, undefined);
     transaction.put(record, this.codec.encodeRow(row.values, zone));
     for (const index of this.codec.indexes) await this.addEntry(transaction, index, row, zone);
+    for (const entry of this.#arrayEntries(row, zone)) await this.#addEncoded(transaction, entry.index, row, entry);
     this.#putWords(transaction, row, zone);
   }
 
   /** The entry in an index that is younger than the row. Throws 1062. */
-  async addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
-    const { key, value, distinct } = index.encode(row.values, row.handle, zone);
+  addEntry(transaction: Transaction, index: IndexCodec, row: StoredRow, zone: TimeZone): Promise<void> {
+    return this.#addEncoded(transaction, index, row, index.encode(row.values, row.handle, zone));
+  }
+
+  async #addEncoded(transaction: Transaction, index: IndexCodec, row: StoredRow, entry: IndexEntry): Promise<void> {
+    const { key, value, distinct } = entry;
     const existing = distinct ? await valueAt(transaction, key) : undefined;
     if (existing !== undefined && index.decodeHandle(key, existing) !== row.handle) throw this.dupEntry(row, index);
     transaction.put(key, value);
@@ -249,9 +265,32 @@ export class TableWriter {
       entries.push({ before: index.encodeKey(before.values, before.handle, zone), after: undefined });
     }
     const change: RowChange = { before, after, entries };
+    if (this.codec.arrays.length > 0) this.#changeElements(session, change, { entries, given, taken });
     if (given.length === 0 && taken.length === 0) return change;
     const locked = given.length === 0 ? undefined : this.#lock(session, given);
     return chain(locked, () => chain(this.#claim(session, after, taken), () => change));
+  }
+
+  /** Adds the entries of elements that come, go, or lead elsewhere. */
+  #changeElements(
+    { zone, transaction }: WriteSession,
+    { before, after }: RowChange,
+    into: { readonly entries: EntryChange[]; readonly given: Key[]; readonly taken: UniqueKey[] },
+  ): void {
+    const old = new Map(this.#arrayEntries(before, zone).map((entry) => [entry.key, entry]));
+    const leave = ({ key, distinct }: ArrayEntry, next: ArrayEntry | undefined): void => {
+      into.entries.push({ before: key, after: next });
+      if (distinct && transaction.buffered(key) === undefined) into.given.push(key);
+    };
+    for (const next of this.#arrayEntries(after, zone)) {
+      const same = old.get(next.key);
+      old.delete(next.key);
+      if (same === undefined) {
+        into.entries.push({ before: undefined, after: next });
+        if (next.distinct) into.taken.push({ key: next.key, index: next.index });
+      } else if (!same.value.equals(next.value)) leave(same, next);
+    }
+    for (const entry of old.values()) leave(entry, undefined);
   }
 
   /** Writes a change whose keys are claimed. Where the row moves, both records have one number: it is one change. */
@@ -263,7 +302,7 @@ export class TableWriter {
     this.note(transaction, after.handle);
     if (before.handle !== after.handle) this.note(transaction, before.handle);
     for (const { before: old, after: next } of entries) {
-      if (old !== next?.key) transaction.delete(old);
+      if (old !== undefined && old !== next?.key) transaction.delete(old);
       if (next !== undefined) transaction.put(next.key, next.value);
     }
     if (this.codec.texts.length > 0) this.#replaceWords(transaction, before, after, zone);
@@ -305,6 +344,7 @@ export class TableWriter {
     for (const index of this.codec.fading) {
       transaction.delete(index.encodeKey(row.values, row.handle, zone));
     }
+    for (const { key } of this.#arrayEntries(row, zone)) transaction.delete(key);
     this.#deleteWords(transaction, row, zone);
   }
 
@@ -325,7 +365,9 @@ export class TableWriter {
   async conflicts(session: WriteSession, row: NewRow, { all }: { readonly all: boolean }): Promise<Conflict[]> {
     const { transaction, forUpdateTs, waitTimeoutMs } = session;
     const conflicts: Conflict[] = [];
-    const lastUnique = this.codec.indexes.findLast(({ index }) => index.unique);
+    // A row may meet another one with each element of an array.
+    const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
+    const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
     for (const { key, index } of this.#uniqueKeys(row)) {
       const buffered = transaction.buffered(key);
       const value =
@@ -371,8 +413,8 @@ export class TableWriter {
     if (!this.#hasRowId) keys.push({ key: this.codec.recordKey(row.handle), index: undefined });
     if (!this.codec.hasUniqueIndex) return keys;
     for (let i = 0; i < row.entries.length; i++) {
-      const { key, distinct } = row.entries[i] as IndexEntry;
-      if (distinct) keys.push({ key, index: this.codec.indexes[i] });
+      const entry = row.entries[i] as IndexEntry;
+      if (entry.distinct) keys.push({ key: entry.key, index: this.codec.indexes[i] ?? (entry as ArrayEntry).index });
     }
     return keys;
   }
@@ -385,6 +427,8 @@ export class TableWriter {
       const entry = index.encode(row.values, row.handle, session.zone);
       if (entry.distinct && session.transaction.buffered(entry.key) === undefined) keys.push(entry.key);
     }
+    for (const { key, distinct } of this.#arrayEntries(row, session.zone))
+      if (distinct && session.transaction.buffered(key) === undefined) keys.push(key);
     return keys;
   }
 

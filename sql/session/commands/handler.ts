@@ -130,7 +130,9 @@ async function readRows(
 function indexOf(table: TableInfo, alias: string, { index }: HandlerRead): IndexInfo | undefined {
   if (index === undefined) return undefined;
   const wanted = index.name.toLowerCase();
-  const found = table.indexes.find(({ name, state }) => state === 'public' && name.toLowerCase() === wanted);
+  const found = table.indexes.find(
+    ({ name, state, kind }) => state === 'public' && kind !== 'array' && name.toLowerCase() === wanted,
+  );
   if (found === undefined) throw sqlErrors.keyDoesNotExist(index.name, alias);
   return found;
 }
