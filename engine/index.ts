@@ -178,6 +178,7 @@ export { prefixName, SearchedRow, type SearchFigures } from './fulltext/relevanc
 export { parseSearch, type SearchNode } from './fulltext/search-query.ts';
 export { STOPWORDS, type Words, wordsOf } from './fulltext/words.ts';
 export { findReferenceSystem, REFERENCE_SYSTEMS } from './geometry/reference-systems.ts';
+export { LENGTH_UNITS } from './geometry/units.ts';
 export { Apply, type ApplyKind, type ApplyOptions } from './operator/apply.ts';
 export { columnExpressions } from './operator/columns.ts';
 export { Distinct } from './operator/distinct.ts';

@@ -483,6 +483,7 @@ export type AggregateName =
   | 'var_pop'
   | 'var_samp'
   | 'group_concat'
+  | 'st_collect'
   | 'json_arrayagg'
   | 'json_objectagg'
   | 'approx_count_distinct';

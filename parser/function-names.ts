@@ -20,6 +20,7 @@ export const AGGREGATES = new Map<string, AggregateName>([
   ['var_pop', 'var_pop'],
   ['var_samp', 'var_samp'],
   ['group_concat', 'group_concat'],
+  ['st_collect', 'st_collect'],
   ['json_arrayagg', 'json_arrayagg'],
   ['json_objectagg', 'json_objectagg'],
   ['approx_count_distinct', 'approx_count_distinct'],

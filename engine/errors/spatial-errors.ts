@@ -74,4 +74,22 @@ export const spatialErrors = {
       '22S00',
       `Function ${name} is only defined for geographic spatial reference systems, but one of its arguments is in SRID ${srid}, which is not geographic.`,
     ),
+  notTransformed: (side: 'from' | 'to') =>
+    error(side === 'from' ? 3741 : 3742, '22S00', `Transformation ${side} SRID 0 is not supported.`),
+  noLengthUnit: (name: string, unit: string) =>
+    error(
+      3882,
+      'SU001',
+      `The geometry passed to function ${name} is in SRID 0, which doesn't specify a length unit. Can't convert to '${unit}'.`,
+    ),
+  unitNotFound: (unit: string) => error(3902, 'SU001', `There's no unit of measure named '${unit}'.`),
+  invalidCast: (from: string, to: string) => error(4032, '22S01', `Invalid cast from ${from} to ${to}.`),
+  ringDirection: (from: string, to: string) =>
+    error(4033, '22S04', `Invalid cast from ${from} to ${to}. A polygon ring is in the wrong direction.`),
+  mixedSrids: (name: string, left: number, right: number) =>
+    error(
+      4034,
+      '22S05',
+      `Arguments to function ${name} contains geometries with different SRIDs: ${left} and ${right}. All geometries must have the same SRID.`,
+    ),
 };

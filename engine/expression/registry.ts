@@ -25,6 +25,7 @@ import { logicFunctions } from './functions/logic.ts';
 import { numericFunctions } from './functions/numeric.ts';
 import { regexpFunctions } from './functions/regexp.ts';
 import { replicationFunctions } from './functions/replication.ts';
+import { spatialConversionFunctions } from './functions/spatial-conversions.ts';
 import { spatialIoFunctions } from './functions/spatial-io.ts';
 import { spatialPartFunctions } from './functions/spatial-parts.ts';
 import { spatialRelationFunctions } from './functions/spatial-relations.ts';
@@ -59,6 +60,7 @@ for (const definition of [
   loadFile,
   ...amountFunctions,
   ...xmlFunctions,
+  ...spatialConversionFunctions,
   ...spatialIoFunctions,
   ...spatialPartFunctions,
   ...spatialRelationFunctions,

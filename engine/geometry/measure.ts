@@ -1,18 +1,20 @@
-/** Lengths, areas and centres on the plane, and distances on the globe. */
+/** Lengths, areas and centres on the plane, distances and areas on the globe. */
 
+import geodesic from 'geographiclib-geodesic';
 import { dimensionOf, type Position, positionsOf, type Shape } from './shape.ts';
 
 export function distance([x1, y1]: Position, [x2, y2]: Position): number {
   return Math.hypot(x2 - x1, y2 - y1);
 }
 
-export function lengthOf(points: readonly Position[]): number {
+export function lengthOf(points: readonly Position[], between = distance): number {
   let length = 0;
-  for (let i = 1; i < points.length; i++) length += distance(points[i - 1] as Position, points[i] as Position);
+  for (let i = 1; i < points.length; i++) length += between(points[i - 1] as Position, points[i] as Position);
   return length;
 }
 
-function signedArea(ring: readonly Position[]): number {
+/** Above zero for a ring that goes against the clock. */
+export function signedArea(ring: readonly Position[]): number {
   let area = 0;
   for (let i = 1; i < ring.length; i++) {
     const [[x1, y1], [x2, y2]] = [ring[i - 1] as Position, ring[i] as Position];
@@ -21,10 +23,10 @@ function signedArea(ring: readonly Position[]): number {
   return area / 2;
 }
 
-export function areaOf(shape: Shape): number {
+export function areaOf(shape: Shape, inside = signedArea): number {
   if (shape.kind === 'polygon')
-    return shape.rings.reduce((area, ring, i) => area + (i === 0 ? 1 : -1) * Math.abs(signedArea(ring)), 0);
-  return 'parts' in shape ? shape.parts.reduce((area, part) => area + areaOf(part), 0) : 0;
+    return shape.rings.reduce((area, ring, i) => area + (i === 0 ? 1 : -1) * Math.abs(inside(ring)), 0);
+  return 'parts' in shape ? shape.parts.reduce((area, part) => area + areaOf(part, inside), 0) : 0;
 }
 
 /** Of the parts with the most dimensions, each weighing what it measures; undefined for nothing. */
@@ -117,4 +119,11 @@ export function ellipsoidDistance([x1, y1]: Position, [x2, y2]: Position): numbe
   const h = cosine === 1 ? 0 : (angle + 3 * sine) / (1 - cosine);
   const g = cosine === -1 ? 0 : (angle - 3 * sine) / (1 + cosine);
   return AXIS * (angle - (FLATTENING / 4) * (h * lesser + g * greater));
+}
+
+/** Square metres on the ellipsoid of WGS 84, with the sign of `signedArea`. */
+export function ellipsoidArea(ring: readonly Position[]): number {
+  const polygon = geodesic.Geodesic.WGS84.Polygon(false);
+  for (const [longitude, latitude] of ring.slice(1)) polygon.AddPoint(latitude, longitude);
+  return polygon.Compute(false, true).area ?? 0;
 }

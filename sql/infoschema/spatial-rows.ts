@@ -1,6 +1,6 @@
 /** information_schema about spatial columns and the reference systems that they may be in. */
 
-import { REFERENCE_SYSTEMS } from '../../engine/index.ts';
+import { LENGTH_UNITS, REFERENCE_SYSTEMS } from '../../engine/index.ts';
 import { storedTables } from './schema-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
@@ -34,4 +34,11 @@ const systems: readonly VirtualRow[] = REFERENCE_SYSTEMS.map(({ srid, name, defi
 export const spatialRows: RowProviders = {
   st_geometry_columns: columns,
   st_spatial_reference_systems: () => systems,
+  st_units_of_measure: () =>
+    [...LENGTH_UNITS].map(([name, metres]) => ({
+      UNIT_NAME: name,
+      UNIT_TYPE: 'LINEAR',
+      CONVERSION_FACTOR: metres,
+      DESCRIPTION: '',
+    })),
 };

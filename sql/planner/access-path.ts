@@ -22,7 +22,7 @@ import { rowsInRanges } from './key-cardinality.ts';
 import { type KeyFact, keyFacts } from './key-facts.ts';
 import { MAX_RANGES, rangeCount, rangesBehind } from './key-tail.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from './logical-plan.ts';
-import { type ArraySearch, type KeyCondition, type KeyPoint, type KeyRanges } from './physical-plan.ts';
+import type { ArraySearch, KeyCondition, KeyPoint, KeyRanges } from './physical-plan.ts';
 
 export interface AccessPath {
   /** Undefined: the records in handle order. */

@@ -69,6 +69,8 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
       return bindCase(binder, node);
     case 'cast':
       if (node.type.array && !binder.context.isOfTable) throw sqlErrors.notSupportedYet(ARRAY_OUTSIDE_INDEX);
+      if (GEOMETRY_KIND.test(node.type.name))
+        return binder.call(`cast as ${node.type.name}`, [binder.bind(node.operand)]);
       return resolveCast(castOperand(binder, node), castType(binder, node.type));
     case 'convert-using':
       return resolveConvertUsing(binder.bind(node.operand), collationOfCharset(node.charset));
@@ -294,6 +296,7 @@ function castType(binder: ExpressionBinder, type: ast.CastType): FieldType {
 
 const ARRAY_OUTSIDE_INDEX =
   'Use of CAST( .. AS .. ARRAY) outside of functional index in CREATE(non-SELECT)/ALTER TABLE or in general expressions';
+const GEOMETRY_KIND = /^((multi)?(point|linestring|polygon)|geometrycollection)$/;
 const MAX_CAST_LENGTH = 2 ** 32 - 1;
 
 function checkCastLength({ name, length = 0 }: ast.CastType): void {

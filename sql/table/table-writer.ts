@@ -22,7 +22,7 @@ import {
 } from '../../engine/index.ts';
 import { type Transaction, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import { type ArrayEntry } from './array-index.ts';
+import type { ArrayEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
 import { type TableCodec, tableCodec } from './table-codec.ts';
 import { WORD_VALUE } from './word-index.ts';

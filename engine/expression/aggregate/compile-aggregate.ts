@@ -6,6 +6,7 @@ import { type CompiledExpression, compileExpression } from '../compile.ts';
 import type { Accumulator } from './accumulator.ts';
 import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
+import { GeometryAggregate } from './geometries.ts';
 import { AnyValue, BitAggregate, ByteAggregate, Extreme, Variance } from './simple.ts';
 import { AverageMerge, Count, CountMerge, ExactSum, RealSum } from './sum.ts';
 
@@ -64,6 +65,8 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
       const order = isSorted ? args.map((expression) => ({ expression, descending: false })) : given;
       return () => new GroupConcat(args, { separator: descriptor.separator, order, type });
     }
+    case 'st_collect':
+      return () => new GeometryAggregate(arg);
     case 'json_arrayagg':
     case 'json_objectagg':
       return () => new JsonAggregate(args, descriptor.args);

@@ -25,6 +25,7 @@ import {
   stringType,
   withNullable,
 } from '../result-types.ts';
+import { geometryType } from '../spatial/arguments.ts';
 import { refuseGeometries } from '../spatial/no-numbers.ts';
 
 export interface AggregateOrder {
@@ -73,6 +74,7 @@ const ARGUMENT_COUNTS: Readonly<Record<string, readonly [number, number]>> = {
   var_pop: [1, 1],
   var_samp: [1, 1],
   group_concat: [1, Number.POSITIVE_INFINITY],
+  st_collect: [1, 1],
   json_arrayagg: [1, 1],
   json_objectagg: [2, 2],
   any_value: [1, 1],
@@ -148,6 +150,8 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
         type: concatType(resolve.groupConcatMaxLength ?? DEFAULT_GROUP_CONCAT_LENGTH, collation),
       };
     }
+    case 'st_collect':
+      return { args, type: geometryType };
     case 'json_arrayagg':
     case 'json_objectagg':
       return { args, type: jsonType() };

@@ -3,7 +3,7 @@
 import { defaultCollation } from '../../charset/collations.ts';
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import { areaOf, centroidOf, lengthOf } from '../../geometry/measure.ts';
+import { areaOf, centroidOf, ellipsoidArea, ellipsoidDistance, lengthOf } from '../../geometry/measure.ts';
 import {
   boxOf,
   dimensionOf,
@@ -27,6 +27,7 @@ import {
   geometryType,
   kindName,
   knownGeometry,
+  metresOf,
   numberType,
   ofKind,
   onPlane,
@@ -97,10 +98,10 @@ function isClosed(shape: Shape): number | undefined {
   return shape.parts.every((part) => isClosed(part) === 1) ? 1 : 0;
 }
 
-function wholeLength(shape: Shape): number | undefined {
-  if (shape.kind === 'linestring') return lengthOf(shape.points);
+function wholeLength(shape: Shape, isGeographic: boolean): number | undefined {
+  if (shape.kind === 'linestring') return lengthOf(shape.points, isGeographic ? ellipsoidDistance : undefined);
   if (shape.kind !== 'multilinestring') return undefined;
-  return shape.parts.reduce((length, part) => length + (wholeLength(part) ?? 0), 0);
+  return shape.parts.reduce((length, part) => length + (wholeLength(part, isGeographic) ?? 0), 0);
 }
 
 /** The place at `distance` along a line. */
@@ -127,6 +128,24 @@ const interpolated = (name: string, isShare: boolean): FunctionDefinition =>
     if (!(distance >= 0 && distance <= length)) throw sqlErrors.dataOutOfRange('Distance', name);
     return bytesOf(geometry.srid, { kind: 'point', at: placeAt(points, distance) });
   });
+
+/** Of points times the corners of the line: more would hold everybody else up. */
+const MAX_INTERPOLATED = 1_000_000;
+
+const everyShare = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (name, value, amount) => {
+  const geometry = onPlane(name, value);
+  const { points } = ofKind(name, geometry, 'linestring');
+  const share = Number(amount);
+  const count = share === 0 ? 1 : Math.floor(1 / share);
+  if (!(share >= 0 && share <= 1) || count * points.length > MAX_INTERPOLATED)
+    throw sqlErrors.dataOutOfRange('Distance', name);
+  const step = share * lengthOf(points);
+  const parts = Array.from(
+    { length: count },
+    (_, at): Shape => ({ kind: 'point', at: placeAt(points, (at + 1) * step) }),
+  );
+  return bytesOf(geometry.srid, { kind: 'multipoint', parts });
+});
 
 export const spatialPartFunctions: readonly FunctionDefinition[] = [
   coordinate('st_x', 0, false),
@@ -172,13 +191,17 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
     return points === undefined ? null : bytesOf(id, { kind: 'linestring', points });
   }),
   spatial('st_area', [1, 1], numberType, (name, value) => {
-    const { shape } = onPlane(name, value);
+    const { shape, system } = knownGeometry(name, value);
     if (shape.kind === 'geomcollection' && shape.parts.length === 0) return 0;
     if (shape.kind !== 'polygon' && shape.kind !== 'multipolygon')
       throw spatialErrors.unexpectedType('POLYGON/MULTIPOLYGON', kindName(shape), name);
-    return areaOf(shape);
+    return areaOf(shape, system.isGeographic ? ellipsoidArea : undefined);
   }),
-  spatial('st_length', [1, 2], numberType, (name, value) => wholeLength(onPlane(name, value).shape) ?? null),
+  spatial('st_length', [1, 2], numberType, (name, value, unit) => {
+    const geometry = knownGeometry(name, value);
+    const length = wholeLength(geometry.shape, geometry.system.isGeographic);
+    return length === undefined ? null : length / metresOf(name, geometry, unit);
+  }),
   spatial('st_centroid', [1, 1], pointType, (name, value) => {
     const { shape, srid: id } = onPlane(name, value);
     const at = centroidOf(shape);
@@ -209,5 +232,6 @@ export const spatialPartFunctions: readonly FunctionDefinition[] = [
     return bytesOf(id, mapPositions(shape, swapped));
   }),
   interpolated('st_lineinterpolatepoint', true),
+  everyShare,
   interpolated('st_pointatdistance', false),
 ];

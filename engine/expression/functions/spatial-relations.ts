@@ -21,6 +21,7 @@ import {
   geometryType,
   kindName,
   knownGeometry,
+  metresOf,
   numberType,
   onPlane,
   pair,
@@ -82,15 +83,16 @@ function nearest(
   return Math.min(...left.flatMap((a) => right.map((b) => distance(a, b))));
 }
 
-const distance = spatial('st_distance', [2, 3], numberType, (name, left, right) => {
+const distance = spatial('st_distance', [2, 3], numberType, (name, left, right, unit) => {
   const [a, b] = pair(name, left, right);
   if (isEmpty(a) || isEmpty(b)) return null;
-  const { system } = knownGeometry(name, left);
-  if (!system.isGeographic) return distanceBetween(a, b);
+  const known = knownGeometry(name, left);
+  const metres = metresOf(name, known, unit);
+  if (!known.system.isGeographic) return distanceBetween(a, b) / metres;
   const [from, to] = [points(a), points(b)];
   if (from === undefined || to === undefined)
     throw spatialErrors.notForGeographic(name, `${kindName(a)}, ${kindName(b)}`);
-  return nearest(from, to, ellipsoidDistance);
+  return nearest(from, to, ellipsoidDistance) / metres;
 });
 
 const sphere = spatial('st_distance_sphere', [2, 3], numberType, (name, left, right, radius) => {

@@ -5,6 +5,7 @@ import { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { findReferenceSystem, type ReferenceSystem } from '../../geometry/reference-systems.ts';
 import { type Geometry, mapPositions, positionsOf, type Shape, type ShapeKind, swapped } from '../../geometry/shape.ts';
+import { LENGTH_UNITS } from '../../geometry/units.ts';
 import { readGeometry, writeGeometry } from '../../geometry/wkb.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -99,6 +100,15 @@ export function bytesOf(srid: number, shape: Shape): Uint8Array {
 
 export function textOf(value: Value): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : String(value);
+}
+
+/** The metres of the unit that a length is asked for in; 1 where none is named. Throws 3882 and 3902. */
+export function metresOf(name: string, { srid }: Geometry, unit: Value | undefined): number {
+  if (unit === undefined) return 1;
+  const text = textOf(unit);
+  if (srid === 0) throw spatialErrors.noLengthUnit(name, text);
+  for (const [known, metres] of LENGTH_UNITS) if (known.toLowerCase() === text.toLowerCase()) return metres;
+  throw spatialErrors.unitNotFound(text);
 }
 
 const MAX_SRID = 4_294_967_295;

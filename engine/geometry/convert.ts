@@ -1,0 +1,65 @@
+/** A shape as one of another kind, or in another reference system. */
+
+import { signedArea } from './measure.ts';
+import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
+
+/** The simplest collection that holds them. */
+export function collected(parts: readonly Shape[]): Shape {
+  const kinds = ['multipoint', 'multilinestring', 'multipolygon'] as const;
+  const kind = kinds.find((multiple) => parts.every((part) => part.kind === PART_KINDS[multiple]));
+  return { kind: kind ?? 'geomcollection', parts };
+}
+
+const line = (points: readonly Position[]): Shape => ({ kind: 'linestring', points });
+
+/** What CAST makes of it; undefined where it has no such form. Rings stay in their direction: see `hasRightRings`. */
+export function asKind(shape: Shape, kind: ShapeKind): Shape | undefined {
+  const made = shape.kind === kind ? shape : converted(shape, kind);
+  return made?.kind === kind && isWhole(made) ? made : undefined;
+}
+
+function converted(shape: Shape, kind: ShapeKind): Shape | undefined {
+  const parts = 'parts' in shape ? shape.parts : [shape];
+  if (kind === 'geomcollection') return { kind, parts };
+  if (parts.length === 1 && parts[0]?.kind === kind) return parts[0];
+  if (parts.every((part) => part.kind === PART_KINDS[kind])) return collected(parts);
+  const lines = parts.flatMap((part) => (part.kind === 'linestring' ? [part.points] : []));
+  const rings = parts.flatMap((part) => (part.kind === 'polygon' ? part.rings : []));
+  switch (`${shape.kind} ${kind}`) {
+    case 'linestring multipoint':
+      return collected(lines.flat().map((at) => ({ kind: 'point', at })));
+    case 'multipoint linestring':
+      return line(parts.flatMap((part) => (part.kind === 'point' ? [part.at] : [])));
+    case 'linestring polygon':
+    case 'multilinestring polygon':
+      return { kind: 'polygon', rings: lines };
+    case 'multilinestring multipolygon':
+      return collected(lines.map((ring) => ({ kind: 'polygon', rings: [ring] })));
+    case 'polygon linestring':
+      return rings.length === 1 ? line(rings.flat()) : undefined;
+    case 'polygon multilinestring':
+      return collected(rings.map(line));
+    case 'multipolygon multilinestring':
+      return rings.length === parts.length ? collected(rings.map(line)) : undefined;
+    default:
+      return undefined;
+  }
+}
+
+/** Outer rings go against the clock, inner ones with it. */
+export function hasRightRings(shape: Shape): boolean {
+  if ('parts' in shape) return shape.parts.every(hasRightRings);
+  return shape.kind !== 'polygon' || shape.rings.every((ring, at) => signedArea(ring) > 0 === (at === 0));
+}
+
+const RADIUS = 6_378_137;
+const DEGREE = Math.PI / 180;
+
+/** From WGS 84 to the Mercator of web maps. */
+export function toWebMercator([longitude, latitude]: Position): Position {
+  return [RADIUS * (longitude * DEGREE), RADIUS * Math.log(Math.tan(Math.PI / 4 + (latitude * DEGREE) / 2))];
+}
+
+export function fromWebMercator([x, y]: Position): Position {
+  return [x / RADIUS / DEGREE, (Math.PI / 2 - 2 * Math.atan(Math.exp(-y / RADIUS))) / DEGREE];
+}
