@@ -96,7 +96,11 @@ export interface DiskFile {
 
 /** Paths are absolute or relative to the process; directories are made durable by `syncDirectory`. */
 export interface Disk {
-  open(path: string, options: { readonly create: boolean }): Promise<DiskFile>;
+  /**
+   * `isStreamed`: an empty file that is written from its start to its end, one write at a time, and not read before it is closed.
+   * It need not go through the system's cache.
+   */
+  open(path: string, options: { readonly create: boolean; readonly isStreamed?: boolean }): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array | undefined>;
   /** Replaces a small file atomically and durably (write aside, sync, rename, sync directory). */
   replaceFile(path: string, contents: Uint8Array): Promise<void>;

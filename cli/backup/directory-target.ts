@@ -116,7 +116,7 @@ export class DirectoryTarget implements BackupTarget {
       const path = await this.#makeFolderOf(name);
       const partial = `${path}${PARTIAL}`;
       await this.#disk.remove(partial);
-      const file = await this.#disk.open(partial, { create: true });
+      const file = await this.#disk.open(partial, { create: true, isStreamed: true });
       let at = 0;
       let lookAt = 0;
       let syncedTo = 0;

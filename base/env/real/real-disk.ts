@@ -3,6 +3,7 @@
 import { constants, promises as fs, readSync, writev } from 'node:fs';
 import { dirname } from 'node:path';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
+import { DirectWriter } from './direct-writer.ts';
 import { lockFile } from './lock-file.ts';
 
 const knownCodes: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOSPC', 'EIO', 'EACCES']);
@@ -167,6 +168,58 @@ class RealFile implements DiskFile {
   }
 }
 
+/** Goes on with ordinary writes from where a direct one fails, or does not continue the one before. */
+class StreamedFile extends RealFile {
+  #direct: DirectWriter | undefined;
+
+  constructor(path: string, handle: fs.FileHandle, direct: DirectWriter) {
+    super(path, handle);
+    this.#direct = direct;
+  }
+
+  override async write(offset: number, buffers: readonly Uint8Array[]): Promise<void> {
+    let at = offset;
+    for (const bytes of buffers) {
+      const taken = this.#direct?.end === at ? await this.#direct.append(bytes) : 0;
+      if (taken < bytes.length) {
+        await this.#endDirect();
+        await super.write(at + taken, [bytes.subarray(taken)]);
+      }
+      at += bytes.length;
+    }
+  }
+
+  override async sync(): Promise<void> {
+    await this.#writeStaged(this.#direct);
+    return super.sync();
+  }
+
+  override async close(): Promise<void> {
+    try {
+      await this.#endDirect();
+    } finally {
+      await super.close();
+    }
+  }
+
+  async #writeStaged(direct: DirectWriter | undefined): Promise<void> {
+    if (direct === undefined) return;
+    await direct.writePages();
+    const { at, bytes } = direct.rest;
+    if (bytes.length > 0) await super.write(at, [bytes]);
+  }
+
+  async #endDirect(): Promise<void> {
+    const direct = this.#direct;
+    this.#direct = undefined;
+    try {
+      await this.#writeStaged(direct);
+    } finally {
+      await translate(this.path, async () => direct?.close());
+    }
+  }
+}
+
 async function syncDirectory(path: string): Promise<void> {
   const handle = await fs.open(path, 'r');
   try {
@@ -181,7 +234,9 @@ export const realDisk: Disk = {
     translate(path, async () => {
       const flags = options.create ? 'a' : 'r+';
       if (options.create) await (await fs.open(path, flags)).close();
-      return new RealFile(path, await fs.open(path, 'r+'));
+      const handle = await fs.open(path, 'r+');
+      const direct = options.isStreamed === true ? await DirectWriter.open(path) : undefined;
+      return direct === undefined ? new RealFile(path, handle) : new StreamedFile(path, handle, direct);
     }),
 
   readFile: (path) =>

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { once } from 'node:events';
-import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { mkdtemp, readFile, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -78,3 +79,23 @@ test('a lock of the same process id in an earlier life is taken over: containers
 test('a folder that the system does not take is refused at once', async () => {
   await assert.rejects(disk.makeDirectory('/proc/nothing/here'), (error) => error instanceof DiskError);
 });
+
+test('a streamed file has every byte after each sync, whatever the sizes of its writes', () =>
+  inTemporaryDirectory(async (directory) => {
+    const path = join(directory, 'f');
+    const file = await disk.open(path, { create: true, isStreamed: true });
+    let written = Buffer.alloc(0);
+    for (const [turn, length] of [8, 4088, 1, 1 << 20, 3_000_001, 0, 77].entries()) {
+      const bytes = randomBytes(length);
+      await file.write(written.length, [bytes.subarray(0, 5), bytes.subarray(5)]);
+      written = Buffer.concat([written, bytes]);
+      if (turn % 2 === 1) continue;
+      await file.sync();
+      assert.ok(written.equals(await readFile(path)), `after write ${turn}`);
+    }
+    // One that does not continue the last.
+    await file.write(3, [written.fill(7, 3, 9).subarray(3, 9)]);
+    await file.write(written.length, [Buffer.of(1)]);
+    await file.close();
+    assert.ok(Buffer.concat([written, Buffer.of(1)]).equals(await readFile(path)));
+  }));
