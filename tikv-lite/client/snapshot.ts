@@ -426,7 +426,9 @@ class SnapshotScanner implements Scanner {
       if (page === undefined) return undefined;
       this.#rest = page.rest;
       this.#wanted -= page.rows.count;
-      return page.rows.count > 0 ? page.rows : this.nextPacked(maxPairs);
+      if (page.rows.count > 0) return page.rows;
+      page.rows.release?.();
+      return this.nextPacked(maxPairs);
     });
   }
 

@@ -47,6 +47,10 @@ export class PendingWrites {
     }
   }
 
+  addNewer(newer: PendingWrites): void {
+    for (const [key, value] of newer.#values) this.#set(key, value);
+  }
+
   removeRange(range: KeyRange): void {
     for (const key of [...this.#values.keys()]) {
       if (!rangeContains(range, key)) continue;

@@ -29,6 +29,9 @@ export class Generation {
   }
 }
 
+/** Smaller ones are kept together once they have landed: every page of a scan asks each that is kept. */
+const SMALL_GENERATION_BYTES = 32 << 10;
+
 export class WriteQueue {
   #generations: Generation[] = [];
   /** Written since `keepLanded`, oldest first. */
@@ -77,7 +80,9 @@ export class WriteQueue {
     this.#isFlying = false;
     const generation = this.#generations.shift();
     if (this.#landed !== undefined && generation !== undefined) {
-      this.#landed.push(generation.writes);
+      const last = this.#landed.at(-1);
+      if (last !== undefined && generation.writes.sizeBytes < SMALL_GENERATION_BYTES) last.addNewer(generation.writes);
+      else this.#landed.push(generation.writes);
       this.#landedBytes += generation.writes.sizeBytes;
     }
     generation?.resolve();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { PackedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
 import { Segment } from '../../../tikv-lite/kv/files/segment.ts';
 import { Segments, type Shelf } from '../../../tikv-lite/kv/files/segments.ts';
 
@@ -46,4 +47,22 @@ test('what nobody reads any more makes room', () => {
   scan(segments, fresh, 2 * QUOTA_SEGMENTS);
   assert.ok(scan(segments, fresh, 2 * QUOTA_SEGMENTS) >= QUOTA_SEGMENTS);
   assert.ok(old.every((segment) => segment === undefined));
+});
+
+test('the memory of a segment goes to the next one, but not while a page is made of it', () => {
+  const segments = new Segments(0);
+  const made = (byte: number): Segment => new Segment(Buffer.alloc(100_000, byte), new Int32Array(0));
+  const [read, unread] = [made(1), made(2)];
+  const page = new PackedPairs();
+  segments.keep(read, [], 0);
+  segments.keep(unread, [], 0);
+  page.hold(read);
+  segments.clear();
+  assert.equal(made(3).bytes.buffer, unread.bytes.buffer);
+  assert.notEqual(made(4).bytes.buffer, read.bytes.buffer);
+  assert.deepEqual(read.bytes, Buffer.alloc(100_000, 1));
+  page.release();
+  page.release();
+  assert.equal(made(5).bytes.buffer, read.bytes.buffer);
+  assert.notEqual(made(6).bytes.buffer, read.bytes.buffer);
 });

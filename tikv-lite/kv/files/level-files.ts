@@ -17,6 +17,7 @@ import {
 } from '../../../base/index.ts';
 import { LogRun } from './log-run.ts';
 import { Segments } from './segments.ts';
+import { forgetSpareMemory } from './spare-memory.ts';
 import { type OpenTable, Table } from './table.ts';
 
 /** Both lists: the newest first. */
@@ -94,6 +95,7 @@ export class LevelFiles {
     this.#view = undefined;
     this.#logs.clear();
     this.#segments.clear();
+    forgetSpareMemory();
     const tables = [...this.#tables.values()];
     this.#tables.clear();
     for (const table of tables) await closed(table);

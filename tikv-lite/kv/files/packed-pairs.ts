@@ -6,19 +6,12 @@
 import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
 import { EnginePair } from '../engine-pair.ts';
 import { type Entries, PLACES } from './entries.ts';
+import type { Segment } from './segment.ts';
+import { giveBackMemory, takeMemory } from './spare-memory.ts';
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_PAIRS = 1024;
 const FIRST_BYTES = 256 << 10;
-
-/** Buffers of pages that were released: new memory for each page keeps the garbage collector busy. */
-const spareBuffers: Buffer[] = [];
-const MAX_SPARE_BUFFERS = 4;
-const MAX_SPARE_BYTES = 2 << 20;
-
-function newBuffer(): Buffer {
-  return spareBuffers.pop() ?? Buffer.allocUnsafeSlow(FIRST_BYTES);
-}
 
 /** Fewer bytes are copied before a native call has begun. */
 const SHORT_RUN = 64;
@@ -42,10 +35,11 @@ function areTogether(places: Int32Array, from: number, to: number): boolean {
 
 export class PackedPairs {
   bytes: Buffer = NOTHING;
-  /** The bytes belong to somebody else, who never changes them. */
+  /** The bytes belong to somebody else, who leaves them as they are for as long as the page is read. */
   #isBorrowed = false;
   /** Bytes in use, pairs or not. */
   #filled = 0;
+  #held: Segment[] = [];
   count = 0;
   /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
   places = new Int32Array(PLACES * FIRST_PAIRS);
@@ -58,9 +52,16 @@ export class PackedPairs {
   /** Nobody reads the page, or bytes that belong to it, any more. Need not be called. */
   release(): void {
     this.count = 0;
-    const isSpare = !this.#isBorrowed && this.bytes !== NOTHING && this.bytes.length <= MAX_SPARE_BYTES;
-    if (isSpare && spareBuffers.length < MAX_SPARE_BUFFERS) spareBuffers.push(this.bytes);
+    if (!this.#isBorrowed && this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
     this.bytes = NOTHING;
+    for (const segment of this.#held) segment.release();
+    this.#held = [];
+  }
+
+  /** The page is made of it, or may be. */
+  hold(segment: Segment): void {
+    segment.hold();
+    this.#held.push(segment);
   }
 
   /** Makes room for so many bytes and answers where; `bytes` may be others afterwards. */
@@ -69,9 +70,9 @@ export class PackedPairs {
     const at = this.#filled;
     this.#filled += length;
     if (this.#filled > this.bytes.length) {
-      const isFirst = this.bytes === NOTHING && this.#filled <= FIRST_BYTES;
-      const larger = isFirst ? newBuffer() : Buffer.allocUnsafeSlow(Math.max(2 * this.bytes.length, this.#filled));
+      const larger = Buffer.from(takeMemory(Math.max(FIRST_BYTES, 2 * this.bytes.length, this.#filled)));
       larger.set(this.bytes.subarray(0, at));
+      if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
       this.bytes = larger;
     }
     return at;

@@ -4,6 +4,7 @@
  */
 
 import { type Entries, PLACES } from './entries.ts';
+import { giveBackMemory, takeMemory } from './spare-memory.ts';
 import { UNCOMPRESS_SLACK, viewOf } from './uncompress.ts';
 
 /** Behind each key of a table: the number of the write, and whether it was a deletion. */
@@ -22,15 +23,30 @@ export class Segment implements Entries {
   /** For whoever keeps it: when it was read last, and what to do when it goes. */
   usedAt = 0;
   leave: () => void = () => {};
+  readonly #memory: ArrayBuffer;
+  #holders = 0;
 
+  /** A copy of both. */
   constructor(bytes: Buffer, places: Int32Array) {
-    this.bytes = bytes;
-    this.places = places;
+    this.#memory = takeMemory(places.byteLength + bytes.length);
+    this.places = new Int32Array(this.#memory, 0, places.length);
+    this.places.set(places);
+    this.bytes = Buffer.from(this.#memory, places.byteLength, bytes.length);
+    this.bytes.set(bytes);
     this.count = places.length / PLACES;
   }
 
   get sizeBytes(): number {
-    return this.bytes.length + this.places.byteLength;
+    return this.#memory.byteLength;
+  }
+
+  /** Its bytes stay as they are until `release`, which need not be called. */
+  hold(): void {
+    this.#holders++;
+  }
+
+  release(): void {
+    if (--this.#holders === 0) giveBackMemory(this.#memory);
   }
 
   /** The last entry of `before` and the first one here are words on the same key, of which the first counts. */
@@ -140,11 +156,9 @@ export class SegmentBuilder {
   }
 
   finish(): Segment {
-    const bytes = Buffer.allocUnsafeSlow(this.#filled);
-    bytes.set(this.#bytes.subarray(0, this.#filled));
-    const places = this.#places.slice(0, PLACES * this.#count);
+    const segment = new Segment(this.#bytes.subarray(0, this.#filled), this.#places.subarray(0, PLACES * this.#count));
     this.clear();
-    return new Segment(bytes, places);
+    return segment;
   }
 
   /** For the next one, also after a damaged block. */

@@ -38,8 +38,10 @@ export class Segments {
   /** It stands at `number` of `shelf` for as long as it is kept. */
   keep(segment: Segment, shelf: Shelf, number: number): void {
     shelf[number] = segment;
+    segment.hold();
     segment.leave = () => {
       shelf[number] = undefined;
+      segment.release();
     };
     segment.usedAt = this.#age;
     this.#all.add(segment);

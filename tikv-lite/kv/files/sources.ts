@@ -165,6 +165,7 @@ export class TableSource extends EntriesSource {
       this.state = 'waiting';
       return false;
     }
+    this.page.hold(segment);
     const before = this.entries;
     this.#segmentAt++;
     this.entries = segment;

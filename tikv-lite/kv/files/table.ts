@@ -7,6 +7,7 @@
 import type { DiskFile } from '../../../base/index.ts';
 import { KEY_SUFFIX_BYTES, type Segment, SegmentBuilder } from './segment.ts';
 import type { Segments, Shelf } from './segments.ts';
+import { giveBackMemory, takeMemory } from './spare-memory.ts';
 import { UNCOMPRESS_SLACK, uncompress, uncompressedLength, viewOf } from './uncompress.ts';
 
 const FOOTER_BYTES = 48;
@@ -23,6 +24,7 @@ const SEGMENT_BYTES = 128 << 10;
 /** Consecutive segments as they lie in the file. */
 interface Chunk {
   readonly start: number;
+  readonly memory: ArrayBuffer;
   readonly bytes: Uint8Array;
   readonly view: DataView;
 }
@@ -68,7 +70,7 @@ export class Table {
   /** The first block of each segment, and behind them the number of blocks. */
   readonly #firstBlocks: readonly number[];
   readonly #atHand: Shelf = [];
-  /** Read last. */
+  /** Read last, until its last segment is unpacked. */
   #chunk: Chunk | undefined;
 
   private constructor(file: DiskFile, segments: Segments, index: Uint8Array) {
@@ -159,6 +161,7 @@ export class Table {
     if (this.#ends[end - 1]! + TRAILER_BYTES > chunk.start + chunk.bytes.length) return undefined;
     const segment = this.#unpack(chunk, first, end);
     this.#segments.keep(segment, this.#atHand, number);
+    if (this.#ends[end - 1]! + TRAILER_BYTES === chunk.start + chunk.bytes.length) this.#setChunk(undefined);
     return segment;
   }
 
@@ -168,9 +171,15 @@ export class Table {
     let last = number + 1;
     while (last < this.segments && this.#ends[this.#firstBlocks[last + 1]! - 1]! - start <= CHUNK_BYTES) last++;
     const length = this.#ends[this.#firstBlocks[last]! - 1]! + TRAILER_BYTES - start;
-    const bytes = await this.#file.read(start, length);
+    const memory = takeMemory(length);
+    const bytes = await this.#file.read(start, length, Buffer.from(memory));
     if (bytes.length < length) throw new RangeError('a table that is cut off');
-    this.#chunk = { start, bytes, view: viewOf(bytes) };
+    this.#setChunk({ start, memory, bytes, view: viewOf(bytes) });
+  }
+
+  #setChunk(chunk: Chunk | undefined): void {
+    if (this.#chunk !== undefined) giveBackMemory(this.#chunk.memory);
+    this.#chunk = chunk;
   }
 
   #unpack(chunk: Chunk, first: number, behind: number): Segment {
