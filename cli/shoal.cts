@@ -12,6 +12,10 @@ if (!['store', 'pd'].includes(process.argv[2] ?? '')) {
   process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
 }
 
+// Where little is allocated V8 lets its heap grow by a tenth only, and then marks all of it again and again, which shows in
+// everybody's slowest answers. Near the heap's limit it takes smaller steps all the same.
+if (process.argv[2] !== 'pd') process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=200');
+
 process.env['UV_THREADPOOL_SIZE'] ??= '8';
 // What goes wrong is told by whoever asked, not by the library in passing.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';

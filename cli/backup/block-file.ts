@@ -20,8 +20,8 @@ const END_BYTES = 16;
 const FIRST_KEY_AT = HEADER_BYTES + PAIR_HEADER_BYTES;
 const DIGEST_DIGITS = 32;
 const BLOCK_BYTES = 1 << 20;
-/** Fewer are copied one by one. */
-const LOOP_BYTES = 32;
+/** Fewer are copied in a loop. */
+const LOOP_BYTES = 512;
 /** Of a single large value, and more than anything writes. */
 const MAX_BLOCK_BYTES = 1 << 30;
 
@@ -38,13 +38,38 @@ export interface BlockWriterOptions {
   readonly base?: BaseBlocks | undefined;
 }
 
+/** Of a block while it fills: those of a whole one at once would keep others waiting for a millisecond. */
+class BlockSums {
+  checksum: number;
+  readonly #hash = createHash('sha256');
+  #taken = HEADER_BYTES;
+
+  constructor(kind: number) {
+    this.checksum = crc32(Buffer.of(kind));
+  }
+
+  takeUpTo(block: Buffer, end: number): void {
+    if (end === this.#taken) return;
+    const bytes = block.subarray(this.#taken, end);
+    this.checksum = crc32(bytes, this.checksum);
+    this.#hash.update(bytes);
+    this.#taken = end;
+  }
+
+  digest(): string {
+    return this.#hash.digest('hex').slice(0, DIGEST_DIGITS);
+  }
+}
+
 export class BlockWriter {
   readonly #writer: TargetWriter;
   readonly #name: string;
   readonly #base: BaseBlocks | undefined;
   readonly #blocks: IndexedBlock[] = [];
   #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  #view = viewOf(this.#block);
   #used = HEADER_BYTES;
+  #sums = new BlockSums(KIND.pairs);
   #bytes = 0;
   #pairs = 0;
   #added = 0;
@@ -71,16 +96,21 @@ export class BlockWriter {
       await this.#addRows(rows, from, to);
       from = to;
     }
+    this.#sums.takeUpTo(this.#block, this.#used);
   }
 
   async #addRows({ bytes, places }: PackedRows, from: number, to: number): Promise<void> {
+    const view = viewOf(bytes);
     for (let row = 4 * from; row < 4 * to; row += 4) {
-      const [key, keyEnd, value, valueEnd] = [places[row]!, places[row + 1]!, places[row + 2]!, places[row + 3]!];
+      const key = places[row]!;
+      const keyEnd = places[row + 1]!;
+      const value = places[row + 2]!;
+      const valueEnd = places[row + 3]!;
       const length = keyEnd - key + valueEnd - value;
       if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
       const at = this.#beginPair(keyEnd - key, valueEnd - value);
-      copyBytes(bytes, key, keyEnd, this.#block, at);
-      copyBytes(bytes, value, valueEnd, this.#block, at + keyEnd - key);
+      copyBytes(view, key, keyEnd, this.#view, at);
+      copyBytes(view, value, valueEnd, this.#view, at + keyEnd - key);
     }
   }
 
@@ -98,8 +128,8 @@ export class BlockWriter {
   /** Answers where the key goes. */
   #beginPair(keyLength: number, valueLength: number): number {
     const at = this.#used;
-    putLength(this.#block, at, keyLength);
-    putLength(this.#block, at + 4, valueLength);
+    this.#view.setUint32(at, keyLength);
+    this.#view.setUint32(at + 4, valueLength);
     this.#used = at + PAIR_HEADER_BYTES + keyLength + valueLength;
     this.#pairs++;
     this.#added += PAIR_HEADER_BYTES + keyLength + valueLength;
@@ -111,6 +141,7 @@ export class BlockWriter {
     const needed = HEADER_BYTES + PAIR_HEADER_BYTES + length;
     if (needed > this.#block.length) this.#block = Buffer.allocUnsafeSlow(needed);
     else if (this.#block.length > BLOCK_BYTES) this.#block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+    this.#view = viewOf(this.#block);
   }
 
   async #flush(kind: number): Promise<void> {
@@ -119,16 +150,18 @@ export class BlockWriter {
     const block = this.#block.subarray(0, this.#used);
     block[0] = kind;
     block.writeUInt32BE(this.#used - HEADER_BYTES, 1);
-    block.writeUInt32BE(checksumOf(block), 5);
+    const sums = kind === KIND.pairs ? this.#sums : new BlockSums(kind);
+    sums.takeUpTo(block, block.length);
+    block.writeUInt32BE(sums.checksum, 5);
     this.#used = HEADER_BYTES;
-    if (kind === KIND.pairs && this.#isThere(block)) return;
+    this.#sums = new BlockSums(KIND.pairs);
+    if (kind === KIND.pairs && this.#isThere(block, sums.digest())) return;
     this.#checksum = crc32(block.subarray(0, HEADER_BYTES), this.#checksum);
     await this.#append(block);
   }
 
-  #isThere(block: Buffer): boolean {
+  #isThere(block: Buffer, digest: string): boolean {
     const key = block.toString('hex', FIRST_KEY_AT, FIRST_KEY_AT + block.readUInt32BE(HEADER_BYTES));
-    const digest = createHash('sha256').update(block.subarray(HEADER_BYTES)).digest('hex').slice(0, DIGEST_DIGITS);
     const same = this.#base?.same(key, digest, block.length);
     const own = { file: this.#name, at: this.#bytes, bytes: block.length, checksum: block.readUInt32BE(5) };
     this.#blocks.push(same ?? { key, digest, ...own });
@@ -181,21 +214,20 @@ function passesCut(key: Key, base: BaseBlocks): boolean {
   return isPassed;
 }
 
-/** `copy` and `writeUInt32BE` of a Buffer cost three times as much, and there are two of each for every pair. */
-function copyBytes(from: Buffer, start: number, end: number, to: Buffer, at: number): void {
-  if (end - start < LOOP_BYTES) for (let i = start, j = at; i < end; i++, j++) to[j] = from[i]!;
-  else to.set(new Uint8Array(from.buffer, from.byteOffset + start, end - start), at);
+function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-function putLength(to: Buffer, at: number, length: number): void {
-  to[at] = length >>> 24;
-  to[at + 1] = length >>> 16;
-  to[at + 2] = length >>> 8;
-  to[at + 3] = length;
-}
-
-function checksumOf(block: Buffer): number {
-  return crc32(block.subarray(HEADER_BYTES), crc32(block.subarray(0, 1)));
+/** `copy` of a Buffer costs three times as much, and there are two for every pair. */
+function copyBytes(from: DataView, start: number, end: number, to: DataView, at: number): void {
+  const length = end - start;
+  if (length >= LOOP_BYTES) {
+    new Uint8Array(to.buffer, to.byteOffset + at).set(new Uint8Array(from.buffer, from.byteOffset + start, length));
+    return;
+  }
+  let done = 0;
+  for (; done + 4 <= length; done += 4) to.setInt32(at + done, from.getInt32(start + done, true), true);
+  for (; done < length; done++) to.setUint8(at + done, from.getUint8(start + done));
 }
 
 function hex(checksum: number): string {
