@@ -13,6 +13,7 @@
 
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.ts';
 import { EnginePair } from './engine-pair.ts';
+import { KeyMap } from './key-map.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from './key-tree.ts';
 import type { WriteOperation } from './kv-engine.ts';
 import { SHARED_BUFFER_BYTES } from './record-space.ts';
@@ -122,7 +123,7 @@ export class RangeCache {
   /** A ring. */
   readonly #remembered: EnginePair[] = [];
   #oldestRemembered = 0;
-  #nodes = new Map<Key, CacheNode>();
+  readonly #nodes = new KeyMap<CacheNode>();
   #tree: KeyTree<CacheNode> = newKeyTree<CacheNode>();
   #unindexed = 0;
   #probation = new NodeQueue();
