@@ -144,7 +144,11 @@ function compileLike(
   return (context) => {
     const value = pattern.value(NO_ROW, context);
     if (value === null) return [];
-    const encoded = encodeIn(context.timeZone)(literalStart(value as string, mark));
+    const literal =
+      typeof value === 'string'
+        ? literalStart(value, mark)
+        : Buffer.from(literalStart(Buffer.from(value as Uint8Array).toString('latin1'), mark), 'latin1');
+    const encoded = encodeIn(context.timeZone)(literal);
     const flag = descending ? invertBytes(encoded[0] as string) : (encoded[0] as string);
     const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
     const start = hasLevels ? firstLevel(key) : key;

@@ -126,13 +126,15 @@ class FactReader {
 
   #like({ args }: CallExpression): Fact | undefined {
     const [text, pattern, escaping] = args;
-    if (text?.type.class !== 'string' || pattern === undefined || !PREFIX_ORDER.test(text.type.collation.name)) {
-      return undefined;
-    }
+    if (text === undefined || pattern === undefined) return undefined;
+    const { class: kind, collation } = text.type;
+    if (kind !== 'bytes' && !(kind === 'string' && PREFIX_ORDER.test(collation.name))) return undefined;
     if (escaping !== undefined && (escaping.kind !== 'constant' || typeof escaping.value !== 'string'))
       return undefined;
     const mark = escaping === undefined ? '\\' : (escaping.value as string);
-    const fact = this.#fact(text, [pattern], (part) => ({ kind: 'like', part, pattern, mark }));
+    // The text's collation decides, whichever the pattern has.
+    const compared = { ...pattern, type: { ...pattern.type, collation } };
+    const fact = this.#fact(text, [compared], (part) => ({ kind: 'like', part, pattern, mark }));
     return fact && { ...fact, exact: false };
   }
 
