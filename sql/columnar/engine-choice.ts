@@ -6,7 +6,7 @@
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import { type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
+import { findsRecords, type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
 import type { PreparedPlan } from '../planner/prepare-query.ts';
 import type { ReadEngines } from '../planner/read-engines.ts';
 import { MANY_ROWS } from './limits.ts';
@@ -88,7 +88,9 @@ function rowsRead(plan: PhysicalPlan, tableRows: (tableId: number) => number): n
     case 'scan': {
       const { points, low, high, condition } = plan.ranges;
       const isWhole = points.length === 0 && low === undefined && high === undefined && condition === undefined;
-      return isWhole ? Math.max(plan.estimatedRows, tableRows(plan.table.id)) : plan.estimatedRows;
+      return isWhole && !findsRecords(plan)
+        ? Math.max(plan.estimatedRows, tableRows(plan.table.id))
+        : plan.estimatedRows;
     }
     case 'reader':
       return rowsRead(plan.scan, tableRows);

@@ -20,6 +20,7 @@ import {
   physicalChildren,
 } from '../planner/physical-plan.ts';
 import { columnSource } from './column-names.ts';
+import { mergedKeys } from './merged-keys.ts';
 import { compilePartitions } from './partition-pruning.ts';
 
 export const TABLE_COLUMNS = [
@@ -181,7 +182,7 @@ function accessRow(plan: Access, above: Above): TableRow {
     partitions: partitionsRead(plan, above.evaluation),
     type: type === 'const' && above.bound.size > 0 ? 'eq_ref' : type,
     possible_keys: possibleKeys(plan, used),
-    key: used?.name ?? null,
+    key: mergedKeys(plan) ?? used?.name ?? null,
     key_len: used === undefined ? null : String(keyLength(table, used, parts)),
     ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
     rows: read,
@@ -214,10 +215,11 @@ function usedKey(plan: Access): IndexInfo | undefined {
 
 function accessType(plan: Access): string {
   if (plan.kind === 'point-get') return 'const';
+  if (plan.merged !== undefined) return 'index_merge';
+  if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
   const { points, low, high, condition } = plan.ranges;
   const isRange = low !== undefined || high !== undefined || condition !== undefined;
   if (isRange || points.some(({ values }) => values.length !== 1)) return 'range';
-  if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
   if (points.length > 0) return 'ref';
   return plan.index === undefined ? 'ALL' : 'index';
 }

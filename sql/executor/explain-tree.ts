@@ -13,6 +13,7 @@ import type {
 } from '../planner/physical-plan.ts';
 import { rangeText } from '../planner/range-text.ts';
 import { nameParameters, printOver } from './column-names.ts';
+import { mergedKeys } from './merged-keys.ts';
 import { planCost } from './plan-cost.ts';
 import type { OperatorWatch } from './watched-operator.ts';
 
@@ -228,6 +229,8 @@ function scanText(scan: PhysicalScan): string {
   const isTable = index === undefined;
   const order = reverse ? ' (reverse)' : '';
   if (scan.isColumnar === true) return `Columnar scan on ${alias}`;
+  if (scan.merged !== undefined) return `Index merge on ${alias} using ${mergedKeys(scan)}`;
+  if (scan.array !== undefined) return `Index lookup on ${alias} using ${keyName(scan)} (${list([scan.array.wanted])})`;
   if (isTable && !isRestricted(ranges)) return `Table scan on ${alias}${order}`;
   const start = covering ? 'Covering index' : 'Index';
   const name = `on ${alias} using ${keyName(scan)}`;

@@ -18,6 +18,7 @@ import { explainJson } from './explain-json.ts';
 import { type ReaderStep, readerLines } from './explain-reader.ts';
 import { explainTable, TABLE_COLUMNS } from './explain-table.ts';
 import { explainTree } from './explain-tree.ts';
+import { mergedKeys } from './merged-keys.ts';
 import { PointSelectPlan } from './point-select.ts';
 import { SelectPlan } from './select-plan.ts';
 import { okOutcome } from './write-outcome.ts';
@@ -218,6 +219,7 @@ const names: Readonly<Record<Exclude<PhysicalPlan['kind'], 'reader'>, string>> =
 
 function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
   if (plan.kind === 'scan' && plan.index !== undefined) return plan.covering ? 'IndexScan' : 'IndexLookUp';
+  if (plan.kind === 'scan' && plan.merged !== undefined) return 'IndexMerge';
   if (plan.kind === 'scan' && isRestricted(plan.ranges)) return 'TableRangeScan';
   if (plan.kind === 'apply' && plan.mode.kind === 'join') return 'IndexJoin';
   return names[plan.kind];
@@ -225,7 +227,8 @@ function nameOf(plan: Exclude<PhysicalPlan, PhysicalReader>): string {
 
 function objectOf(plan: PhysicalPlan): string {
   if (plan.kind === 'point-get' || plan.kind === 'scan') {
-    const index = plan.index === undefined ? '' : `, index:${plan.index.name}`;
+    const names = mergedKeys(plan) ?? plan.index?.name;
+    const index = names === undefined ? '' : `, index:${names}`;
     return `table:${plan.alias}${index}`;
   }
   return plan.kind === 'virtual-scan' || plan.kind === 'cte-scan' ? `table:${plan.alias}` : '';

@@ -19,11 +19,11 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import { PACKED_PAIRS, type Scanner } from '../../tikv-lite/index.ts';
-import type { PhysicalScan } from '../planner/physical-plan.ts';
+import { findsRecords, type PhysicalScan } from '../planner/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
-import { compileArrayScan } from './array-scan-operator.ts';
 import { countPacked, countPairs } from './examined.ts';
 import type { ExecutionContext } from './execution-context.ts';
+import { compileFoundRecords } from './found-records-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { hasManyRanges, hasWholeKeys, RangesOperator } from './ranges-operator.ts';
@@ -57,7 +57,7 @@ export function compileScan(
   goal: RowGoal | undefined,
   boundedColumn?: number,
 ): (context: ExecutionContext, bound?: RowBound) => Operator {
-  if (plan.array !== undefined) return compileArrayScan(plan, plan.array, (records) => compileScan(records, goal));
+  if (findsRecords(plan)) return compileFoundRecords(plan, (records) => compileScan(records, goal));
   const lookup = plan.index !== undefined && !plan.covering;
   const predicate = plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions);
   const compiled: CompiledScan = {

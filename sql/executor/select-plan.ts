@@ -88,7 +88,9 @@ function readsWholeTable(plan: PhysicalPlan): boolean {
   if (plan.kind === 'limit' && isEveryRow(plan.child)) return false;
   const scan = plan.kind === 'reader' ? plan.scan : plan;
   if (scan.kind !== 'scan') return physicalChildren(plan).some(readsWholeTable);
-  return scan.index === undefined && scan.givenBy === undefined && !isRestricted(scan.ranges);
+  return (
+    scan.index === undefined && scan.givenBy === undefined && scan.merged === undefined && !isRestricted(scan.ranges)
+  );
 }
 
 /** Of a table, as it comes: whoever wants a few reads no more. */

@@ -3,7 +3,7 @@
 import type { Datum, Expression } from '../../engine/index.ts';
 import { hasWholeKeys } from '../executor/ranges-operator.ts';
 import { isRestricted } from '../planner/key-ranges.ts';
-import { type PhysicalLimit, type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
+import { findsRecords, type PhysicalLimit, type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
 import type { PreparedPlan } from '../planner/prepare-query.ts';
 import { MAX_PAGE_PAIRS } from './limits.ts';
 
@@ -95,7 +95,7 @@ export function weightOf(prepared: PreparedPlan, parameters: readonly Datum[], t
   function weigh(part: PhysicalPlan): Effort {
     switch (part.kind) {
       case 'scan': {
-        if (isRestricted(part.ranges) || part.array !== undefined) return reading(part.estimatedRows, part.kind);
+        if (isRestricted(part.ranges) || findsRecords(part)) return reading(part.estimatedRows, part.kind);
         isFixed = false;
         return reading(Math.max(tableRows(part.table.id), part.estimatedRows), part.kind);
       }

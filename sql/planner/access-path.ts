@@ -10,6 +10,7 @@ import {
   type FieldType,
   fieldTypes,
   type IndexInfo,
+  isOrderedIndex,
   isPure,
   MATCH,
   needsRestoredData,
@@ -17,12 +18,20 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { arrayPosition } from '../table/array-index.ts';
-import { columnUids } from './expressions.ts';
+import { columnUids, conjuncts as conjunctsIn } from './expressions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 import { type KeyFact, keyFacts } from './key-facts.ts';
+import { isRestricted } from './key-ranges.ts';
 import { MAX_RANGES, rangeCount, rangesBehind } from './key-tail.ts';
 import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from './logical-plan.ts';
-import type { ArraySearch, KeyCondition, KeyPoint, KeyRanges } from './physical-plan.ts';
+import {
+  type ArraySearch,
+  findsRecords,
+  type KeyAccess,
+  type KeyCondition,
+  type KeyPoint,
+  type KeyRanges,
+} from './physical-plan.ts';
 
 export interface AccessPath {
   /** Undefined: the records in handle order. */
@@ -31,6 +40,7 @@ export interface AccessPath {
   /** The records that a text search finds, whatever the ranges say. */
   readonly search?: { readonly number: number; readonly match: Expression } | undefined;
   readonly array?: ArraySearch | undefined;
+  readonly merged?: readonly KeyAccess[] | undefined;
   /** All parts of a unique key are equal to one value each: at most one row. */
   readonly isPoint: boolean;
   readonly covering: boolean;
@@ -60,7 +70,7 @@ export function providesOrder(
 ): 'forward' | 'reverse' | undefined {
   if (readsColumns(source)) return undefined;
   if (path.isPoint) return 'forward';
-  if (path.search !== undefined || path.array !== undefined) return undefined;
+  if (path.search !== undefined || findsRecords(path)) return undefined;
   // Each partition has an order of its own.
   if (source.table.partitioning !== undefined) return undefined;
   const { parts, isUnique } = entryOrder(source.table, path.index);
@@ -145,8 +155,48 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
   if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
   const search = searchPath(source);
   return search === undefined
-    ? [records, ...indexes]
+    ? [records, ...indexes, ...mergedPaths(source)]
     : [search, ...[records, ...indexes].filter((path) => path.isPoint)];
+}
+
+/** Conditions with OR that are looked at, and sides of each. */
+const MAX_MERGED = 2;
+const MAX_SIDES = 16;
+
+function sidesOf(condition: Expression): readonly Expression[] {
+  return condition.kind === 'call' && condition.name === 'or' ? condition.args.flatMap(sidesOf) : [condition];
+}
+
+/** Index merge: one for each OR whose sides all have a key, and not the same one. */
+function mergedPaths(source: DataSource): readonly AccessPath[] {
+  const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
+  if (alternatives.length === 0) return [];
+  const keys = [undefined, ...usableIndexes(source).filter(isOrderedIndex)];
+  return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
+    const sides = sidesOf(condition);
+    if (keys.length === 1 || sides.length > MAX_SIDES) return [];
+    const others = source.conditions.filter((other) => !alternatives.includes(other));
+    const merged: AccessPath[] = [];
+    for (const side of sides) {
+      const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
+      const facts = conjunctsOf(keyFacts(narrowed));
+      const paths = keys.map((index) => pathOver(narrowed, index, facts)).filter(({ ranges }) => isRestricted(ranges));
+      if (paths.length === 0) return [];
+      merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
+    }
+    if (merged.every(({ index }) => index === merged[0]?.index)) return [];
+    const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
+    return {
+      index: undefined,
+      ranges: { points: [], low: undefined, high: undefined },
+      merged,
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST),
+    };
+  });
 }
 
 /** MATCH as a condition of its own: its search has found all rows that can pass. */

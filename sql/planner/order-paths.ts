@@ -6,6 +6,7 @@ import { estimateRows } from './cardinality.ts';
 import { HASHED_ROW, readCost, sortCost } from './cost.ts';
 import { columnOf } from './expressions.ts';
 import type { Aggregation, DataSource, LogicalPlan, SortItem } from './logical-plan.ts';
+import { findsRecords } from './physical-plan.ts';
 
 /** The table whose rows `plan` passes on. */
 function sourceBelow(plan: LogicalPlan): DataSource | undefined {
@@ -38,12 +39,9 @@ export function groupedPath(source: DataSource, groupBy: readonly Expression[]):
   return best.cost <= readCost(source) + estimateRows(source) * HASHED_ROW ? best : undefined;
 }
 
-function comesInGroups(
-  source: DataSource,
-  { index, ranges, isPoint, array }: AccessPath,
-  groups: Set<number>,
-): boolean {
-  if (isPoint || array !== undefined || readsColumns(source) || source.table.partitioning !== undefined) return false;
+function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
+  const { index, ranges, isPoint } = path;
+  if (isPoint || findsRecords(path) || readsColumns(source) || source.table.partitioning !== undefined) return false;
   const parts = keyParts(source.table, index);
   const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   for (const offset of fixed) if (offset !== undefined) groups.delete(offset);

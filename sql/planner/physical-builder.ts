@@ -208,6 +208,9 @@ function buildPath(
     conditions: rows.all(path.residual),
     ...(givenBy === undefined ? {} : { givenBy }),
     ...(path.array && { array: { ...path.array, wanted: values.expression(path.array.wanted) } }),
+    ...(path.merged && {
+      merged: path.merged.map(({ index, ranges }) => ({ index, ranges: mapRanges(ranges, values.expression) })),
+    }),
     ...(readsColumns(plan) ? { isColumnar: true } : {}),
   };
   const { search } = path;

@@ -136,6 +136,17 @@ export interface ArraySearch {
   readonly needsAll: boolean;
 }
 
+/** Ranges of an index, or of the records. */
+export interface KeyAccess {
+  readonly index: IndexInfo | undefined;
+  readonly ranges: KeyRanges;
+}
+
+/** Whether a scan, or the path for one, gathers the keys of its records before it reads any. */
+export function findsRecords({ array, merged }: Pick<PhysicalScan, 'array' | 'merged'>): boolean {
+  return array !== undefined || merged !== undefined;
+}
+
 export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly kind: 'scan';
   /** Undefined: the records themselves. */
@@ -148,6 +159,8 @@ export interface PhysicalScan extends PhysicalBase, TableAccess {
   /** Number of the index join, or of the text search, that says which ranges are read. */
   readonly givenBy?: number | undefined;
   readonly array?: ArraySearch | undefined;
+  /** Index merge: the records that any of them leads to. */
+  readonly merged?: readonly KeyAccess[] | undefined;
   /** Where the table's columnar copy is at hand it answers the rows, in any order; else they are read as ever. */
   readonly isColumnar?: boolean | undefined;
 }

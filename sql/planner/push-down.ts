@@ -15,6 +15,7 @@ import type { BindContext } from './bind-context.ts';
 import { isExecutionConstant } from './expressions.ts';
 import type { PlanColumn, SortItem } from './logical-plan.ts';
 import {
+  findsRecords,
   mapPhysicalChildren,
   type PhysicalAggregate,
   type PhysicalDistinct,
@@ -100,7 +101,7 @@ class PushDown {
    * nothing, and indexes that lead to records whose handles are no integers, or that lie in partitions.
    */
   #scan(plan: PhysicalScan): PhysicalPlan {
-    if (plan.array !== undefined) return plan;
+    if (findsRecords(plan)) return plan;
     if (plan.lock !== undefined || plan.index?.columns.some((part) => part.descending) === true) return plan;
     const isLookup = plan.index !== undefined && !plan.covering;
     if (isLookup && (plan.table.isCommonHandle || plan.table.partitioning !== undefined)) return plan;

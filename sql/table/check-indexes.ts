@@ -149,7 +149,7 @@ async function eachEntry(
 }
 
 export async function eachPair(
-  { reader, breathe }: Omit<CheckHost, 'zone'>,
+  { reader, breathe }: CheckHost,
   range: KeyRange,
   visit: (key: Key, value: Uint8Array) => void,
 ): Promise<void> {
