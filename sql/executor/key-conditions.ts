@@ -144,10 +144,7 @@ function compileLike(
   return (context) => {
     const value = pattern.value(NO_ROW, context);
     if (value === null) return [];
-    const literal =
-      typeof value === 'string'
-        ? literalStart(value, mark)
-        : Buffer.from(literalStart(Buffer.from(value as Uint8Array).toString('latin1'), mark), 'latin1');
+    const literal = typeof value === 'string' ? literalStart(value, mark) : bytesStart(value as Uint8Array, mark, type);
     const encoded = encodeIn(context.timeZone)(literal);
     const flag = descending ? invertBytes(encoded[0] as string) : (encoded[0] as string);
     const key = decodeBytes(descending ? invertBytes(encoded) : encoded, 1).value;
@@ -166,6 +163,12 @@ const SEVERAL_LEVELS = /_0900_as_/;
 function firstLevel(key: string): string {
   for (let at = 0; at < key.length; at += 2) if (key.startsWith('\0\0', at)) return key.slice(0, at);
   return key;
+}
+
+/** For a column of texts, bytes that end within a character tell nothing. */
+function bytesStart(pattern: Uint8Array, mark: string, column: FieldType): Datum {
+  const start = Buffer.from(literalStart(Buffer.from(pattern).toString('latin1'), mark), 'latin1');
+  return column.class === 'bytes' ? start : (column.charset.decode(start) ?? '');
 }
 
 /** The characters before the first wildcard. */

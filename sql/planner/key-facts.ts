@@ -4,7 +4,13 @@
  * in its table; `access-path.ts` looks for them in the keys of each index.
  */
 
-import type { CallExpression, Expression, FieldType } from '../../engine/index.ts';
+import {
+  type CallExpression,
+  type Collation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+} from '../../engine/index.ts';
 import { isVolatile, touches, uidsOf } from './expressions.ts';
 import type { DataSource } from './logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from './physical-plan.ts';
@@ -45,6 +51,8 @@ const SWAPPED: Readonly<Record<string, string>> = {
   '>=': '<=',
 };
 
+const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
+
 class FactReader {
   readonly #own: ReadonlySet<number>;
   readonly #offsets: ReadonlyMap<number, number>;
@@ -56,6 +64,7 @@ class FactReader {
 
   /** Undefined where nothing is known of single columns. A condition that is NULL lets no row through, negated or not. */
   read(node: Expression, negated: boolean): Fact | undefined {
+    if (node.kind === 'column' && node.type.class === 'int') return this.#comparison(node, negated ? '=' : '<>', ZERO);
     if (node.kind !== 'call') return undefined;
     const [first, second] = node.args;
     if (first === undefined) return undefined;
@@ -68,7 +77,7 @@ class FactReader {
       case 'is null':
         if (negated)
           return this.#fact(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
-        return this.#points(first, [{ kind: 'constant', value: null, type: first.type }], true);
+        return this.#points(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
       case 'in': {
         const values = node.args.slice(1);
         return negated
@@ -121,20 +130,41 @@ class FactReader {
   }
 
   #points(column: Expression, values: readonly Expression[], nullSafe: boolean): Fact | undefined {
-    return this.#fact(column, values, (part) => ({ kind: 'points', part, values, nullSafe }));
+    const make = (part: number): KeyPartCondition => ({ kind: 'points', part, values, nullSafe });
+    return this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
+  }
+
+  /** Of a column that is compared as something else, where equal values have one key all the same: see `keyBound`. */
+  #narrowerFact(
+    compared: Expression,
+    values: readonly Expression[],
+    make: (part: number) => KeyPartCondition,
+  ): Fact | undefined {
+    const column = withoutCasts(compared);
+    const offset = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const isAlike = ({ type }: Expression): boolean =>
+      type.class === 'null' || (type.class === compared.type.class && type.collation === compared.type.collation);
+    if (offset === undefined || !hasOneKeyPerValue(column.type, compared)) return undefined;
+    const isKnown = values.every((value) => this.#isFixed(value) && isAlike(value));
+    return isKnown ? { condition: make(offset), exact: false } : undefined;
+  }
+
+  #isFixed(value: Expression): boolean {
+    return !touches(value, this.#own) && !isVolatile(value);
   }
 
   #like({ args }: CallExpression): Fact | undefined {
     const [text, pattern, escaping] = args;
     if (text === undefined || pattern === undefined) return undefined;
-    const { class: kind, collation } = text.type;
+    const { class: kind, collation } = withoutCasts(text).type;
     if (kind !== 'bytes' && !(kind === 'string' && PREFIX_ORDER.test(collation.name))) return undefined;
     if (escaping !== undefined && (escaping.kind !== 'constant' || typeof escaping.value !== 'string'))
       return undefined;
     const mark = escaping === undefined ? '\\' : (escaping.value as string);
     // The text's collation decides, whichever the pattern has.
-    const compared = { ...pattern, type: { ...pattern.type, collation } };
-    const fact = this.#fact(text, [compared], (part) => ({ kind: 'like', part, pattern, mark }));
+    const compared = { ...pattern, type: { ...pattern.type, collation: text.type.collation } };
+    const make = (part: number): KeyPartCondition => ({ kind: 'like', part, pattern, mark });
+    const fact = this.#fact(text, [compared], make) ?? this.#narrowerFact(text, [compared], make);
     return fact && { ...fact, exact: false };
   }
 
@@ -149,8 +179,7 @@ class FactReader {
     const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
     if (bare === undefined || offset === undefined || offset < 0) return undefined;
     const { type } = bare.column;
-    const isFixed = (value: Expression): boolean => !touches(value, this.#own) && !isVolatile(value);
-    if (!values.every((value) => isFixed(value) && isComparable(type, value.type))) return undefined;
+    if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
     const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
     return { condition: make(offset), exact };
   }
@@ -159,15 +188,43 @@ class FactReader {
 /** Collations in which the key of a text starts with the key of each start of it: no letters that sort as one. */
 const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
 
-/** The column itself, or a numeric cast of an integer column (which keeps its order). */
+/** The column itself, or a numeric cast of it that keeps its order. */
 function bareColumn(
   node: Expression,
 ): { readonly column: Extract<Expression, { kind: 'column' }>; readonly wrapped: boolean } | undefined {
   if (node.kind === 'column') return { column: node, wrapped: false };
   if (node.kind !== 'call' || (node.name !== 'cast' && node.name !== 'to decimal')) return undefined;
   const [inner] = node.args;
-  if (inner?.kind !== 'column' || inner.type.class !== 'int') return undefined;
+  if (inner?.kind !== 'column') return undefined;
+  const isAsDouble =
+    inner.type.class === 'decimal' && inner.type.length <= DOUBLE_DIGITS && node.type.name === 'double';
+  if (inner.type.class !== 'int' && !isAsDouble) return undefined;
   return node.type.class === 'real' || node.type.class === 'decimal' ? { column: inner, wrapped: true } : undefined;
+}
+
+/** Decimals of no more digits are all different doubles. */
+const DOUBLE_DIGITS = 15;
+
+/** Below the casts that comparisons put around it; those that users write may cut, and have other names. */
+function withoutCasts(node: Expression): Expression {
+  const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
+  const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
+  return inner !== undefined && isSameText ? withoutCasts(inner) : node;
+}
+
+/** Each text is one sequence of bytes, and the other way round. */
+const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
+
+/** An ENUM as the text of its member, and a text as its bytes or in the order of these. */
+function hasOneKeyPerValue(column: FieldType, { type }: Expression): boolean {
+  if (column.class === 'enum') return type.class === 'string' && areDistinct(['', ...column.elements], type.collation);
+  if (column.class !== 'string' || !PLAIN_CHARSETS.test(column.collation.charset)) return false;
+  if (type.class === 'bytes') return true;
+  return type.class === 'string' && type.collation.name.endsWith('_bin') && (isPadded(column) || !isPadded(type));
+}
+
+function areDistinct(texts: readonly string[], collation: Collation): boolean {
+  return new Set(texts.map((text) => collation.groupKey(text))).size === texts.length;
 }
 
 const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);

@@ -20,6 +20,13 @@ export function keyBound(value: Datum, from: FieldType, column: FieldType): KeyB
   if (column.class === 'decimal') return decimalBound(value, from, column);
   if (column.class === 'datetime' && (value as DateTime).date < 0) return { kind: 'below' };
   if (column.class === 'real') return exact(from.class === 'decimal' ? (value as Decimal).toNumber() : Number(value));
+  // Of these two only equality is asked. A text that is no member may be the empty one of a wrong value, which is 0.
+  if (column.class === 'enum' && typeof value === 'string')
+    return exact(column.elements.findIndex((member) => from.collation.compare(member, value) === 0) + 1);
+  if (column.class === 'string' && value instanceof Uint8Array) {
+    const text = column.charset.decode(value);
+    return text === undefined ? { kind: 'below' } : exact(text);
+  }
   return exact(value);
 }
 
