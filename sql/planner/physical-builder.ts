@@ -18,6 +18,7 @@ import type {
   WindowPlan,
 } from './logical-plan.ts';
 import { firstRowOf, groupedPath, isOrderWorth } from './order-paths.ts';
+import { buildOrderedJoin, joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
@@ -268,15 +269,20 @@ function buildOrderedGroups(
   return child && aggregate(plan, child, true, context);
 }
 
-/** The plan in the wanted order without a Sort, where an index gives it; else undefined. */
-function buildOrdered(plan: LogicalPlan, order: readonly SortItem[], context: BuildContext): PhysicalPlan | undefined {
+/** The plan in the wanted order without a Sort, where an index gives it; else undefined. `isJoined`: it is one of `joinedInOrder`. */
+function buildOrdered(
+  plan: LogicalPlan,
+  order: readonly SortItem[],
+  context: BuildContext,
+  isJoined = false,
+): PhysicalPlan | undefined {
   switch (plan.kind) {
     case 'data-source':
       return providesOrder(plan, choosePath(plan, order), order) === undefined
         ? undefined
         : buildSource(plan, context, order);
     case 'selection': {
-      const child = buildOrdered(plan.child, order, context);
+      const child = buildOrdered(plan.child, order, context, isJoined);
       if (child === undefined) return undefined;
       const conditions = new Resolver(child.columns, context.outer).all(plan.conditions);
       const estimatedRows = Math.round(estimateRows(plan));
@@ -288,8 +294,12 @@ function buildOrdered(plan: LogicalPlan, order: readonly SortItem[], context: Bu
           expression.kind === 'column' &&
           plan.expressions.some((source) => source.kind === 'column' && source.index === expression.index),
       );
-      const child = isPassedThrough ? buildOrdered(plan.child, order, context) : undefined;
+      const child = isPassedThrough ? buildOrdered(plan.child, order, context, isJoined) : undefined;
       return child === undefined ? undefined : project(plan, child, context);
+    }
+    case 'join': {
+      const left = isJoined ? buildOrdered(plan.left, order, context, true) : undefined;
+      return left && buildOrderedJoin(plan, left, context, buildPhysical);
     }
     case 'aggregation':
       return buildOrderedGroups(plan, order, context);
@@ -307,6 +317,13 @@ function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
   return { kind: 'sort', columns: child.columns, estimatedRows: child.estimatedRows, child, items };
 }
 
+/** Of an OFFSET that each execution names anew. */
+const UNKNOWN_OFFSET = 200;
+
+function skipped({ offset }: Limit): number {
+  return offset?.kind === 'constant' ? Number(offset.value) : offset === undefined ? 0 : UNKNOWN_OFFSET;
+}
+
 function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const resolver = new Resolver([], context.outer);
   const count = resolver.expression(plan.count);
@@ -315,8 +332,11 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const { child, found } = plan;
   if (child.kind === 'sort') {
     const wanted = found === 'all' ? undefined : estimateRows(plan);
-    const isWorth = isOrderWorth(child.child, child.items, wanted);
-    const ordered = isWorth ? buildOrdered(child.child, child.items, context) : undefined;
+    const joined = wanted === undefined ? undefined : joinedInOrder(child.child, child.items, wanted + skipped(plan));
+    const isWorth = joined !== undefined || isOrderWorth(child.child, child.items, wanted);
+    const ordered = isWorth
+      ? buildOrdered(joined ?? child.child, child.items, context, joined !== undefined)
+      : undefined;
     if (ordered !== undefined) {
       return { kind: 'limit', columns: ordered.columns, estimatedRows, child: ordered, count, offset, found };
     }

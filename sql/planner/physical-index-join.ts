@@ -129,8 +129,12 @@ export function buildLockedLookup(plan: Join, context: BuildContext, build: Buil
   if (sourceOf(plan.right)?.lock === undefined) return undefined;
   const lookup = findLookup(plan);
   if (lookup === undefined || lookup.cost >= estimateRows(plan.right) * 1.5) return undefined;
+  return joinRowByRow(plan, build(plan.left, context), context, build);
+}
+
+/** An inner or left join as an Apply: the rows keep the order of `left`. */
+export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
   const inner = pushDownPredicates(select(plan.right, plan.conditions));
-  const left = build(plan.left, context);
   const built = buildInner(inner, left, context, build);
   return {
     kind: 'apply',

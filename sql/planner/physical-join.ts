@@ -35,9 +35,23 @@ interface Candidate {
 }
 
 /** The same join with its sides exchanged; the columns stay in the plan's order. */
-function turned(plan: Join): Join {
+export function turned(plan: Join): Join {
   const columns = [...plan.right.columns, ...plan.left.columns];
   return { ...plan, left: plan.right, right: plan.left, columns };
+}
+
+/** Of all rows, by the cheapest methods: a side that is asked for keys is not read. */
+export function joinCost(plan: LogicalPlan): number {
+  if (plan.kind === 'selection' || plan.kind === 'projection') return joinCost(plan.child);
+  if (plan.kind !== 'join') return readCost(plan);
+  const [left, right] = [joinCost(plan.left), joinCost(plan.right)];
+  const rows = [estimateRows(plan.left), estimateRows(plan.right)] as const;
+  const asked = (join: Join): number => findLookup(join)?.cost ?? Number.POSITIVE_INFINITY;
+  return Math.min(
+    left + right + Math.min(...rows) * HASHED_ROW + Math.max(...rows),
+    left + asked(plan),
+    plan.type === 'inner' ? right + asked(turned(plan)) : Number.POSITIVE_INFINITY,
+  );
 }
 
 function hashCost({ left, right }: Join): number {

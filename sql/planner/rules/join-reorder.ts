@@ -2,12 +2,13 @@
  * Join order: groups of inner joins are taken apart, with the semi and anti joins above them, and put together by cost. Up to
  * a number of tables all left-deep orders are compared (dynamic programming over sets of tables, after Selinger); beyond,
  * the cheapest next step is taken each time. A semi join whose subquery has each key once is an inner join, and may come
- * first.
+ * first; a small subquery is made such a one where that saves reading a table.
  */
 
 import type { Expression } from '../../../engine/index.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
+import { equiKeys } from '../equi-keys.ts';
 import { columnUids } from '../expressions.ts';
 import { hasOneRowPerKey } from '../functional-dependency.ts';
 import { type JoinStep, stepCost } from '../join-cost.ts';
@@ -89,9 +90,10 @@ class Group {
     };
     for (const { type, right, conditions } of this.#filters) {
       const input = reorderJoins(right);
-      if (type === 'semi' && hasOneRowPerKey(input, conditions)) {
-        addColumns(input.columns, this.inputs.length);
-        this.inputs.push({ plan: input, type: 'inner', conditions: [], needs: 0n });
+      const keys = type === 'semi' ? this.#eachKeyOnce(input, conditions) : undefined;
+      if (keys !== undefined) {
+        addColumns(keys.columns, this.inputs.length);
+        this.inputs.push({ plan: keys, type: 'inner', conditions: [], needs: 0n });
         this.#expressions.push(...conditions);
         this.hasMoreColumns = true;
       } else {
@@ -102,6 +104,25 @@ class Group {
     const isJoining = ({ needs }: Condition): boolean => (needs & (needs - 1n)) !== 0n;
     this.#conditions = conditions.filter(isJoining);
     this.left = conditions.filter((condition) => !isJoining(condition)).map(({ expression }) => expression);
+  }
+
+  /** The subquery of a semi join, or the distinct keys of it where they are worth asking a table for. */
+  #eachKeyOnce(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
+    if (hasOneRowPerKey(subquery, conditions)) return subquery;
+    for (const { plan: table, type } of this.inputs) {
+      const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
+      // What is compared in another type may be equal there, and not as it is.
+      if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
+      const uids = new Set(keys.flatMap((key) => [...columnUids(key)]));
+      const child = keep(
+        subquery,
+        subquery.columns.filter(({ uid }) => uids.has(uid)),
+      );
+      const distinct: LogicalPlan = { kind: 'distinct', child, columns: child.columns };
+      const lookup = findLookup(join('inner', distinct, table, conditions));
+      if (lookup !== undefined && readCost(distinct) + lookup.cost < readCost(table) / 2) return distinct;
+    }
+    return undefined;
   }
 
   #flatten(plan: LogicalPlan): void {

@@ -1,0 +1,42 @@
+/** Joins of which few rows are wanted read few, and answer what reading every row does. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { RowDataPacket } from 'mysql2/promise';
+import { startSqlServer } from './sql-server.ts';
+
+const ROWS = 3000;
+
+/** `@` stands behind each table, for a hint. */
+const QUERIES = [
+  'SELECT * FROM post p @ JOIN author a @ ON a.id = p.author ORDER BY p.id DESC LIMIT 5',
+  'SELECT * FROM author a @ JOIN post p @ ON a.id = p.author WHERE a.kind <> 1 ORDER BY p.day, p.id LIMIT 3, 5',
+  'SELECT p.id, a.kind FROM post p @ LEFT JOIN author a @ ON a.id = p.author AND a.kind = 1 ORDER BY p.id LIMIT 9',
+  'SELECT p.id, b.kind FROM post p @ JOIN author a @ ON a.id = p.author JOIN author b @ ON b.id = a.kind ORDER BY p.id LIMIT 5',
+  'SELECT * FROM author a @ WHERE EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id AND p.id % 2) ORDER BY a.id LIMIT 5',
+  'SELECT * FROM author a @ WHERE NOT EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id) ORDER BY a.id DESC LIMIT 5',
+  'SELECT * FROM author a @ WHERE a.id IN (SELECT author FROM post @ WHERE day BETWEEN 3 AND 6) ORDER BY a.kind, a.id',
+];
+
+test('joins below LIMIT, and tables that a small subquery asks', async (t) => {
+  const server = await startSqlServer();
+  t.after(() => server.close());
+  const connection = await server.connect({ multipleStatements: true });
+  const rows = async (sql: string) => (await connection.query<RowDataPacket[]>(sql))[0];
+  const ids = Array.from({ length: ROWS }, (_, id) => id);
+  await connection.query(
+    `CREATE DATABASE d; USE d; CREATE TABLE author (id INT PRIMARY KEY, kind INT);
+     CREATE TABLE post (id INT PRIMARY KEY, author INT, day INT, KEY (author), KEY (day));
+     INSERT INTO author VALUES ?; INSERT INTO post VALUES ?; ANALYZE TABLE author, post`,
+    [ids.map((id) => [id, id % 3]), ids.map((id) => [id, id % 7 === 0 ? null : id % 1000, id % 500])],
+  );
+  for (const query of QUERIES) {
+    const sql = query.replaceAll('@', '');
+    const expected = await rows(query.replaceAll('@', 'USE INDEX ()').replace(/ORDER BY /, '$&RAND() * 0, '));
+    assert.ok(expected.length > 1, sql);
+    assert.deepEqual(await rows(sql), expected, sql);
+    const tree = String((await rows(`EXPLAIN ANALYZE ${sql}`))[0]?.['EXPLAIN']);
+    const counts = [...tree.matchAll(/actual [^)]*rows=(\d+)/g)].map(([, count]) => Number(count));
+    assert.ok(counts.length > 1 && Math.max(...counts) < ROWS / 4, tree);
+  }
+});
