@@ -1,5 +1,5 @@
 /**
- * `npm run bench -- backup [--json] [--rows 1000000] [--seconds 5] [--rounds 3] [--below DIRECTORY]`
+ * `npm run bench -- backup [--json] [--rows 1000000] [--seconds 5] [--rounds 8] [--below DIRECTORY]`
  *
  * How fast BACKUP copies into a directory, and what small requests of others wait meanwhile, beside what they wait on the
  * same server while it does nothing else. The copies lie below `--below`, or else on the disk of the server's data.
@@ -39,7 +39,7 @@ export async function runBackup(argv: readonly string[]): Promise<number> {
       json: { type: 'boolean', default: false },
       rows: { type: 'string', default: '1000000' },
       seconds: { type: 'string', default: '5' },
-      rounds: { type: 'string', default: '3' },
+      rounds: { type: 'string', default: '8' },
       below: { type: 'string', default: tmpdir() },
     },
   });

@@ -6,13 +6,7 @@
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { type BinaryLog, binlogStartKey, decodeBinlogStart } from '../../sql/index.ts';
-import {
-  type ClusterView,
-  PACKED_PAIRS,
-  type Snapshot,
-  type Storage,
-  TransactionError,
-} from '../../tikv-lite/index.ts';
+import { type ClusterView, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
 import { GivingWay } from './giving-way.ts';
@@ -72,8 +66,8 @@ export interface CopyOptions {
 }
 
 const HOLD_AGAIN_MS = 60_000;
-/** Pairs read at a time: some milliseconds of work, in which nobody else has a turn. */
-const PAGE_PAIRS = PACKED_PAIRS;
+/** Pairs read at a time, while nobody else has a turn: the fewest that a store still hands over as bytes. */
+const PAGE_PAIRS = 256;
 
 export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
   try {
