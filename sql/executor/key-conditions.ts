@@ -24,6 +24,11 @@ export interface KeySpace {
 export type TreeFunction = (context: EvaluationContext) => KeyTree | undefined;
 
 export function compileKeyCondition(condition: KeyCondition, space: KeySpace): TreeFunction {
+  if (condition.kind === 'switch') {
+    const none: KeyTree = { part: condition.part, intervals: [] };
+    const values = condition.values.map(compileValue);
+    return (context) => (values.some(({ value }) => Boolean(value(NO_ROW, context))) ? undefined : none);
+  }
   if (condition.kind !== 'and' && condition.kind !== 'or') {
     const { part } = condition;
     const intervals = compilePart(condition, space);
@@ -40,7 +45,7 @@ export function compileKeyCondition(condition: KeyCondition, space: KeySpace): T
 
 type IntervalFunction = (context: EvaluationContext) => readonly Interval[];
 
-function compilePart(condition: KeyPartCondition, space: KeySpace): IntervalFunction {
+function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, space: KeySpace): IntervalFunction {
   const { part } = condition;
   const limited = space.parts[part] as LimitedPart;
   const encodeIn =

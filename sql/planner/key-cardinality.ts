@@ -25,6 +25,8 @@ export function rowsInRanges({ figures }: DataSource, offsets: readonly number[]
         return column.rowsBetween(node.low, node.high);
       case 'others':
         return figures.rows - column.nullRows - column.rowsIn(node.values);
+      case 'switch':
+        return 0;
       case 'like':
         return column.rowsLike(node.pattern);
     }

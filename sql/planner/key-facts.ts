@@ -11,7 +11,7 @@ import {
   type FieldType,
   fieldTypes,
 } from '../../engine/index.ts';
-import { isVolatile, touches, uidsOf } from './expressions.ts';
+import { columnUids, isVolatile, touches, uidsOf } from './expressions.ts';
 import type { DataSource } from './logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from './physical-plan.ts';
 
@@ -56,9 +56,11 @@ const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint()
 class FactReader {
   readonly #own: ReadonlySet<number>;
   readonly #offsets: ReadonlyMap<number, number>;
+  readonly #figures: DataSource['figures'];
 
   constructor(source: DataSource) {
     this.#own = uidsOf(source.columns);
+    this.#figures = source.figures;
     this.#offsets = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
   }
 
@@ -105,12 +107,17 @@ class FactReader {
 
   #either(node: CallExpression, negated: boolean): Fact | undefined {
     const facts: Fact[] = [];
-    for (const arg of node.args) {
+    const switches: Expression[] = [];
+    for (const arg of sidesOf(node)) {
       const fact = this.read(arg, negated);
-      if (fact === undefined) return undefined;
-      facts.push(fact);
+      if (fact !== undefined) facts.push(fact);
+      else if (!negated && isSwitch(arg) && this.#figures.isFalse(arg)) switches.push(arg);
+      else return undefined;
     }
-    return { condition: anyOf(facts.map((fact) => fact.condition)), exact: facts.every((fact) => fact.exact) };
+    if (facts.length === 0) return undefined;
+    const condition = anyOf(facts.map((fact) => fact.condition));
+    if (switches.length > 0) return { condition: switched(condition, switches), exact: false };
+    return { condition, exact: facts.every((fact) => fact.exact) };
   }
 
   #comparison(column: Expression, operator: string, value: Expression): Fact | undefined {
@@ -185,6 +192,22 @@ class FactReader {
   }
 }
 
+function sidesOf({ name, args }: CallExpression): readonly Expression[] {
+  return args.flatMap((arg) => (arg.kind === 'call' && arg.name === name ? sidesOf(arg) : arg));
+}
+
+/** A truth that the statement's values decide alone. */
+function isSwitch(node: Expression): boolean {
+  return (node.type.class === 'int' || node.type.class === 'null') && columnUids(node).size === 0 && !isVolatile(node);
+}
+
+/** The plan may serve other values, for which the switches are on. Each part has them: a key may use any without the rest. */
+function switched(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return { ...condition, conditions: condition.conditions.map((part) => switched(part, values)) };
+  return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
+}
+
 /** Collations in which the key of a text starts with the key of each start of it: no letters that sort as one. */
 const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
 
@@ -232,7 +255,7 @@ const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
 /** Can a value of this type be turned into bounds in the column's key order? */
 function isComparable(column: FieldType, value: FieldType): boolean {
   if (value.class === 'null') return true;
-  if (column.class === 'int' && column.name !== 'bit') return NUMERIC.has(value.class);
+  if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : NUMERIC.has(value.class);
   if (column.class === 'decimal' || column.class === 'real') return NUMERIC.has(value.class) && column.name !== 'float';
   if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
   if (column.class === 'bytes') return value.class === 'bytes';

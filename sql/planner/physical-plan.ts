@@ -114,6 +114,8 @@ export type KeyPartCondition =
     }
   /** NOT IN, and <> with one value. */
   | { readonly kind: 'others'; readonly part: number; readonly values: readonly Expression[] }
+  /** All keys where one of the values is true, and else none: `? IS NULL OR …`. */
+  | { readonly kind: 'switch'; readonly part: number; readonly values: readonly Expression[] }
   /** LIKE a pattern that may start with a text. */
   | { readonly kind: 'like'; readonly part: number; readonly pattern: Expression; readonly mark: string };
 

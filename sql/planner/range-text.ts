@@ -32,6 +32,8 @@ function conditionText(condition: KeyCondition): string {
       return boundsText(condition.low, condition.high) || 'not null';
     case 'others':
       return `not [${list(condition.values)}]`;
+    case 'switch':
+      return `all if ${list(condition.values)}`;
     case 'like':
       return `like ${printExpression(condition.pattern)}`;
   }

@@ -1,27 +1,21 @@
 /** Answers from what was collected, for as many rows as the table has now. */
 
-import type { Datum, Expression, FieldType, TableInfo } from '../../engine/index.ts';
+import type { Expression, FieldType, TableInfo } from '../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
 import { averageShare, type Distribution, type KeyLimit, shareBetween, shareOfKey } from './distribution.ts';
 import { GuessedFigures } from './guessed-figures.ts';
-import type { ColumnFigures, KeyQuestion, TableFigures, ValueBound } from './table-figures.ts';
+import {
+  type ColumnFigures,
+  constantsOnly,
+  type KeyQuestion,
+  type PlanValues,
+  type TableFigures,
+  type ValueBound,
+} from './table-figures.ts';
 import { placeOf, valueKey } from './value-keys.ts';
 
-/** The values of expressions while a plan is made. */
-export interface PlanValues {
-  /** Undefined where only the execution knows it. */
-  valueOf(expression: Expression): Datum | undefined;
-  /** An estimate that rests on `values`, for whoever wants to know what it is for others. */
-  remember(values: readonly Expression[], rows: number, again: () => number): void;
-}
-
-export const constantsOnly: PlanValues = {
-  valueOf: (expression) => (expression.kind === 'constant' ? expression.value : undefined),
-  remember: () => undefined,
-};
-
 function forgetful(known: PlanValues): PlanValues {
-  return { valueOf: (expression) => known.valueOf(expression), remember: () => undefined };
+  return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
 }
 
 const SMALL_TABLE = 1_000;
@@ -113,6 +107,10 @@ export class CollectedFigures implements TableFigures {
       best = { columns, distinct: this.#grown(index.distinct[length - 1] as number) };
     }
     return best;
+  }
+
+  isFalse(condition: Expression): boolean {
+    return this.#known.isFalse(condition);
   }
 
   rowsInKey(offsets: readonly number[], { points, low, high }: KeyQuestion): number {

@@ -1,7 +1,14 @@
 /** Answers about tables of which nothing but a row count is known: fixed shares that keep plans in a sane order. */
 
 import type { Expression } from '../../engine/index.ts';
-import type { ColumnFigures, KeyQuestion, TableFigures, ValueBound } from './table-figures.ts';
+import {
+  type ColumnFigures,
+  constantsOnly,
+  type KeyQuestion,
+  type PlanValues,
+  type TableFigures,
+  type ValueBound,
+} from './table-figures.ts';
 
 const EQUAL = 0.05;
 const MOST_EQUAL = 0.5;
@@ -19,9 +26,11 @@ export class GuessedFigures implements TableFigures {
   readonly rowBytes = ROW_BYTES;
   readonly isCollected = false;
   readonly #column: ColumnFigures;
+  readonly #known: PlanValues;
 
-  constructor(rows: number) {
+  constructor(rows: number, known = constantsOnly) {
     this.rows = rows;
+    this.#known = known;
     this.#column = new GuessedColumn(rows);
   }
 
@@ -31,6 +40,10 @@ export class GuessedFigures implements TableFigures {
 
   distinct(): number {
     return this.rows * DISTINCT;
+  }
+
+  isFalse(condition: Expression): boolean {
+    return this.#known.isFalse(condition);
   }
 
   rowsInKey(_offsets: readonly number[], { points, low, high }: KeyQuestion): number {

@@ -13,7 +13,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { QuietEvaluation } from '../statement/quiet-evaluation.ts';
-import type { PlanValues } from './collected-figures.ts';
+import type { PlanValues } from './table-figures.ts';
 
 /** What a plan rests on. */
 export interface TableState {
@@ -44,6 +44,7 @@ const SAME_SIZE = 4;
 /** Below so many rows nothing depends on a plan. */
 const FEW_ROWS = 100;
 const MAX_QUESTIONS = 4;
+const MAX_SWITCHES = 32;
 
 export class StatementValues implements PlanValues {
   readonly #source: PlanSource;
@@ -52,6 +53,7 @@ export class StatementValues implements PlanValues {
   readonly #tables = new Map<TableInfo, TableState>();
   /** By the parameter that they are about. */
   readonly #questions = new Map<Expression, Question>();
+  readonly #switches = new Map<Expression, boolean>();
   readonly #compiled = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
   #epoch: number;
 
@@ -95,6 +97,17 @@ export class StatementValues implements PlanValues {
     if (this.#questions.size < MAX_QUESTIONS || this.#questions.has(about)) this.#questions.set(about, { rows, again });
   }
 
+  isFalse(condition: Expression): boolean {
+    const isFalse = this.#isFalse(condition);
+    if (hasParameter(condition) && this.#switches.size < MAX_SWITCHES) this.#switches.set(condition, isFalse);
+    return isFalse;
+  }
+
+  #isFalse(condition: Expression): boolean {
+    const value = this.valueOf(condition);
+    return value === null || value === 0;
+  }
+
   /** The plan is made: its first values may be large, and nobody asks for them any more. */
   forget(): void {
     this.#evaluation.parameters = [];
@@ -103,9 +116,10 @@ export class StatementValues implements PlanValues {
   /** Whether the plan is as good for these values, in the tables as they are now. */
   fits(parameters: readonly Datum[]): boolean {
     if (this.isOutdated()) return false;
-    if (this.#questions.size === 0) return true;
+    if (this.#questions.size === 0 && this.#switches.size === 0) return true;
     this.#evaluation.parameters = parameters;
     try {
+      for (const [condition, wasFalse] of this.#switches) if (this.#isFalse(condition) !== wasFalse) return false;
       for (const { rows, again } of this.#questions.values()) if (!isSameSize(rows, again())) return false;
       return true;
     } finally {

@@ -11,12 +11,12 @@ import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.t
 import { smallTransaction } from '../catalog/small-transaction.ts';
 import { collectTable } from './collect-table.ts';
 import { CollectedCache } from './collected-cache.ts';
-import { CollectedFigures, constantsOnly, type PlanValues } from './collected-figures.ts';
+import { CollectedFigures } from './collected-figures.ts';
 import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
 import { GuessedFigures } from './guessed-figures.ts';
 import { StatementValues, type TableState } from './plan-values.ts';
 import { decodeCount, encodeCount, type TableCount } from './table-count.ts';
-import type { TableFigures } from './table-figures.ts';
+import { constantsOnly, type PlanValues, type TableFigures } from './table-figures.ts';
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
 
 /** Of a table that nobody counted. */
@@ -148,7 +148,7 @@ export class StatisticsKeeper {
   figures(table: TableInfo, known: PlanValues = constantsOnly): TableFigures {
     const rows = this.#options.catalog.statistics.rows(table.id);
     const collected = this.collected(table);
-    if (collected === undefined) return new GuessedFigures(rows ?? UNKNOWN_ROWS);
+    if (collected === undefined) return new GuessedFigures(rows ?? UNKNOWN_ROWS, known);
     return new CollectedFigures(table, collected, rows ?? collected.rows, known);
   }
 

@@ -7,7 +7,7 @@
  * the answer for an average value. Comparisons follow the column's type and collation.
  */
 
-import type { Expression } from '../../engine/index.ts';
+import type { Datum, Expression } from '../../engine/index.ts';
 
 export interface TableFigures {
   /** Rows of the table, 0 when it is empty. */
@@ -31,6 +31,9 @@ export interface TableFigures {
    * that depend on each other, which a product of shares does not.
    */
   rowsInKey(offsets: readonly number[], ranges: KeyQuestion): number;
+
+  /** Whether a condition without columns is known to let no row pass, with the present values. */
+  isFalse(condition: Expression): boolean;
 }
 
 export interface ColumnFigures {
@@ -64,3 +67,19 @@ export interface KeyQuestion {
   readonly low: ValueBound | undefined;
   readonly high: ValueBound | undefined;
 }
+
+/** The values of expressions while a plan is made. */
+export interface PlanValues {
+  /** Undefined where only the execution knows it. */
+  valueOf(expression: Expression): Datum | undefined;
+  /** An estimate that rests on `values`, for whoever wants to know what it is for others. */
+  remember(values: readonly Expression[], rows: number, again: () => number): void;
+  /** False or NULL. A plan that has asked serves other values only where the answer is the same. */
+  isFalse(condition: Expression): boolean;
+}
+
+export const constantsOnly: PlanValues = {
+  valueOf: (expression) => (expression.kind === 'constant' ? expression.value : undefined),
+  remember: () => undefined,
+  isFalse: (condition) => condition.kind === 'constant' && !condition.value,
+};

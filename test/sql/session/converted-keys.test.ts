@@ -72,7 +72,14 @@ const CASES: readonly Case[] = [
   },
   { type: 'TINYINT(1)', values: [1, -1, 2, null], common: 0, withKey: ['c'], others: ['NOT c', 'c IS NOT TRUE'] },
   { type: 'TINYINT(1)', values: [0, null], common: 1, withKey: ['NOT c'], others: ['c', 'NOT NOT c', 'c OR id = 1'] },
-  { type: 'BIT(1)', values: [1, null], common: 0, withKey: ['c IS NULL'], others: ['c', 'NOT c'] },
+  { type: 'BIT(1)', values: [1, null], common: 0, withKey: ['c IS NULL', 'c', 'c = 1'], others: ['NOT c'] },
+  {
+    type: 'BIT(64)',
+    values: [1, 5, 256, 2n ** 63n, 2n ** 64n - 1n],
+    common: 0,
+    withKey: ['c = 5', 'c > 5', 'c = 18446744073709551615', 'c IN (1, -1, 256)'],
+    others: ["c = b'101'", 'c > -1', 'c < 256', "c = '5'", 'c = 5.0', 'c <> 0'],
+  },
 ];
 
 test('keys of columns that are compared as another type', async (t) => {

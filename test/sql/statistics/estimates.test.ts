@@ -5,9 +5,10 @@ import { test } from 'node:test';
 
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { CollectedFigures, constantsOnly } from '../../../sql/statistics/collected-figures.ts';
+import { CollectedFigures } from '../../../sql/statistics/collected-figures.ts';
 import { decodeCollected, encodeCollected } from '../../../sql/statistics/collected-table.ts';
 import type { TableFigures } from '../../../sql/statistics/table-figures.ts';
+import { constantsOnly } from '../../../sql/statistics/table-figures.ts';
 import { collectRows } from './sampled-table.ts';
 
 const int = fieldTypes.bigint();
