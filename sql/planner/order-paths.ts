@@ -53,15 +53,21 @@ function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>
   return groups.size === 0;
 }
 
-/** MIN or MAX of a column alone: the first row of a key in its order; undefined where no key leads there at once. */
-export function firstRowOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
-  const [call, ...others] = aggregates;
-  const [column] = call?.descriptor.args ?? [];
-  if (groupBy.length > 0 || others.length > 0 || column?.kind !== 'column' || child.kind !== 'data-source') {
-    return undefined;
+/** MIN and MAX of columns alone: for each the first row of a key in its order; undefined where no key leads to one at once. */
+export function firstRowsOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
+  if (groupBy.length > 0 || child.kind !== 'data-source' || child.lock !== undefined) return undefined;
+  const children: LogicalPlan[] = [];
+  for (const { descriptor } of aggregates) {
+    const first = firstRowOf(child, descriptor.name, descriptor.args[0]);
+    if (first === undefined) return undefined;
+    children.push(first);
   }
-  const name = call?.descriptor.name;
-  if ((name !== 'min' && name !== 'max') || child.lock !== undefined) return undefined;
+  if (children.length <= 1) return children[0];
+  return { kind: 'set-operation', operator: 'union', all: true, children, columns: child.columns };
+}
+
+function firstRowOf(child: DataSource, name: string, column: Expression | undefined): LogicalPlan | undefined {
+  if ((name !== 'min' && name !== 'max') || column?.kind !== 'column') return undefined;
   const own = child.columns.find(({ uid }) => uid === column.index);
   // The least ENUM is the first text, not the first member.
   if (own === undefined || own.type.class === 'enum' || own.type.class === 'set') return undefined;

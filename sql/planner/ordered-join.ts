@@ -3,21 +3,14 @@
  * enough. A join of batches would be faster for each row, but leaves that order when it runs out of memory.
  */
 
-import { type Expression, fieldTypes } from '../../engine/index.ts';
 import { choosePath, providesOrder } from './access-path.ts';
+import { APPLIED_ROW } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { sortCost } from './cost.ts';
 import { coveredBy, uidsOf } from './expressions.ts';
-import type { Join, LogicalPlan, SortItem } from './logical-plan.ts';
-import { findLookup, joinRowByRow } from './physical-index-join.ts';
-import { type BuildContext, buildInner } from './physical-inner.ts';
-import { type BuildStep, joinCost, turned } from './physical-join.ts';
-import type { PhysicalPlan } from './physical-plan.ts';
-import { select } from './plan-builders.ts';
-import { pushDownPredicates } from './rules/predicate-pushdown.ts';
-
-/** A row for which the other side runs on its own, beside what it finds there. */
-const APPLIED_ROW = 12;
+import type { LogicalPlan, SortItem } from './logical-plan.ts';
+import { findLookup } from './physical-index-join.ts';
+import { joinCost, turned } from './physical-join.ts';
 
 interface InOrder {
   /** The table with the order stands leftmost. */
@@ -53,29 +46,4 @@ function inOrder(plan: LogicalPlan, order: readonly SortItem[]): InOrder | undef
   if (left === undefined || lookup === undefined || lookup.source.lock !== undefined) return undefined;
   const cost = left.cost + lookup.cost + estimateRows(join.left) * APPLIED_ROW;
   return { plan: { ...join, left: left.plan }, cost, hasJoin: true };
-}
-
-/** A join of `joinedInOrder`, over its left side as it was built. */
-export function buildOrderedJoin(
-  plan: Join,
-  left: PhysicalPlan,
-  context: BuildContext,
-  build: BuildStep,
-): PhysicalPlan {
-  if (plan.type === 'inner' || plan.type === 'left') return joinRowByRow(plan, left, context, build);
-  const { columns, estimatedRows } = left;
-  const type = fieldTypes.boolean();
-  const marked: PhysicalPlan = {
-    kind: 'apply',
-    mode: { kind: 'exists' },
-    columns: [...columns, { uid: -1, type, name: '' }],
-    estimatedRows,
-    left,
-    ...buildInner(pushDownPredicates(select(plan.right, plan.conditions)), left, context, build),
-  };
-  const mark: Expression = { kind: 'column', index: columns.length, type, name: '' };
-  const conditions: Expression[] = [plan.type === 'semi' ? mark : { kind: 'call', name: 'not', args: [mark], type }];
-  const child: PhysicalPlan = { kind: 'filter', columns: marked.columns, estimatedRows, child: marked, conditions };
-  const expressions = columns.map(({ type, name }, index): Expression => ({ kind: 'column', index, type, name }));
-  return { kind: 'project', columns, estimatedRows, child, expressions };
 }

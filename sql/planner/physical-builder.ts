@@ -2,6 +2,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
+import { buildAppliedJoin } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { determinedKeys } from './functional-dependency.ts';
 import { mapRanges } from './key-ranges.ts';
@@ -17,8 +18,8 @@ import type {
   SortItem,
   WindowPlan,
 } from './logical-plan.ts';
-import { firstRowOf, groupedPath, isOrderWorth } from './order-paths.ts';
-import { buildOrderedJoin, joinedInOrder } from './ordered-join.ts';
+import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
+import { joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
@@ -70,7 +71,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
     case 'apply':
       return buildApply(plan, context);
     case 'aggregation': {
-      const first = firstRowOf(plan);
+      const first = firstRowsOf(plan);
       if (first !== undefined) return aggregate(plan, buildPhysical(first, context), false, context);
       const isTable = plan.child.kind === 'data-source' && context.given?.has(plan.child) !== true;
       const source = isTable && plan.groupOfNothing === undefined ? (plan.child as DataSource) : undefined;
@@ -299,7 +300,7 @@ function buildOrdered(
     }
     case 'join': {
       const left = isJoined ? buildOrdered(plan.left, order, context, true) : undefined;
-      return left && buildOrderedJoin(plan, left, context, buildPhysical);
+      return left && buildAppliedJoin(plan, left, context, buildPhysical);
     }
     case 'aggregation':
       return buildOrderedGroups(plan, order, context);

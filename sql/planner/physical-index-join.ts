@@ -17,7 +17,7 @@ import { select } from './plan-builders.ts';
 import { positionsOf, Resolver } from './resolve.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
+export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
 
 export interface KeyLookup {
   /** The table that is asked, as it stands in the plan. */
@@ -37,9 +37,8 @@ export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPla
 /** The cheapest key of the right side that the left rows name; undefined where there is none. */
 export function findLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);
-  if (source === undefined || plan.type === 'null-aware-anti' || plan.conditions.length === 0) return undefined;
-  const asked = sourceOf(pushDownPredicates(select(plan.right, plan.conditions)));
-  if (asked === undefined) return undefined;
+  const asked = askedSource(plan);
+  if (source === undefined || asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
   const named = accessPaths(asked).filter(
     ({ ranges, array }) => array === undefined && rangeExpressions(ranges).some((value) => touches(value, left)),
@@ -48,6 +47,12 @@ export function findLookup(plan: Join): KeyLookup | undefined {
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
   const costPerRow = ASKING_ROW + path.cost + diskCost(source, path);
   return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
+}
+
+/** The one table of the right side, with the join's conditions as its own. */
+export function askedSource({ type, right, conditions }: Join): DataSource | undefined {
+  if (sourceOf(right) === undefined || type === 'null-aware-anti' || conditions.length === 0) return undefined;
+  return sourceOf(pushDownPredicates(select(right, conditions)));
 }
 
 /** Rows of a table that a server's cache has room for. */

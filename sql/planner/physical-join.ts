@@ -3,35 +3,41 @@
  * for the rest. Inner joins may turn their sides round. The right side of a hash join is the one kept in memory.
  */
 
+import { buildAppliedJoin, mergedLookupCost } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { HASHED_ROW, readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
 import type { Join, LogicalPlan } from './logical-plan.ts';
-import { buildIndexJoin, buildLockedLookup, findLookup, type KeyLookup, outputColumns } from './physical-index-join.ts';
+import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import type { PhysicalHashJoin, PhysicalPlan } from './physical-plan.ts';
 import { Resolver } from './resolve.ts';
 
-export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
+interface Candidate {
+  readonly cost: number;
+  build(): PhysicalPlan;
+}
 
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
   if (locked !== undefined) return locked;
-  const candidates = [plan, ...(plan.type === 'inner' && !plan.straight ? [turned(plan)] : [])];
-  const hashed = candidates.map((join) => ({ join, lookup: undefined, cost: hashCost(join) }));
-  const indexed = candidates.flatMap((join) => {
+  const joins = [plan, ...(plan.type === 'inner' && !plan.straight ? [turned(plan)] : [])];
+  const candidates = joins.map(
+    (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
+  );
+  for (const join of joins) {
     const lookup = findLookup(join);
-    return lookup === undefined ? [] : [{ join, lookup, cost: readCost(join.left) + lookup.cost }];
-  });
-  const all: readonly Candidate[] = [...hashed, ...indexed];
-  const { join, lookup } = all.reduce((best, next) => (next.cost < best.cost ? next : best));
-  return lookup === undefined ? buildPlainJoin(join, context, build) : buildIndexJoin(join, lookup, context, build);
-}
-
-interface Candidate {
-  readonly join: Join;
-  readonly lookup: KeyLookup | undefined;
-  readonly cost: number;
+    if (lookup !== undefined) {
+      const cost = readCost(join.left) + lookup.cost;
+      candidates.push({ cost, build: () => buildIndexJoin(join, lookup, context, build) });
+    }
+    const merged = mergedLookupCost(join);
+    if (merged !== undefined) {
+      const cost = readCost(join.left) + merged;
+      candidates.push({ cost, build: () => buildAppliedJoin(join, build(join.left, context), context, build) });
+    }
+  }
+  return candidates.reduce((best, next) => (next.cost < best.cost ? next : best)).build();
 }
 
 /** The same join with its sides exchanged; the columns stay in the plan's order. */
@@ -54,8 +60,13 @@ export function joinCost(plan: LogicalPlan): number {
   );
 }
 
-function hashCost({ left, right }: Join): number {
-  return readCost(left) + readCost(right) + estimateRows(right) * HASHED_ROW + estimateRows(left);
+/** Two rows that nested loops compare. */
+const COMPARED_PAIR = 0.2;
+
+function plainCost(plan: Join): number {
+  const [asking, kept] = [estimateRows(plan.left), estimateRows(plan.right)];
+  const pairs = equiKeys(plan).left.length === 0 ? asking * kept : 0;
+  return readCost(plan.left) + readCost(plan.right) + kept * HASHED_ROW + asking + pairs * COMPARED_PAIR;
 }
 
 function buildPlainJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {

@@ -1,4 +1,4 @@
-/** Joins of which few rows are wanted read few, and answer what reading every row does. */
+/** Joins and aggregates that need few rows read few, and answer what reading every row does. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,9 +16,13 @@ const QUERIES = [
   'SELECT * FROM author a @ WHERE EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id AND p.id % 2) ORDER BY a.id LIMIT 5',
   'SELECT * FROM author a @ WHERE NOT EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id) ORDER BY a.id DESC LIMIT 5',
   'SELECT * FROM author a @ WHERE a.id IN (SELECT author FROM post @ WHERE day BETWEEN 3 AND 6) ORDER BY a.kind, a.id',
+  'SELECT * FROM author a @ JOIN post p @ ON p.author = a.id OR p.day = a.id WHERE a.id < 4 ORDER BY a.id + 0, p.id',
+  'SELECT * FROM author a @ LEFT JOIN post p @ ON p.author = a.id OR p.day = a.id WHERE a.id IN (3, 2999) ORDER BY a.id + 0, p.id',
+  'SELECT * FROM author a @ WHERE id BETWEEN 998 AND 1002 AND NOT EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id OR p.day = a.id) ORDER BY id',
+  'SELECT MIN(author), MAX(author), MAX(id), MIN(day) FROM post @ UNION ALL SELECT MIN(id), MAX(id), 0, 0 FROM post @ WHERE author = -1',
 ];
 
-test('joins below LIMIT, and tables that a small subquery asks', async (t) => {
+test('joins below LIMIT, with a small subquery and with OR; MIN beside MAX', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const connection = await server.connect({ multipleStatements: true });
