@@ -297,7 +297,8 @@ function derivedScope(output: readonly OutputColumn[], names: readonly string[],
   return FromScope.of(columns, relation);
 }
 
-function bindCteReference(context: BindContext, cte: CteBinding, alias: string): BoundFrom {
+function bindCteReference(context: BindContext, named: CteBinding, alias: string): BoundFrom {
+  const cte = named.definition.references === 0 ? named : (named.another?.() ?? named);
   cte.definition.references++;
   const relation = { alias, database: '' };
   const output = withOwnUids(context, cte.output);

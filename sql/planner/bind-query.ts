@@ -14,8 +14,16 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
 import { bindStoredTableQuery } from './bind-table-query.ts';
-import { type Block, type BoundQuery, besides, type CteScope, type OutputColumn, type PendingApply } from './block.ts';
-import { columnOf } from './expressions.ts';
+import {
+  type Block,
+  type BoundQuery,
+  besides,
+  type CteBinding,
+  type CteScope,
+  type OutputColumn,
+  type PendingApply,
+} from './block.ts';
+import { columnOf, isVolatile } from './expressions.ts';
 import { isKeptQuery } from './kept-query.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from './logical-plan.ts';
 import { applyPending, keep, limit, project, sort } from './plan-builders.ts';
@@ -197,25 +205,37 @@ function convertBranch(context: BindContext, branch: BoundQuery, columns: readon
 /* ------------------------------------------------------------------ WITH */
 
 export function bindWith(context: BindContext, clause: ast.WithClause, block: Block): CteScope {
-  let scope: CteScope | undefined = block.ctes;
   const level: CteScope = { parent: block.ctes, tables: new Map() };
-  scope = level;
   for (const table of clause.tables) {
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
     const recursive = clause.recursive && mentionsOf(table.query, key) > 0;
     const bound = recursive
-      ? bindRecursive(context, table, block, scope)
-      : context.bindQuery(table.query, cteBlock(block, scope));
-    const output = renamed(bound.output, table);
-    const isKept = isKeptQuery(table.query, bound);
-    const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
-    level.tables.set(key, { definition, output });
+      ? bindRecursive(context, table, block, level)
+      : context.bindQuery(table.query, cteBlock(block, level));
+    const binding = cteBinding(table, bound);
+    const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
+    // It names no table of its own WITH, which may have taken the name of its table by then.
+    const another = (): CteBinding => cteBinding(table, context.bindQuery(table.query, cteBlock(block, block.ctes)));
+    level.tables.set(key, isCheap ? { ...binding, another } : binding);
   }
   return level;
 }
 
-function cteBlock(block: Block, ctes: CteScope): Block {
+function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBinding {
+  const isKept = isKeptQuery(table.query, bound);
+  const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
+  return { definition, output: renamed(bound.output, table) };
+}
+
+/** Rows of a table as they are read, the same ones each time. */
+function isOneTable(plan: LogicalPlan): boolean {
+  if (plan.kind === 'selection') return !plan.conditions.some(isVolatile) && isOneTable(plan.child);
+  if (plan.kind === 'projection') return !plan.expressions.some(isVolatile) && isOneTable(plan.child);
+  return plan.kind === 'data-source';
+}
+
+function cteBlock(block: Block, ctes: CteScope | undefined): Block {
   return { ...besides(block, ctes), correlated: block.correlated };
 }
 

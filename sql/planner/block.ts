@@ -59,6 +59,8 @@ export interface CteScope {
 export interface CteBinding {
   readonly definition: CteDefinition;
   readonly output: readonly OutputColumn[];
+  /** Binds it anew: each reference then reads what it needs through the table's keys. */
+  readonly another?: () => CteBinding;
 }
 
 export function newBlock(outer: Block | undefined, ctes: CteScope | undefined, scope = FromScope.empty): Block {

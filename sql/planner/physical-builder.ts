@@ -2,7 +2,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
-import { buildAppliedJoin } from './applied-join.ts';
+import { buildAppliedJoin, decidingRows } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { determinedKeys } from './functional-dependency.ts';
 import { mapRanges } from './key-ranges.ts';
@@ -24,8 +24,10 @@ import { partitionAccess } from './partition-access.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
 import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from './physical-plan.ts';
+import { select } from './plan-builders.ts';
 import { Resolver } from './resolve.ts';
 import { optimize } from './rules/optimize.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export function buildPhysical(plan: LogicalPlan, context: BuildContext): PhysicalPlan {
   const estimatedRows = Math.round(estimateRows(plan));
@@ -353,7 +355,10 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
 
 function buildApply(plan: Apply, context: BuildContext): PhysicalApply {
   const left = buildPhysical(plan.left, context);
-  const inner = buildInner(plan.right, left, context, buildPhysical);
+  const { mode } = plan;
+  const deciding = mode.kind === 'quantified' ? decidingRows(plan.left, plan.right, mode.comparison) : undefined;
+  const right = deciding === undefined ? plan.right : pushDownPredicates(select(plan.right, [deciding]));
+  const inner = buildInner(right, left, context, buildPhysical);
   const pairs = new Resolver([...left.columns, ...inner.right.columns], context.outer);
   return {
     kind: 'apply',

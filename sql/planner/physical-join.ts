@@ -3,7 +3,7 @@
  * for the rest. Inner joins may turn their sides round. The right side of a hash join is the one kept in memory.
  */
 
-import { buildAppliedJoin, mergedLookupCost } from './applied-join.ts';
+import { buildAppliedJoin, decidingRows, mergedLookupCost } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { HASHED_ROW, readCost } from './cost.ts';
 import { equiKeys } from './equi-keys.ts';
@@ -21,6 +21,12 @@ interface Candidate {
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
   if (locked !== undefined) return locked;
+  const [comparison, ...others] = plan.type === 'null-aware-anti' ? plan.conditions : [];
+  const deciding = comparison && decidingRows(plan.left, plan.right, comparison);
+  if (deciding !== undefined) {
+    const anti: Join = { ...plan, type: 'anti', conditions: [deciding, ...others] };
+    return buildAppliedJoin(anti, build(plan.left, context), context, build);
+  }
   const joins = [plan, ...(plan.type === 'inner' && !plan.straight ? [turned(plan)] : [])];
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),

@@ -14,7 +14,7 @@ import {
   touches,
   uidsOf,
 } from '../expressions.ts';
-import type { Aggregation, Apply, Join, LogicalPlan, Projection, SetOperation } from '../logical-plan.ts';
+import type { Aggregation, Apply, Join, LogicalPlan, Projection, SetOperation, WindowPlan } from '../logical-plan.ts';
 import { join, select } from '../plan-builders.ts';
 import { mapChildren } from '../plan-walk.ts';
 import { impliedBy, withoutTwins } from './implied-conditions.ts';
@@ -43,6 +43,8 @@ function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan
       return pushIntoApply(plan, conditions);
     case 'aggregation':
       return pushThroughAggregation(plan, conditions);
+    case 'window':
+      return pushThroughWindow(plan, conditions);
     case 'sort':
     case 'distinct': {
       return mapChildren(plan, (child) => push(child, conditions));
@@ -205,6 +207,22 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
   );
   return select({ ...plan, child }, fixed);
 }
+
+/** Comparisons of what it is partitioned by take whole partitions or none. */
+function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]): LogicalPlan {
+  const all = uidsOf(plan.columns);
+  const isPartition = (side: Expression): boolean => plan.partitionBy.some((by) => sameExpression(by, side));
+  const isWhole = (condition: Expression): boolean =>
+    condition.kind === 'call' &&
+    (COMPARISONS.has(condition.name)
+      ? condition.args.every((side) => isPartition(side) || !touches(side, all))
+      : CONNECTIVES.has(condition.name) && condition.args.every(isWhole));
+  const [movable, fixed] = split(conditions, (condition) => isWhole(condition) && !isVolatile(condition));
+  return select({ ...plan, child: push(plan.child, movable) }, fixed);
+}
+
+const COMPARISONS: ReadonlySet<string> = new Set(['=', '<=>', '<>', '<', '<=', '>', '>=', 'in', 'is null']);
+const CONNECTIVES: ReadonlySet<string> = new Set(['and', 'or', 'not']);
 
 /** Every column that is in `all` is in `allowed` (free columns do not matter). */
 function onlyOf(condition: Expression, all: ReadonlySet<number>, allowed: ReadonlySet<number>): boolean {

@@ -19,10 +19,15 @@ const QUERIES = [
   'SELECT * FROM author a @ JOIN post p @ ON p.author = a.id OR p.day = a.id WHERE a.id < 4 ORDER BY a.id + 0, p.id',
   'SELECT * FROM author a @ LEFT JOIN post p @ ON p.author = a.id OR p.day = a.id WHERE a.id IN (3, 2999) ORDER BY a.id + 0, p.id',
   'SELECT * FROM author a @ WHERE id BETWEEN 998 AND 1002 AND NOT EXISTS (SELECT 1 FROM post p @ WHERE p.author = a.id OR p.day = a.id) ORDER BY id',
+  'SELECT * FROM (SELECT id, day, RANK() OVER (PARTITION BY day ORDER BY id) n FROM post @) r WHERE day IN (3, 4) AND n < 4 AND id > 9 ORDER BY id',
+  'WITH post AS (SELECT * FROM post @ WHERE day > 0) SELECT a.id, b.day FROM post a JOIN post b ON b.author = a.id WHERE a.id < 4 ORDER BY a.id + 0, b.id',
+  'SELECT id, id IN (SELECT day FROM post @) a, id IN (SELECT id FROM note @) b FROM author @ WHERE id BETWEEN 498 AND 501 ORDER BY id',
+  'SELECT id FROM author @ WHERE id BETWEEN 498 AND 501 AND id NOT IN (SELECT day FROM post @) ORDER BY id',
+  'SELECT COUNT(*) FROM author @ WHERE id BETWEEN 498 AND 501 AND id NOT IN (SELECT id FROM note @) UNION ALL SELECT 9',
   'SELECT MIN(author), MAX(author), MAX(id), MIN(day) FROM post @ UNION ALL SELECT MIN(id), MAX(id), 0, 0 FROM post @ WHERE author = -1',
 ];
 
-test('joins below LIMIT, with a small subquery and with OR; MIN beside MAX', async (t) => {
+test('joins, subqueries, windows and aggregates that need few rows', async (t) => {
   const server = await startSqlServer();
   t.after(() => server.close());
   const connection = await server.connect({ multipleStatements: true });
@@ -31,7 +36,8 @@ test('joins below LIMIT, with a small subquery and with OR; MIN beside MAX', asy
   await connection.query(
     `CREATE DATABASE d; USE d; CREATE TABLE author (id INT PRIMARY KEY, kind INT);
      CREATE TABLE post (id INT PRIMARY KEY, author INT, day INT, KEY (author), KEY (day));
-     INSERT INTO author VALUES ?; INSERT INTO post VALUES ?; ANALYZE TABLE author, post`,
+     INSERT INTO author VALUES ?; INSERT INTO post VALUES ?;
+     CREATE TABLE note (id INT, KEY (id)) SELECT NULLIF(id, 499) id FROM post; ANALYZE TABLE author, post, note`,
     [ids.map((id) => [id, id % 3]), ids.map((id) => [id, id % 7 === 0 ? null : id % 1000, id % 500])],
   );
   for (const query of QUERIES) {
