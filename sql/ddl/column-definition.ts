@@ -191,6 +191,7 @@ export function defaultValue(
   try {
     const datum = evaluateConstant(context, bound);
     if (type.name === 'bit' && value.kind === 'bytes' && value.bytes.length === 0) throw sqlErrors.invalidDefault(name);
+    if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
     const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
     return { kind: 'value', value: convertForStore(datum, bound.type, { name, type }, strict) };

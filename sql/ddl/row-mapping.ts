@@ -50,7 +50,10 @@ export function rowMapping(
         values[i] = newValue(column, rules.defaults[i] as RowValue, values, evaluation, number);
       else {
         const value = row[source.offset] ?? null;
-        if (value === null && !column.type.nullable) values[i] = insteadOfNull(column, evaluation, number, isCopy);
+        const isMissing = value === null && !column.type.nullable;
+        if (isMissing && isCopy && column.type.name === 'timestamp')
+          values[i] = (rules.missing[i] as RowValue)(values, evaluation, number);
+        else if (isMissing) values[i] = insteadOfNull(column, evaluation, number, isCopy);
         else values[i] = source.assign === undefined ? value : source.assign(evaluation, value, number);
       }
     });

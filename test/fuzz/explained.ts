@@ -129,7 +129,7 @@ const EXPLAINED: readonly Explained[] = [
   },
   {
     reason: 'WEEK with NULL for its mode: MySQL 8.0 and 9 differ, too',
-    holds: (sql, { aspect }) => aspect === 'rows' && /\bWEEK\(.*, NULL\)/.test(sql),
+    holds: (sql, { aspect }) => (aspect === 'rows' || aspect === 'outcome') && /\bWEEK\(.*, NULL\)/.test(sql),
   },
   {
     reason: 'COUNT(DISTINCT …) of a subquery without rows counts nothing',
@@ -219,7 +219,7 @@ const EXPLAINED: readonly Explained[] = [
   },
   {
     reason: 'half a second in a text that is read as a number',
-    holds: (sql, { aspect }) => aspect === 'rows' && /INTERVAL 1\.5 SECOND/.test(sql),
+    holds: (sql, { aspect }) => aspect === 'rows' && /INTERVAL \d\.5 SECOND/.test(sql),
   },
   {
     reason: 'the announced type of a number made of constants',

@@ -19,7 +19,7 @@ import { byteLength, datetimeType, stringType, textLength, withNullable, yearTyp
 import { binaryStringOf } from '../text/binary-string.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
-import { castNode, isChoiceOfDates, numberOfDate, withAnswers } from './implicit-cast.ts';
+import { castNode, isChoiceOfDates, isChoiceOfMembers, numberOfDate, withAnswers } from './implicit-cast.ts';
 
 type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
@@ -29,6 +29,8 @@ type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum
  */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
   if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isChoiceOfDates(expression))
+    return withAnswers(expression, type, (answer) => resolveCast(answer, type));
+  if ((type.class === 'real' || type.class === 'decimal') && isChoiceOfMembers(expression))
     return withAnswers(expression, type, (answer) => resolveCast(answer, type));
   const target =
     type.length < 0 && (type.class === 'string' || type.class === 'bytes')

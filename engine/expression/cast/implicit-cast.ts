@@ -4,7 +4,7 @@
  */
 
 import type { Collation } from '../../charset/collation.ts';
-import type { FieldType } from '../../types/field-type.ts';
+import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
@@ -58,7 +58,7 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
   }
   if (isNumber && isTemporalSum(expression)) return castTo(numberOfDate(expression), kind, collation);
   const chosen = TYPES_OF_CHOICES[kind];
-  if (chosen !== undefined && isChoiceOfDates(expression)) {
+  if (chosen !== undefined && (isChoiceOfDates(expression) || (isNumber && isChoiceOfMembers(expression)))) {
     const type = chosen(expression);
     return withAnswers(expression, type, (answer) => castNode(answer, type));
   }
@@ -94,17 +94,32 @@ function isAnswer({ name, args }: CallExpression, index: number): boolean {
   return name === 'if' ? index > 0 : index % 2 === 1 || index === args.length - 1;
 }
 
-/** The date or time that became a text in a branch. */
-function dateBehind(branch: Expression): Expression | undefined {
+function hasMembers(typeClass: TypeClass): boolean {
+  return typeClass === 'enum' || typeClass === 'set';
+}
+
+/** What became a text in a branch, if it is of such a class. */
+function behind(branch: Expression, isOf: (typeClass: TypeClass) => boolean): Expression | undefined {
   const inner = branch.kind === 'call' && branch.name === 'cast' ? branch.args[0] : undefined;
-  return inner !== undefined && isTemporal(inner.type.class) ? inner : undefined;
+  return inner !== undefined && isOf(inner.type.class) ? inner : undefined;
+}
+
+type Choice = CallExpression & { readonly name: 'if' | 'case' };
+
+function isChoiceOf(call: Expression, isOf: (typeClass: TypeClass) => boolean): call is Choice {
+  if (call.kind !== 'call' || call.type.class !== 'string') return false;
+  const isChoice = call.name === 'if' || call.name === 'case';
+  return isChoice && call.args.some((arg, i) => isAnswer(call, i) && behind(arg, isOf) !== undefined);
+}
+
+/** Where a number is wanted, an ENUM or SET in a branch gives its own. */
+export function isChoiceOfMembers(call: Expression): call is Choice {
+  return isChoiceOf(call, hasMembers);
 }
 
 /** IF and CASE with dates in some branches and texts in others: a text, but where no text is wanted each branch gives its own. */
-export function isChoiceOfDates(call: Expression): call is CallExpression & { readonly name: 'if' | 'case' } {
-  if (call.kind !== 'call' || call.type.class !== 'string') return false;
-  const isChoice = call.name === 'if' || call.name === 'case';
-  return isChoice && call.args.some((arg, i) => isAnswer(call, i) && dateBehind(arg) !== undefined);
+export function isChoiceOfDates(call: Expression): call is Choice {
+  return isChoiceOf(call, isTemporal);
 }
 
 const TYPES_OF_CHOICES: Partial<Record<ArgumentKind, (choice: Expression) => FieldType>> = {
@@ -120,7 +135,9 @@ export function withAnswers(
   type: FieldType,
   convert: (answer: Expression) => Expression,
 ): Expression {
-  const args = choice.args.map((arg, i) => (isAnswer(choice, i) ? convert(dateBehind(arg) ?? arg) : arg));
+  const isOwn = (typeClass: TypeClass): boolean =>
+    isTemporal(typeClass) || (hasMembers(typeClass) && !isTemporal(type.class));
+  const args = choice.args.map((arg, i) => (isAnswer(choice, i) ? convert(behind(arg, isOwn) ?? arg) : arg));
   return {
     kind: 'call',
     name: choice.name,

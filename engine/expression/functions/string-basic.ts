@@ -24,7 +24,7 @@ import {
 } from '../text/code-points.ts';
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
-import { isTextual } from './type-groups.ts';
+import { isNumeric, isTextual } from './type-groups.ts';
 
 type Int = number | bigint;
 
@@ -346,7 +346,7 @@ const field: FunctionDefinition = {
   sequential: false,
   resolve: (args, options) => {
     const type = withNullable(PLACE, false);
-    if (args.every((arg) => isTextual(arg.type.class) || arg.type.class === 'null' || arg.type.class === 'json')) {
+    if (!args.some((arg) => isNumeric(arg.type.class))) {
       const { collation } = aggregateCollations(args, 'field', options, true);
       return { kind: 'call', name: 'field', args: args.map((arg) => castTo(arg, 'text', collation)), type };
     }
