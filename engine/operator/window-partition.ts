@@ -69,6 +69,10 @@ export class Partition {
     return this.rows.length;
   }
 
+  get isOpenEnded(): boolean {
+    return this.#frame?.end.kind === 'unbounded-following';
+  }
+
   /** The frame of a row: first row and the row after the last; empty when equal. */
   frameOf(row: number): readonly [number, number] {
     const frame = this.#frame;
@@ -196,7 +200,15 @@ function frameValues(each: CompiledWindowFunction, partition: Partition, context
   });
 }
 
-/** Frames that start where the last one did are extended; others are computed afresh. */
+/** Of exact numbers they answer the same in whichever order the rows come. */
+const UNORDERED: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'bit_and', 'bit_or', 'bit_xor']);
+const EXACT: ReadonlySet<string> = new Set(['int', 'decimal', 'datetime', 'time']);
+
+function isUnordered({ name, args }: CompiledWindowFunction): boolean {
+  return name === 'count' || (UNORDERED.has(name) && args.every(({ type }) => EXACT.has(type.class)));
+}
+
+/** Frames that hold the last one are extended; others are computed afresh. Those that run to the end grow from behind. */
 function aggregateOverFrames(
   each: CompiledWindowFunction,
   aggregate: CompiledAggregate,
@@ -211,18 +223,24 @@ function aggregateOverFrames(
   let from = 0;
   let to = 0;
   let last: Datum = null;
-  return fill(partition.length, (row) => {
-    const [start, end] = partition.frameOf(row);
+  const isBackward = partition.isOpenEnded && isUnordered(each);
+  const add = (into: Accumulator, start: number, end: number): void => {
+    if (end > start) into.add(sliceBatch(inputs, start, end), firstGroup(end - start), context);
+  };
+  const values = fill(partition.length, (step) => {
+    const [start, end] = partition.frameOf(isBackward ? partition.length - 1 - step : step);
     if (accumulator !== undefined && start === from && end === to) return last;
-    if (accumulator === undefined || start !== from || end < to) {
+    if (accumulator === undefined || (isBackward ? start > from || end !== to : start !== from || end < to)) {
       accumulator = aggregate.accumulator();
       accumulator.reserve(1);
       from = start;
       to = start;
     }
-    if (end > to) accumulator.add(sliceBatch(inputs, to, end), firstGroup(end - to), context);
-    to = end;
+    add(accumulator, start, from);
+    add(accumulator, to, end);
+    [from, to] = [start, end];
     last = accumulator.result(0, context);
     return last;
   });
+  return isBackward ? values.reverse() : values;
 }

@@ -47,7 +47,7 @@ import type {
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
-import { compileJoinOptions } from './join-options.ts';
+import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
 import { MaxOneRow } from './max-one-row.ts';
 import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
@@ -272,6 +272,10 @@ function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin): OperatorFactory
 function compileApply(plan: PhysicalApply): OperatorFactory {
   const left = compilePlan(plan.left);
   const inner = compilePlan(plan.right);
+  if (plan.keys !== undefined) {
+    const options = compileMarkOptions(plan.keys);
+    return (context) => new HashJoin(left(context), inner(context), options, context.evaluation);
+  }
   const innerOutput = typesOf(plan.right);
   const { mode } = plan;
   const isLeft = mode.kind === 'join' && mode.outer;

@@ -97,6 +97,7 @@ function stepOf(plan: PhysicalPlan): Step {
     case 'index-join':
       return step(JOINS[plan.type][1], plan.left, plan.right);
     case 'apply':
+      if (plan.keys !== undefined) return step('Hash lookup of IN', plan.left, plan.right);
       return step(
         APPLIED[plan.mode.kind === 'join' && plan.mode.outer ? 'left' : plan.mode.kind],
         plan.left,

@@ -1,7 +1,14 @@
 /** What a planned join says to the hash join that computes it. */
 
-import { compileConjunction, compileExpression, type JoinKind, type JoinOptions } from '../../engine/index.ts';
+import {
+  compileConjunction,
+  compileExpression,
+  fieldTypes,
+  type JoinKind,
+  type JoinOptions,
+} from '../../engine/index.ts';
 import type {
+  PhysicalApply,
   PhysicalHashJoin,
   PhysicalIndexJoin,
   PhysicalJoinType,
@@ -24,5 +31,15 @@ export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | P
     rightKeys: keys.rightKeys.map(compileExpression),
     nullSafeKeys: keys.nullSafe.flatMap((nullSafe, i) => (nullSafe ? [i] : [])),
     residual: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
+  };
+}
+
+export function compileMarkOptions({ left, right }: NonNullable<PhysicalApply['keys']>): JoinOptions {
+  return {
+    kind: 'mark',
+    leftKeys: left.map(compileExpression),
+    rightKeys: right.map(compileExpression),
+    markType: { ...fieldTypes.boolean(), nullable: true },
+    nullAware: true,
   };
 }

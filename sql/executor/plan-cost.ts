@@ -37,6 +37,7 @@ function costOf(plan: PhysicalPlan): number {
       return below + plan.left.estimatedRows * plan.right.estimatedRows * KEPT_ROW;
     case 'apply':
     case 'index-join':
+      if (plan.kind === 'apply' && plan.keys !== undefined) return below + plan.right.estimatedRows * KEPT_ROW;
       return planCost(plan.left) + Math.max(1, plan.left.estimatedRows) * planCost(plan.right);
     case 'aggregate':
     case 'distinct':

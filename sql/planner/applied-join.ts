@@ -1,15 +1,13 @@
-/** Joins whose right side runs on its own for each left row: where the order of these has to stay, or several keys are asked. */
+/** Joins whose right side runs on its own for each left row: where the order of these has to stay, or no equality pairs the rows. */
 
 import { type Expression, fieldTypes } from '../../engine/index.ts';
 import { choosePath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { readCost } from './cost.ts';
-import type { Join, LogicalPlan } from './logical-plan.ts';
-import { askedSource, type BuildStep, findLookup, joinRowByRow } from './physical-index-join.ts';
+import type { Join } from './logical-plan.ts';
+import { askedSource, type BuildStep, joinRowByRow } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import type { PhysicalPlan } from './physical-plan.ts';
-import { join, select } from './plan-builders.ts';
-import { hasSideEffects } from './plan-walk.ts';
+import { select } from './plan-builders.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 /** A row for which the other side runs on its own, beside what it finds there. */
@@ -21,23 +19,6 @@ export function mergedLookupCost(plan: Join): number | undefined {
   const asked = hasAlternatives ? askedSource(plan) : undefined;
   const path = asked && asked.lock === undefined ? choosePath(asked, undefined) : undefined;
   return path?.merged && estimateRows(plan.left) * (APPLIED_ROW + path.cost);
-}
-
-/**
- * Of `value IN (subquery)` that has to tell FALSE from NULL: what the rows meet that decide it, where few values ask and a
- * key finds these for less than all rows cost.
- */
-export function decidingRows(left: LogicalPlan, right: LogicalPlan, comparison: Expression): Expression | undefined {
-  const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
-  if (value?.kind !== 'column' || value.type.nullable || column === undefined || hasSideEffects(right))
-    return undefined;
-  if (left.columns.find(({ uid }) => uid === value.index)?.type.nullable !== false) return undefined;
-  const { type } = comparison;
-  const isNull: Expression = { kind: 'call', name: 'is null', args: [column], type: fieldTypes.boolean() };
-  const condition: Expression = { kind: 'call', name: 'or', args: [comparison, isNull], type };
-  const lookup = findLookup(join('semi', left, right, [condition]));
-  if (lookup === undefined || lookup.source.lock !== undefined) return undefined;
-  return lookup.cost + estimateRows(left) * APPLIED_ROW < readCost(right) ? condition : undefined;
 }
 
 /** Over its left side as it was built, whose order the rows keep. */

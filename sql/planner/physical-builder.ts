@@ -2,13 +2,12 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
-import { buildAppliedJoin, decidingRows } from './applied-join.ts';
+import { buildAppliedJoin } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { determinedKeys } from './functional-dependency.ts';
 import { mapRanges } from './key-ranges.ts';
 import type {
   Aggregation,
-  Apply,
   CteDefinition,
   DataSource,
   Limit,
@@ -21,13 +20,12 @@ import type {
 import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
 import { joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
-import { type BuildContext, buildInner } from './physical-inner.ts';
+import { buildApply } from './physical-apply.ts';
+import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
-import type { PhysicalApply, PhysicalApplyMode, PhysicalPlan } from './physical-plan.ts';
-import { select } from './plan-builders.ts';
+import type { PhysicalPlan } from './physical-plan.ts';
 import { Resolver } from './resolve.ts';
 import { optimize } from './rules/optimize.ts';
-import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
 export function buildPhysical(plan: LogicalPlan, context: BuildContext): PhysicalPlan {
   const estimatedRows = Math.round(estimateRows(plan));
@@ -71,7 +69,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
     case 'join':
       return buildJoin(plan, context, buildPhysical);
     case 'apply':
-      return buildApply(plan, context);
+      return buildApply(plan, context, buildPhysical);
     case 'aggregation': {
       const first = firstRowsOf(plan);
       if (first !== undefined) return aggregate(plan, buildPhysical(first, context), false, context);
@@ -352,32 +350,3 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
 }
 
 /* ------------------------------------------------------------------ apply */
-
-function buildApply(plan: Apply, context: BuildContext): PhysicalApply {
-  const left = buildPhysical(plan.left, context);
-  const { mode } = plan;
-  const deciding = mode.kind === 'quantified' ? decidingRows(plan.left, plan.right, mode.comparison) : undefined;
-  const right = deciding === undefined ? plan.right : pushDownPredicates(select(plan.right, [deciding]));
-  const inner = buildInner(right, left, context, buildPhysical);
-  const pairs = new Resolver([...left.columns, ...inner.right.columns], context.outer);
-  return {
-    kind: 'apply',
-    columns: appended(plan, plan.left, left),
-    estimatedRows: Math.round(estimateRows(plan)),
-    mode: applyMode(plan, pairs),
-    left,
-    ...inner,
-  };
-}
-
-function applyMode(plan: Apply, pairs: Resolver): PhysicalApplyMode {
-  const { mode } = plan;
-  switch (mode.kind) {
-    case 'quantified':
-      return { ...mode, comparison: pairs.expression(mode.comparison) };
-    case 'join':
-      return { ...mode, conditions: pairs.all(mode.conditions) };
-    default:
-      return mode;
-  }
-}

@@ -3,9 +3,10 @@
  * for the rest. Inner joins may turn their sides round. The right side of a hash join is the one kept in memory.
  */
 
-import { buildAppliedJoin, decidingRows, mergedLookupCost } from './applied-join.ts';
+import { APPLIED_ROW, buildAppliedJoin, mergedLookupCost } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
 import { HASHED_ROW, readCost } from './cost.ts';
+import { decidingRows, extremeRows } from './deciding-rows.ts';
 import { equiKeys } from './equi-keys.ts';
 import type { Join, LogicalPlan } from './logical-plan.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
@@ -21,29 +22,43 @@ interface Candidate {
 export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan {
   const locked = buildLockedLookup(plan, context, build);
   if (locked !== undefined) return locked;
-  const [comparison, ...others] = plan.type === 'null-aware-anti' ? plan.conditions : [];
-  const deciding = comparison && decidingRows(plan.left, plan.right, comparison);
-  if (deciding !== undefined) {
-    const anti: Join = { ...plan, type: 'anti', conditions: [deciding, ...others] };
-    return buildAppliedJoin(anti, build(plan.left, context), context, build);
-  }
+  const narrowed = buildNarrowed(plan, context, build);
+  if (narrowed !== undefined) return narrowed;
   const joins = [plan, ...(plan.type === 'inner' && !plan.straight ? [turned(plan)] : [])];
   const candidates = joins.map(
     (join): Candidate => ({ cost: plainCost(join), build: () => buildPlainJoin(join, context, build) }),
   );
   for (const join of joins) {
-    const lookup = findLookup(join);
-    if (lookup !== undefined) {
-      const cost = readCost(join.left) + lookup.cost;
-      candidates.push({ cost, build: () => buildIndexJoin(join, lookup, context, build) });
-    }
+    const applied = (cost: number): Candidate => ({
+      cost: readCost(join.left) + cost,
+      build: () => buildAppliedJoin(join, build(join.left, context), context, build),
+    });
     const merged = mergedLookupCost(join);
-    if (merged !== undefined) {
-      const cost = readCost(join.left) + merged;
-      candidates.push({ cost, build: () => buildAppliedJoin(join, build(join.left, context), context, build) });
-    }
+    if (merged !== undefined) candidates.push(applied(merged));
+    const lookup = findLookup(join);
+    if (lookup === undefined) continue;
+    // Without an equality each row of a batch would be compared with all that the batch has found.
+    if (equiKeys(join).left.length === 0) candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLIED_ROW));
+    else
+      candidates.push({
+        cost: readCost(join.left) + lookup.cost,
+        build: () => buildIndexJoin(join, lookup, context, build),
+      });
   }
   return candidates.reduce((best, next) => (next.cost < best.cost ? next : best)).build();
+}
+
+/** A subquery's join with no more than the rows that decide it. */
+function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+  const [comparison, ...others] = plan.conditions;
+  if (comparison === undefined || plan.type === 'inner' || plan.type === 'left') return undefined;
+  if (plan.type !== 'null-aware-anti') {
+    const right = others.length === 0 ? extremeRows(plan.left, plan.right, comparison, false) : undefined;
+    return right && buildPlainJoin({ ...plan, right }, context, build);
+  }
+  const deciding = decidingRows(plan.left, plan.right, comparison);
+  const anti = deciding && ({ ...plan, type: 'anti', conditions: [deciding, ...others] } as const);
+  return anti && buildAppliedJoin(anti, build(plan.left, context), context, build);
 }
 
 /** The same join with its sides exchanged; the columns stay in the plan's order. */

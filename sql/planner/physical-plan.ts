@@ -290,6 +290,8 @@ export interface PhysicalApply extends PhysicalBase {
   readonly isRepeated: boolean;
   /** `right` answers the same whenever the left columns that it refers to are the same. */
   readonly isSteady: boolean;
+  /** IN over rows that are the same for all left rows: the sides of its equalities, by which they are hashed. */
+  readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }
 
 export interface PhysicalAggregate extends PhysicalBase {

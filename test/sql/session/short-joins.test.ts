@@ -24,6 +24,7 @@ const QUERIES = [
   'SELECT id, id IN (SELECT day FROM post @) a, id IN (SELECT id FROM note @) b FROM author @ WHERE id BETWEEN 498 AND 501 ORDER BY id',
   'SELECT id FROM author @ WHERE id BETWEEN 498 AND 501 AND id NOT IN (SELECT day FROM post @) ORDER BY id',
   'SELECT COUNT(*) FROM author @ WHERE id BETWEEN 498 AND 501 AND id NOT IN (SELECT id FROM note @) UNION ALL SELECT 9',
+  'SELECT id, kind < ANY (SELECT day FROM post @) a, id > ALL (SELECT day FROM post @) b FROM author @ WHERE id BETWEEN 490 AND 510 ORDER BY id',
   'SELECT MIN(author), MAX(author), MAX(id), MIN(day) FROM post @ UNION ALL SELECT MIN(id), MAX(id), 0, 0 FROM post @ WHERE author = -1',
 ];
 
@@ -40,6 +41,8 @@ test('joins, subqueries, windows and aggregates that need few rows', async (t) =
      CREATE TABLE note (id INT, KEY (id)) SELECT NULLIF(id, 499) id FROM post; ANALYZE TABLE author, post, note`,
     [ids.map((id) => [id, id % 3]), ids.map((id) => [id, id % 7 === 0 ? null : id % 1000, id % 500])],
   );
+  const [hashed] = await rows('EXPLAIN FORMAT=TREE SELECT (id, kind) IN (SELECT day, author FROM post) FROM author');
+  assert.match(String(hashed?.['EXPLAIN']), /Hash lookup of IN/);
   for (const query of QUERIES) {
     const sql = query.replaceAll('@', '');
     const expected = await rows(query.replaceAll('@', 'USE INDEX ()').replace(/ORDER BY /, '$&RAND() * 0, '));
