@@ -208,7 +208,7 @@ function isUnordered({ name, args }: CompiledWindowFunction): boolean {
   return name === 'count' || (UNORDERED.has(name) && args.every(({ type }) => EXACT.has(type.class)));
 }
 
-/** Frames that hold the last one are extended; others are computed afresh. Those that run to the end grow from behind. */
+/** Frames that hold the last one are extended, exact sums slide; others are computed afresh. Those that run to the end grow from behind. */
 function aggregateOverFrames(
   each: CompiledWindowFunction,
   aggregate: CompiledAggregate,
@@ -230,6 +230,10 @@ function aggregateOverFrames(
   const values = fill(partition.length, (step) => {
     const [start, end] = partition.frameOf(isBackward ? partition.length - 1 - step : step);
     if (accumulator !== undefined && start === from && end === to) return last;
+    if (!isBackward && start > from && start <= to && end >= to && accumulator?.remove !== undefined) {
+      accumulator.remove(sliceBatch(inputs, from, start), context);
+      from = start;
+    }
     if (accumulator === undefined || (isBackward ? start > from || end !== to : start !== from || end < to)) {
       accumulator = aggregate.accumulator();
       accumulator.reserve(1);

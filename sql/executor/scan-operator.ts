@@ -31,6 +31,8 @@ import { lockRows } from './row-locker.ts';
 import { batchOf, emptyVectors, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
+/** At first, where conditions leave an unknown share of the rows. */
+const READ_PER_WANTED = 8;
 const MAX_BATCH = 1024;
 
 /** What all executions of one scan share. */
@@ -107,7 +109,10 @@ class ScanOperator implements Operator {
     this.#bound = bound;
     this.output = scan.output;
     const isExact = scan.predicate === undefined && wanted !== Number.POSITIVE_INFINITY;
-    this.#batchSize = Math.max(1, Math.min(MAX_BATCH, isExact ? wanted : FIRST_BATCH));
+    this.#batchSize = Math.max(
+      1,
+      Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
+    );
     this.#wanted = wanted;
   }
 

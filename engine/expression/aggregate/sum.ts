@@ -158,6 +158,17 @@ export class ExactSum implements Accumulator {
     }
   }
 
+  remove(batch: Batch, context: EvaluationContext): void {
+    const { values } = this.#arg.evaluate(batch, context);
+    for (let i = 0; i < batch.length; i++) {
+      const value = values[i] as Decimal | number | bigint | null;
+      if (value === null) continue;
+      this.#counts.values[0]!--;
+      if (value instanceof Decimal) this.#totals.addDecimal(0, value.negate());
+      else this.#totals.add(0, -value);
+    }
+  }
+
   result(group: number): Datum {
     const count = this.#counts.values[group]!;
     if (count === 0) return null;
