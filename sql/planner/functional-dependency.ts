@@ -213,6 +213,11 @@ function isUnique(plan: LogicalPlan, fixed: ReadonlySet<number>): boolean {
     }
     case 'aggregation':
       return plan.groupBy.every((_, i) => fixed.has(plan.columns[i]?.uid ?? -1));
+    case 'cte-reference': {
+      const inner = plan.definition.plan;
+      const below = inner?.columns.filter((_, i) => fixed.has(plan.columns[i]?.uid ?? -1)) ?? [];
+      return inner !== undefined && isUnique(inner, new Set(below.map(({ uid }) => uid)));
+    }
     case 'max-one-row':
       return true;
     default:

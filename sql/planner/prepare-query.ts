@@ -11,6 +11,7 @@ import { buildPhysical } from './physical-builder.ts';
 import type { PhysicalPlan } from './physical-plan.ts';
 import { mapChildren } from './plan-walk.ts';
 import { pushDown } from './push-down.ts';
+import { delaySubqueries } from './rules/late-subqueries.ts';
 import { optimize } from './rules/optimize.ts';
 import { unnestScalars } from './rules/unnest-scalar.ts';
 
@@ -96,7 +97,7 @@ export function planLogical(logical: LogicalPlan, context: BindContext): Prepare
   const trace = context.environment.trace?.bind(context.environment);
   const choose = (bound: LogicalPlan): PhysicalPlan => {
     trace?.('bound', bound);
-    const unnested = unnestScalars(bound, context);
+    const unnested = unnestScalars(delaySubqueries(bound), context);
     trace?.('scalar subqueries to joins', unnested);
     return place(buildPhysical(optimize(unnested, trace), build));
   };

@@ -41,7 +41,7 @@ interface MarkUse {
 }
 
 /** The one condition that is exactly the mark or its negation; undefined when the mark is used in any other way. */
-function findUse(conditions: readonly Expression[], mark: number): MarkUse | undefined {
+export function findUse(conditions: readonly Expression[], mark: number): MarkUse | undefined {
   const users = conditions.filter((condition) => columnUids(condition).has(mark));
   const [only] = users;
   if (users.length !== 1 || only === undefined) return undefined;
@@ -73,7 +73,7 @@ function antiType(comparison: Expression): JoinType {
 }
 
 /** What decides whether a row exists: select list, order and DISTINCT do not. */
-function stripForExists(plan: LogicalPlan): LogicalPlan {
+export function stripForExists(plan: LogicalPlan): LogicalPlan {
   switch (plan.kind) {
     case 'projection':
     case 'sort':

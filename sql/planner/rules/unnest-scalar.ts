@@ -1,20 +1,22 @@
 /**
- * Correlated scalar aggregates to joins: `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)` becomes a left join with t grouped
- * by k. Only where every reference to the outer row is an equality with a column of the subquery, and the aggregate of no
- * rows is NULL (so not COUNT); and where that is cheaper than to run the subquery for each row that is left of the outer ones.
+ * Correlated subqueries to left joins: `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)` joins t grouped by k, an EXISTS that no
+ * semi join can stand for joins its distinct keys, and a subquery with one row for each key joins as it is. Only where every
+ * reference to the outer row is an equality with a column of the subquery; and where that is cheaper than to run the subquery
+ * for each row that is left of the outer ones.
  */
 
-import type { Expression, FieldType } from '../../../engine/index.ts';
+import { type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
 import { readsAnyColumns } from '../access-path.ts';
 import type { BindContext } from '../bind-context.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
 import { columnOf, coveredBy, touches, uidsOf } from '../expressions.ts';
+import { hasOneRowPerKey } from '../functional-dependency.ts';
 import type { Aggregation, Apply, LogicalPlan, PlanColumn, Projection } from '../logical-plan.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { join, project, select } from '../plan-builders.ts';
-import { freeUids, mapChildren } from '../plan-walk.ts';
-import { decorrelate } from './decorrelate.ts';
+import { freeUids, hasSideEffects, mapChildren } from '../plan-walk.ts';
+import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
 /** `conditions`: what rows of `plan` have to pass next. */
@@ -25,10 +27,11 @@ export function unnestScalars(
 ): LogicalPlan {
   const next = plan.kind === 'selection' ? plan.conditions : plan.kind === 'apply' ? conditions : [];
   const rebuilt = mapChildren(plan, (child) => unnestScalars(child, context, next));
-  if (rebuilt.kind !== 'apply' || rebuilt.mode.kind !== 'scalar') return rebuilt;
-  const joined = unnest(rebuilt, context);
-  if (joined === undefined) return rebuilt;
-  return asksForKeys(joined) || !isBetterRun(rebuilt, conditions) ? joined : rebuilt;
+  if (rebuilt.kind !== 'apply' || hasSideEffects(rebuilt.right)) return rebuilt;
+  const groups = rebuilt.mode.kind === 'scalar' ? unnestAggregate(rebuilt, context) : undefined;
+  if (groups !== undefined && asksForKeys(groups)) return groups;
+  const plain = groups ?? unnestRow(rebuilt, context) ?? unnestExists(rebuilt, conditions, context);
+  return plain === undefined || isBetterRun(rebuilt, conditions) ? rebuilt : plain;
 }
 
 /** The groups that are wanted can be looked up, many at a time. */
@@ -38,6 +41,8 @@ function asksForKeys({ child }: Projection): boolean {
 
 /** To run a subquery once, beside what it reads. */
 const RUN_COST = 40;
+/** To read all rows and keep them by their keys, in times of reading them. */
+const GROUPING = 2;
 
 /** Few rows ask, and keys lead to what they ask for. */
 function isBetterRun(apply: Apply, conditions: readonly Expression[]): boolean {
@@ -48,7 +53,7 @@ function isBetterRun(apply: Apply, conditions: readonly Expression[]): boolean {
   const asking = estimateRows(decorrelate(pushDownPredicates(select(apply.left, before))));
   const perRow = RUN_COST + readCost(pushDownPredicates(apply.right));
   const whole = readCost(pushDownPredicates(withoutConditions(apply.right, (condition) => touches(condition, left))));
-  return asking * perRow < whole;
+  return asking * perRow < whole * GROUPING;
 }
 
 function withoutConditions(plan: LogicalPlan, isLeftOut: (condition: Expression) => boolean): LogicalPlan {
@@ -60,23 +65,60 @@ function withoutConditions(plan: LogicalPlan, isLeftOut: (condition: Expression)
   );
 }
 
-function unnest(apply: Apply, context: BindContext): Projection | undefined {
-  const projection = apply.right.kind === 'projection' ? apply.right : undefined;
-  const aggregation = projection?.child ?? apply.right;
-  if (aggregation.kind !== 'aggregation' || aggregation.groupBy.length > 0) return undefined;
-  const outer = uidsOf(apply.left.columns);
-  const source = aggregation.child;
+interface Correlation {
+  readonly pairs: readonly KeyPair[];
+  /** Without them. */
+  readonly child: LogicalPlan;
+}
+
+function correlationOf({ left }: Apply, source: LogicalPlan): Correlation | undefined {
+  const outer = uidsOf(left.columns);
   if (source.kind !== 'selection' || refersTo(source.child, outer)) return undefined;
-  if (aggregation.aggregates.some(({ descriptor }) => descriptor.args.some((arg) => touches(arg, outer))))
-    return undefined;
   const correlated = source.conditions.filter((condition) => touches(condition, outer));
   const own = uidsOf(source.columns);
   const keys = correlated.map((condition) => equality(condition, outer, own));
   if (keys.length === 0 || keys.includes(undefined)) return undefined;
-  const pairs = keys as readonly KeyPair[];
   const kept = source.conditions.filter((condition) => !correlated.includes(condition));
-  return joined(apply, { projection, aggregation, pairs, child: select(source.child, kept) }, context);
+  return { pairs: keys as readonly KeyPair[], child: select(source.child, kept) };
 }
+
+function unnestAggregate(apply: Apply, context: BindContext): Projection | undefined {
+  const projection = apply.right.kind === 'projection' ? apply.right : undefined;
+  const aggregation = projection?.child ?? apply.right;
+  if (aggregation.kind !== 'aggregation' || aggregation.groupBy.length > 0) return undefined;
+  const { aggregates } = aggregation;
+  const outer = uidsOf(apply.left.columns);
+  if (aggregates.some(({ descriptor }) => descriptor.args.some((arg) => touches(arg, outer)))) return undefined;
+  const value = projection?.expressions[0] ?? columnOf(aggregation.columns[0] as PlanColumn);
+  const isCount = aggregates.some(
+    ({ uid, descriptor }) => descriptor.name === 'count' && value.kind === 'column' && value.index === uid,
+  );
+  const found = isCount || isNullOfNulls(value, aggregation) ? correlationOf(apply, aggregation.child) : undefined;
+  if (found === undefined || touches(value, outer)) return undefined;
+  const answer = (column: Expression): Expression => (isCount ? context.call('ifnull', [column, ZERO]) : column);
+  return joined(apply, grouped(found, aggregation, context), value, answer, context);
+}
+
+function unnestRow(apply: Apply, context: BindContext): Projection | undefined {
+  const { right, mode } = apply;
+  const [value] = mode.kind === 'scalar' && right.kind === 'projection' ? right.expressions : [];
+  if (right.kind !== 'projection' || value?.kind !== 'column') return undefined;
+  const found = correlationOf(apply, right.child);
+  if (found === undefined || !uidsOf(found.child.columns).has(value.index)) return undefined;
+  const isUnique = hasOneRowPerKey(found.child, equalities(found.pairs, context));
+  return isUnique ? joined(apply, found, value, (column) => column, context) : undefined;
+}
+
+function unnestExists(apply: Apply, conditions: readonly Expression[], context: BindContext): Projection | undefined {
+  if (apply.mode.kind !== 'exists' || findUse(conditions, apply.columns.at(-1)?.uid ?? -1) !== undefined)
+    return undefined;
+  const found = correlationOf(apply, stripForExists(apply.right));
+  const answer = (column: Expression): Expression => context.call('not', [context.call('is null', [column])]);
+  const keys = found && grouped(found, { columns: [], aggregates: [] }, context);
+  return keys && joined(apply, keys, (keys.pairs[0] as KeyPair).inner, answer, context);
+}
+
+const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
 
 function refersTo(plan: LogicalPlan, outer: ReadonlySet<number>): boolean {
   for (const uid of freeUids(plan)) if (outer.has(uid)) return true;
@@ -106,29 +148,36 @@ function groupsLikeEquality(inner: FieldType, other: FieldType): boolean {
   return inner.class === other.class && inner.collation === other.collation;
 }
 
-interface Parts {
-  readonly projection: Projection | undefined;
-  readonly aggregation: Aggregation;
-  readonly pairs: readonly KeyPair[];
-  readonly child: LogicalPlan;
+function equalities(pairs: readonly KeyPair[], context: BindContext): Expression[] {
+  return pairs.map(({ inner, outer }) => context.call('=', [inner, outer]));
 }
 
-function joined(apply: Apply, parts: Parts, context: BindContext): Projection | undefined {
-  const { projection, aggregation, pairs, child } = parts;
-  const value = projection?.expressions[0] ?? columnOf(aggregation.columns[0] as PlanColumn);
-  const output = apply.columns.at(-1);
-  if (output === undefined || !isNullOfNulls(value, aggregation)) return undefined;
+function grouped(
+  { pairs, child }: Correlation,
+  { columns, aggregates }: Pick<Aggregation, 'columns' | 'aggregates'>,
+  context: BindContext,
+): Correlation {
   const groups = pairs.map(({ inner }): PlanColumn => ({ uid: context.nextUid(), type: inner.type, name: inner.name }));
-  const grouped: LogicalPlan = {
-    ...aggregation,
-    child,
-    columns: [...groups, ...aggregation.columns],
-    groupBy: pairs.map(({ inner }) => inner),
-  };
-  const inner = project(grouped, [...groups, { ...output, uid: output.uid }], [...groups.map(columnOf), value]);
-  const conditions = pairs.map(({ outer }, i) => context.call('=', [columnOf(groups[i] as PlanColumn), outer]));
-  const plan = join('left', apply.left, inner, conditions);
-  return project(plan, apply.columns, apply.columns.map(columnOf));
+  const over = pairs.map(({ outer }, i) => ({ inner: columnOf(groups[i] as PlanColumn), outer }));
+  const groupBy = pairs.map(({ inner }) => inner);
+  return { pairs: over, child: { kind: 'aggregation', child, columns: [...groups, ...columns], groupBy, aggregates } };
+}
+
+/** `child` has one row for each key. `answer` makes the subquery's of `value`, which is NULL where there is no row. */
+function joined(
+  apply: Apply,
+  { pairs, child }: Correlation,
+  value: Expression,
+  answer: (column: Expression) => Expression,
+  context: BindContext,
+): Projection {
+  const keys = new Set(pairs.map(({ inner }) => inner.index));
+  const kept = child.columns.filter(({ uid }) => keys.has(uid));
+  const name = apply.columns.at(-1)?.name ?? '';
+  const found: PlanColumn = { uid: context.nextUid(), type: { ...value.type, nullable: true }, name };
+  const inner = project(child, [...kept, found], [...kept.map(columnOf), value]);
+  const plan = join('left', apply.left, inner, equalities(pairs, context));
+  return project(plan, apply.columns, [...apply.left.columns.map(columnOf), answer(columnOf(found))]);
 }
 
 /** NULL when there are no rows: a strict expression over aggregates that are NULL then. */
