@@ -1,5 +1,6 @@
 /** Events that come back in BINLOG statements: the rows in them, for the tables as they are here. */
 
+import { AssertionError } from '../../base/index.ts';
 import { type ColumnInfo, type FieldType, sqlErrors } from '../../engine/index.ts';
 import type { ColumnMatch, EventDecoder, ReplayedRow, ReplayedRows } from '../../sql/index.ts';
 import { columnFormat } from '../format/column-format.ts';
@@ -32,7 +33,9 @@ export class SessionDecoder implements EventDecoder {
         if (rows !== undefined) found.push(rows);
       }
     } catch (error) {
-      if (error instanceof DamagedLog || error instanceof RangeError) throw sqlErrors.syntaxError();
+      // A reader asserts that its record does not end early; here the client has made it.
+      const isDamaged = [DamagedLog, RangeError, AssertionError].some((kind) => error instanceof kind);
+      if (isDamaged) throw sqlErrors.syntaxError();
       throw error;
     }
     return found;

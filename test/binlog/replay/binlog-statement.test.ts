@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { checksumOf } from '../../../binlog/format/place-events.ts';
 import { EVENT, readEvents } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { eventLines } from '../statements/event-lines.ts';
@@ -65,6 +66,11 @@ test('what is no list of row events is refused, as MySQL does', async () => {
   await replica.query(binlogStatement([format?.event ?? Buffer.alloc(0)]));
   await replica.query(binlogStatement([map]));
   assert.match(await refusal(binlogStatement([map.subarray(0, 40)])), /^1149 /);
+  const overlong = Buffer.from(map);
+  // The length of the database's name, behind the header, the table's number and the flags.
+  overlong[19 + 6 + 2] = 200;
+  overlong.writeUInt32LE(checksumOf(overlong), overlong.length - 4);
+  assert.match(await refusal(binlogStatement([overlong])), /^1149 /);
   const query = others.find(({ type }) => type === EVENT.query)?.event ?? Buffer.alloc(0);
   assert.equal(
     await refusal(binlogStatement([query])),
