@@ -31,6 +31,8 @@ interface Fill {
 
 /** Larger pages belong to scans that are as fast without the cache, and do not fill it. */
 const LARGEST_FILL_PAIRS = 512;
+/** Of one value: it would be copied, and push out thousands of rows. */
+const LARGEST_FILL_BYTES = 4 << 20;
 /** What a pair takes in the cache, roughly. */
 const PAIR_BYTES = 700;
 const MAX_DIRTY_KEYS = 256;
@@ -254,7 +256,7 @@ export class CachedEngine implements KvEngine {
     dirty: readonly PendingPair[],
   ): void {
     const isFull = page.length >= limit;
-    if (page.length > LARGEST_FILL_PAIRS) return;
+    if (page.length > LARGEST_FILL_PAIRS || page.some(({ value }) => value.length > LARGEST_FILL_BYTES)) return;
     const edge = page.at(-1)?.key;
     if (edge === undefined && isFull) return;
     const pairs = reverse ? [...page].reverse() : page;

@@ -24,6 +24,8 @@ export interface Lock {
   readonly ttlMs: number;
   /** The value of a put. Absent in the lock table for long values: then it is read from the `l` record. */
   readonly value?: Uint8Array | undefined;
+  /** Of a value that is absent. */
+  readonly valueBytes?: number | undefined;
   /** Not 0 for pessimistic transactions. */
   readonly forUpdateTs: Ts;
   /** The transaction will not commit below; 0 when it made no promise. */

@@ -64,7 +64,7 @@ export class LockTable implements LockView {
     if (this.stored.takes(lock)) return;
     const { value } = lock;
     const isLong = value !== undefined && value.length > MAX_VALUE_IN_TABLE;
-    this.#written.set(key, isLong ? { ...lock, value: undefined } : lock);
+    this.#written.set(key, isLong ? { ...lock, value: undefined, valueBytes: value.length } : lock);
   }
 
   /** Takes back what `publish` put there, in the place of `replaced`. */

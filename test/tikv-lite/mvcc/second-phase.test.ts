@@ -265,6 +265,14 @@ const rows: readonly Row[] = [
     after: (s) => assert.equal(s.commit('k', 10, 30), 'commit-ts-expired min 30+1'),
   },
   {
+    row: 'check txn status 6: a large value is not written again at once',
+    given: (s) => s.prewrite('k', 10, { minCommitTs: ts(11), value: 'v'.repeat(1 << 20) }),
+    when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),
+    result: 'alive no-action',
+    lock: 'put 10 ttl 100 min 11',
+    after: (s) => assert.equal(s.checkTxnStatus('k', 10, 90, { callerStartTs: ts(30) }), 'alive min-commit-ts-pushed'),
+  },
+  {
     row: 'check txn status 6: no promise to push',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.checkTxnStatus('k', 10, 50, { callerStartTs: ts(30) }),

@@ -1,6 +1,6 @@
 /** CheckTxnStatus: asks the primary what became of a transaction, and decides it when its time is up. */
 
-import { type Key, MAX_TS, NO_TS, type Ts } from '../../../base/index.ts';
+import { type Key, MAX_TS, NO_TS, physicalMsOf, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import type { KeyError } from '../key-error.ts';
 import { type Lock, type LockInfo, lockInfo, usesAsyncCommit } from '../lock.ts';
@@ -89,13 +89,23 @@ function presentLock(
 function push(reader: MvccReader, changes: Changes, request: CheckTxnStatusRequest, lock: Lock): CheckTxnStatusResult {
   const { primary: key, callerStartTs, currentTs } = request;
   let current = lock;
-  if (lock.minCommitTs !== NO_TS && callerStartTs !== MAX_TS && callerStartTs >= lock.minCommitTs) {
+  const isInTheWay = lock.minCommitTs !== NO_TS && callerStartTs !== MAX_TS && callerStartTs >= lock.minCommitTs;
+  if (isInTheWay && mayBeRewritten(lock, currentTs)) {
     const above = (callerStartTs + 1n) as Ts;
     current = { ...lock, minCommitTs: currentTs > above ? currentTs : above };
     changes.putLock(key, reader.wholeLock(key, current));
   }
   const isPushed = (callerStartTs !== NO_TS && current.minCommitTs > callerStartTs) || callerStartTs === MAX_TS;
   return alive(changes, key, current, isPushed ? 'min-commit-ts-pushed' : 'no-action');
+}
+
+const LARGE_VALUE_BYTES = 1 << 20;
+const REWRITTEN_BYTES_PER_MS = 16 << 10;
+
+/** A push writes the lock's value again. Readers rather wait for a large one than keep its commit, and the store, busy with that. */
+function mayBeRewritten({ value, valueBytes = value?.length ?? 0, minCommitTs }: Lock, currentTs: Ts): boolean {
+  const restedMs = physicalMsOf(currentTs) - physicalMsOf(minCommitTs);
+  return valueBytes < LARGE_VALUE_BYTES || restedMs >= valueBytes / REWRITTEN_BYTES_PER_MS;
 }
 
 function missingLock(
