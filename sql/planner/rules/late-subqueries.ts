@@ -1,4 +1,4 @@
-/** Subqueries of a select list run for the rows that ORDER BY … LIMIT leaves, where the order does not depend on them. */
+/** Subqueries of a select list run for the rows that LIMIT leaves, where the order does not depend on them. */
 
 import { isVolatile, uidsOf } from '../expressions.ts';
 import type { Apply, Limit, LogicalPlan, SortItem } from '../logical-plan.ts';
@@ -15,15 +15,15 @@ function isValue(plan: LogicalPlan): plan is Apply {
 }
 
 function limitedFirst(limit: Limit): LogicalPlan | undefined {
-  const sorted = limit.child;
-  const projection = sorted.kind === 'sort' ? sorted.child : undefined;
-  if (sorted.kind !== 'sort' || projection?.kind !== 'projection' || !isValue(projection.child)) return undefined;
+  const { child } = limit;
+  const [projection, order] = child.kind === 'sort' ? [child.child, child.items] : [child, []];
+  if (projection.kind !== 'projection' || !isValue(projection.child)) return undefined;
   if (projection.expressions.some(isVolatile)) return undefined;
   let rows: LogicalPlan = projection.child;
   while (isValue(rows)) rows = rows.left;
   const known = uidsOf(rows.columns);
   const items: SortItem[] = [];
-  for (const { expression: key, descending } of sorted.items) {
+  for (const { expression: key, descending } of order) {
     const at = projection.columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index);
     const expression = projection.expressions[at];
     if (expression?.kind !== 'column' || !known.has(expression.index)) return undefined;
@@ -32,5 +32,5 @@ function limitedFirst(limit: Limit): LogicalPlan | undefined {
   const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
   const over = (plan: LogicalPlan): LogicalPlan => (isValue(plan) ? { ...plan, left: over(plan.left) } : few);
   // They are sorted again: a subquery that becomes a join need not keep their order.
-  return { ...sorted, child: { ...projection, child: over(projection.child) } };
+  return sort({ ...projection, child: over(projection.child) }, order);
 }

@@ -26,6 +26,7 @@ const QUERIES = [
   'SELECT COUNT(*) FROM author @ WHERE id BETWEEN 498 AND 501 AND id NOT IN (SELECT id FROM note @) UNION ALL SELECT 9',
   'SELECT id, kind < ANY (SELECT day FROM post @) a, id > ALL (SELECT day FROM post @) b FROM author @ WHERE id BETWEEN 490 AND 510 ORDER BY id',
   'SELECT id, (SELECT day FROM post p @ WHERE p.author = a.id ORDER BY id LIMIT 1) d, (SELECT COUNT(*) FROM post p @ WHERE p.day = a.id) n FROM author a @ ORDER BY a.id LIMIT 498, 4',
+  'SELECT id, (SELECT COUNT(*) FROM post p @ WHERE p.author = a.id) n FROM author a LIMIT 4',
   'SELECT MIN(author), MAX(author), MAX(id), MIN(day) FROM post @ UNION ALL SELECT MIN(id), MAX(id), 0, 0 FROM post @ WHERE author = -1',
 ];
 
