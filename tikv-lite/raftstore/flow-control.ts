@@ -13,6 +13,7 @@ import type { Message } from '../../raft/index.ts';
 import {
   MAX_ARRIVED_BYTES,
   MAX_BUSY_HINT_MS,
+  MAX_ENTRY_BYTES,
   MAX_PROPOSAL_BYTES,
   MAX_PROPOSALS,
   MAX_RAFT_LOG_SEGMENTS,
@@ -96,6 +97,11 @@ export function pressureOf({ logWriteMs, engineWaitMs, raftLogSegments }: StoreB
 
 /** Of new samples in the average of what a byte takes. */
 const NEW_SHARE = 0.2;
+/** What a disk takes of one long write. Short ones tell nothing of it: their time is that of the sync. */
+const STREAMED_BYTES_PER_MS = 256 << 10;
+/** So many proposals of such a size pass beside a large value that fills their region's share. */
+const FEW_PROPOSALS = 64;
+const SMALL_PROPOSAL_BYTES = 16 << 10;
 
 /** What flow control knows its store by. */
 export interface FlowHost {
@@ -115,6 +121,7 @@ export class FlowControl {
   readonly #slowScore: SlowScore;
   /** What the log needs for a byte, on average, when it writes much at once. */
   #msPerByte = 0;
+  #msPerWrite = 0;
   #writeBeganMs: number | undefined;
   #bytesBeforeWrite = 0;
   #engineWaitBeganMs: number | undefined;
@@ -158,7 +165,9 @@ export class FlowControl {
     this.#writeBeganMs = undefined;
     this.#arrivedInWrite = 0;
     this.#slowScore.note(ms);
-    if (bytes > 0) this.#msPerByte += NEW_SHARE * (ms / bytes - this.#msPerByte);
+    if (bytes === 0) return;
+    this.#msPerByte += NEW_SHARE * (ms / bytes - this.#msPerByte);
+    this.#msPerWrite += NEW_SHARE * (ms - this.#msPerWrite);
   }
 
   /** The loop waits until the engine takes writes; said again and again while it does. */
@@ -202,6 +211,8 @@ export class FlowControl {
       return this.#busy(reason === '' ? under : `${reason}; ${under}`);
     }
     if (region.count === 0) return undefined;
+    const isBesideLarge = region.count < FEW_PROPOSALS && region.bytes > MAX_ENTRY_BYTES;
+    if (isBesideLarge && bytes <= SMALL_PROPOSAL_BYTES) return undefined;
     const isHot = region.bytes + bytes > limit - underWay.bytes || region.count >= MAX_PROPOSALS - underWay.count;
     return isHot
       ? this.#busy(`${region.count} proposals of ${region.bytes} bytes are under way in this region`)
@@ -210,7 +221,9 @@ export class FlowControl {
 
   /** The time in which the store should be through with what it has. */
   get estimatedWaitMs(): number {
-    return this.underWay.bytes * this.#msPerByte + this.#logWriteMs;
+    const { count, bytes } = this.underWay;
+    const oneByOneMs = count * this.#msPerWrite + bytes / STREAMED_BYTES_PER_MS;
+    return Math.min(bytes * this.#msPerByte, oneByOneMs) + this.#logWriteMs;
   }
 
   /** How long the log write under way has taken so far. */

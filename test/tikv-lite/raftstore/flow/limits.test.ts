@@ -112,3 +112,21 @@ test('entries of other stores are taken until their sum is too much, and again w
   flow.nothingToWrite();
   assert.equal(flow.arrivedBytes, 0);
 });
+
+test('small writes before a large value say nothing of its time, and a few pass beside it', () => {
+  let nowMs = 0;
+  const log = { segmentCount: 1, writtenBytes: 0 };
+  const flow = new FlowControl({ log, monotonicMs: () => nowMs });
+  for (let i = 0; i < 100; i++) {
+    flow.logWriteBegins();
+    nowMs += 1;
+    log.writtenBytes += 100;
+    flow.logWriteEnded();
+  }
+  const region = new ProposalSum(flow.underWay);
+  region.add(64 << 20);
+  assert.equal(Math.round(flow.estimatedWaitMs), 257);
+  assert.equal(flow.refusal(1 << 20, region)?.kind, 'server-is-busy');
+  while (flow.refusal(100, region) === undefined) region.add(100);
+  assert.equal(region.count, 64);
+});
