@@ -15,7 +15,7 @@ import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 import { Transfers } from './transfers.ts';
-import { workTogether } from './work-together.ts';
+import { tryNewIndex, workTogether } from './work-together.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
 const { values: flags } = parseArgs({ options: { checkout: { type: 'string' } } });
@@ -70,6 +70,10 @@ async function replaceOneByOne(commit: string, checkout: string): Promise<void> 
       replaced.add(member.name);
       await member.start();
       await check(`${commit} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
+      const gateway = cluster.gateways.find(({ name }) => name === member.name);
+      if (gateway === undefined) continue;
+      const areAllNew = cluster.gateways.every(({ name }) => replaced.has(name));
+      await check(`multi-valued indexes at ${gateway.name}`, () => tryNewIndex(gateway.url, member.name, areAllNew));
     }
     await check('no money was lost', () => transfers.end());
   } finally {
