@@ -87,35 +87,35 @@ interface DefinitionLocks {
 }
 
 async function withTableLocks<T>(
-  { statement, catalog, context, deadlineMs }: DefinitionLocks,
+  locks: DefinitionLocks,
   change: (withoutWriters: WithoutWriters) => Promise<T>,
 ): Promise<T> {
+  const { statement, catalog, context, deadlineMs } = locks;
   const { clock } = catalog;
   for (;;) {
-    const ids = tableIds(statement, catalog, context);
     const wait: TableWait = {
       timeoutMs: Math.max(0, deadlineMs - clock.monotonicMs()),
       checkInterrupted: () => context.evaluation.checkInterrupted(),
       own: context.ownLocks?.name,
     };
-    const withoutWriters: WithoutWriters = async (alone) => {
+    const lockWriters: TablesLock = async (ids, locked) => {
       context.stage = 'Waiting for table metadata lock';
-      const isAlone = (): void => {
-        context.stage = undefined;
-      };
       try {
-        const begin = (): ReturnType<typeof alone> => {
-          isAlone();
-          return alone();
-        };
-        return await catalog.withoutWriters(ids, wait, begin);
+        return await catalog.withoutWriters(ids, wait, async () => {
+          context.stage = undefined;
+          if (catalog.isShared) await catalog.reload();
+          return locked();
+        });
       } finally {
-        isAlone();
+        context.stage = undefined;
       }
     };
+    const withoutWriters: WithoutWriters = (alone) => withNamedTables(locks, lockWriters, alone);
     try {
-      return await catalog.withDefinitions(ids, wait, () =>
-        choosesItsMoment(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone())),
+      return await withNamedTables(
+        locks,
+        (ids, locked) => catalog.withDefinitions(ids, wait, locked),
+        () => (choosesItsMoment(statement) ? change(withoutWriters) : withoutWriters(() => change((alone) => alone()))),
       );
     } catch (error) {
       if (!(error instanceof TableIsChanging)) throw error;
@@ -124,5 +124,24 @@ async function withTableLocks<T>(
         if (clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
       });
     }
+  }
+}
+
+type TablesLock = <T>(ids: readonly number[], locked: () => Promise<T>) => Promise<T>;
+
+/** Locks go by ids, statements by names: who was waited for may have given a name to another id. Then that one is locked. */
+async function withNamedTables<T>(
+  { statement, catalog, context, deadlineMs }: DefinitionLocks,
+  lock: TablesLock,
+  change: () => Promise<T>,
+): Promise<T> {
+  for (;;) {
+    const ids = new Set(tableIds(statement, catalog, context));
+    const done = await lock([...ids], async () =>
+      tableIds(statement, catalog, context).every((id) => ids.has(id)) ? { answer: await change() } : undefined,
+    );
+    if (done !== undefined) return done.answer;
+    context.evaluation.checkInterrupted();
+    if (catalog.clock.monotonicMs() >= deadlineMs) throw sqlErrors.lockWaitTimeout();
   }
 }

@@ -107,3 +107,26 @@ test('KILL ends a schema change that waits for a transaction, and the table stay
   assert.deepEqual(await rowsOf(changer, 'SELECT * FROM k'), [{ id: 1 }, { id: 2 }]);
   await changer.query('DROP TABLE k');
 });
+
+test('a change that waited behind TRUNCATE waits for the writers of the emptied table', async () => {
+  await writer.query('CREATE TABLE beside (id INT PRIMARY KEY)');
+  await writer.query('CREATE TABLE emptied (id INT PRIMARY KEY)');
+  const [holder, dropper] = await Promise.all([server.connect({ database: 'd' }), server.connect({ database: 'd' })]);
+  await holder.query('BEGIN');
+  await holder.query('INSERT INTO beside VALUES (1)');
+  await writer.query('BEGIN');
+  await writer.query('INSERT INTO emptied VALUES (1)');
+  const truncating = changer.query('TRUNCATE TABLE emptied');
+  assert.equal(await untilHeldBack(truncating), 'waiting');
+  const dropping = dropper.query('DROP TABLE emptied, beside');
+  assert.equal(await untilHeldBack(dropping), 'waiting');
+  await writer.query('COMMIT');
+  await truncating;
+  await writer.query('BEGIN');
+  await writer.query('INSERT INTO emptied VALUES (2)');
+  await holder.query('COMMIT');
+  assert.equal(await untilHeldBack(dropping), 'waiting');
+  assert.deepEqual(await rowsOf(writer, 'SELECT * FROM emptied'), [{ id: 2 }]);
+  await writer.query('COMMIT');
+  await dropping;
+});
