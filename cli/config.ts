@@ -113,7 +113,7 @@ const store = z.strictObject({
   'range-cache-mb': megabytes.default(256),
   /** LevelDB's block cache. */
   'block-cache-mb': megabytes.default(128),
-  /** What a region has after a split; half as much again is split. */
+  /** What a region has after a split; half as much again is split. `shoal start` splits only if one of these two is changed. */
   'region-split-mb': megabytes.default(256),
   'region-split-keys': z.number().int().min(2).default(2_560_000),
   /** How often regions that grew are measured. */

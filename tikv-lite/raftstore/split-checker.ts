@@ -22,6 +22,8 @@ export interface SplitLimits {
   /** What a new region has; half as much again is too much. TiKV's region-split-size. */
   readonly splitBytes: number;
   readonly splitKeys: number;
+  /** False: regions are measured, and stay whole however large they are. */
+  readonly splitsBySize: boolean;
   /** In each of `busySeconds` seconds. TiKV's split.qps-threshold. */
   readonly requestsPerSecond: number;
   readonly busySeconds: number;
@@ -32,6 +34,7 @@ export interface SplitLimits {
 export const DEFAULT_SPLIT_LIMITS: SplitLimits = {
   splitBytes: 256 << 20,
   splitKeys: 2_560_000,
+  splitsBySize: true,
   requestsPerSecond: 3000,
   busySeconds: 10,
   secondsPerSizeCheck: 10,
@@ -128,16 +131,16 @@ export class SplitChecker {
 
   async #checkSize(engine: KvEngine, checked: CheckedRegion): Promise<void> {
     const { flow, region } = checked;
-    const { splitBytes, splitKeys } = this.#limits;
+    const { splitBytes, splitKeys, splitsBySize } = this.#limits;
     const expected = flow.approximateBytes + flow.uncheckedBytes;
     let bytes = await estimateBytes(engine, region.range);
-    if (bytes < expected / 2 && expected > splitBytes) {
+    if (splitsBySize && bytes < expected / 2 && expected > splitBytes) {
       await engine.flush();
       bytes = await estimateBytes(engine, region.range);
     }
     const keys = await estimateKeys(engine, region.range, bytes);
     flow.measured(bytes, keys);
-    if (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5) return;
+    if (!splitsBySize || (bytes < splitBytes * 1.5 && keys < splitKeys * 1.5)) return;
     const parts = Math.min(MAX_NEW_REGIONS + 1, Math.ceil(Math.max(bytes / splitBytes, keys / splitKeys)));
     const found = await findSplitKeys(engine, region.range, parts);
     if (found.length > 0) await this.#ask(checked, found, 'size');

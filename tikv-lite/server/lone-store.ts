@@ -1,9 +1,10 @@
 /**
  * A cluster of one store, in one process: the placement driver beside the store, nothing of it over a network. The same
- * store and the same driver as in a cluster of many, so regions are split and merged here, too, and ids are the
+ * store and the same driver as in a cluster of many, so regions can be split and merged here, too, and ids are the
  * driver's alone.
  *
- * Only the load never splits a region: in one process the parts would be served by whom the whole is.
+ * Nothing is split unasked: in one process the parts would be served by whom the whole is, and a transaction over two of
+ * them takes two phases. The store splits what is large when it is started as a member of a cluster.
  */
 
 import type { Env } from '../../base/index.ts';
@@ -11,6 +12,7 @@ import { LocalPdClient, type PdClient, PlacementDriver, type ScheduleConfig } fr
 import type { ChangeFeed } from '../feed/change-feed.ts';
 import { feedOfLoneStore } from '../feed/lone-feed.ts';
 import { firstRegionAlone, readStoreIdentity } from '../raftstore/open-store.ts';
+import { DEFAULT_SPLIT_LIMITS, type SplitLimits } from '../raftstore/split-checker.ts';
 import { noTransport } from '../raftstore/transport.ts';
 import { refuseForeignDirectory } from './foreign-directory.ts';
 import { takeReplacement } from './replacement.ts';
@@ -29,6 +31,17 @@ export interface LoneStore {
   /** What is committed here, as it happens. */
   readonly feed: ChangeFeed;
   close(): Promise<void>;
+}
+
+/** Load splits nothing; size only where another one than the usual is asked for. */
+function limitsAlone(wished: Partial<SplitLimits> = {}): SplitLimits {
+  const limits = { ...DEFAULT_SPLIT_LIMITS, ...wished };
+  const { splitBytes, splitKeys } = DEFAULT_SPLIT_LIMITS;
+  return {
+    ...limits,
+    splitsBySize: limits.splitBytes !== splitBytes || limits.splitKeys !== splitKeys,
+    requestsPerSecond: Number.POSITIVE_INFINITY,
+  };
 }
 
 /** Rejects as `openStoreNode`; then nothing stays open. */
@@ -62,7 +75,7 @@ export async function openLoneStore(env: Env, options: LoneStoreOptions): Promis
       directory,
       pd,
       transport: noTransport,
-      splitLimits: { ...splitLimits, requestsPerSecond: Number.POSITIVE_INFINITY },
+      splitLimits: limitsAlone(splitLimits),
       logger,
     });
     await node.registered;

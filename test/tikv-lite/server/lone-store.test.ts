@@ -98,6 +98,25 @@ test('regions that grow are split, and merged again when they are small and old'
   assert.equal(await host.world.settle(rowsIn(second.storage)), 1000);
 });
 
+test('a region stays whole however large it gets, unless a size is asked for', async () => {
+  const host = new Host(5);
+  const estimate = host.memory.approximateSizeBytes.bind(host.memory);
+  // A megabyte passes for a gigabyte.
+  host.memory.approximateSizeBytes = (range) => 1000 * estimate(range);
+  const first = await host.open();
+  await host.write(first.storage, 0, 1000);
+  await host.close(first);
+  for (const [splitLimits, isSplit] of [
+    [{ splitBytes: 256 << 20 }, false],
+    [{ splitBytes: 255 << 20 }, true],
+  ] as const) {
+    const opened = await host.open({ splitLimits });
+    await host.world.run(MINUTE_MS);
+    assert.equal(opened.lone.node.store.regions.length > 1, isSplit);
+    await host.close(opened);
+  }
+});
+
 test('load alone splits nothing', async () => {
   const host = new Host(3);
   const { lone, storage } = await host.open({ splitLimits: { requestsPerSecond: 1, busySeconds: 1 } });

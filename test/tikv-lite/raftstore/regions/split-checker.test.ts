@@ -10,6 +10,7 @@ import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const LIMITS: SplitLimits = {
   splitBytes: 20_000,
+  splitsBySize: true,
   splitKeys: 1e9,
   requestsPerSecond: 1000,
   busySeconds: 3,
