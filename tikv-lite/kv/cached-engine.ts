@@ -11,6 +11,7 @@ import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions 
 import { mergePage } from './merge-scan.ts';
 import { type PendingPair, TOMBSTONE } from './pending-writes.ts';
 import { type PastOfKeys, RangeCache, UNKNOWN } from './range-cache.ts';
+import { Stretches } from './stretches.ts';
 
 export interface CachedEngineOptions {
   /** Only keys in here are cached. */
@@ -46,6 +47,8 @@ function byKey(a: WriteOperation, b: WriteOperation): number {
 }
 
 export class CachedEngine implements KvEngine {
+  /** Of cached keys only. */
+  readonly stretches = new Stretches();
   readonly #inner: KvEngine;
   readonly #cache: RangeCache;
   readonly #range: KeyRange;
@@ -157,7 +160,7 @@ export class CachedEngine implements KvEngine {
 
   /** What the cache knows comes fast from there; what it does not is not worth remembering. */
   scanPacked(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined {
-    if (this.#inner.scanPacked === undefined) return undefined;
+    if (this.#inner.scanPacked === undefined || (range.end !== undefined && range.end <= range.start)) return undefined;
     const cached = this.#cache.scan(range, limit, false);
     if (cached === undefined) return this.#inner.scanPacked(range, limit);
     this.#hits++;
@@ -182,6 +185,7 @@ export class CachedEngine implements KvEngine {
       else for (const operation of cached) this.#cache.apply(operation);
       if (this.#past !== undefined && cached.length < operations.length) this.#forgetPast(operations, this.#past);
       if (this.#fills.size > 0) this.#markDirty(operations);
+      if (!this.stretches.isIdle) for (const { kind, key } of cached) if (kind === 'put') this.stretches.put(key);
     }
     return this.#inner.write(operations, options);
   }

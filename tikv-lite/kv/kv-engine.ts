@@ -11,6 +11,7 @@
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
 import type { PackedPage } from './files/read-page.ts';
+import type { Stretches } from './stretches.ts';
 
 export type WriteOperation =
   | { readonly kind: 'put'; readonly key: Key; readonly value: Uint8Array }
@@ -51,6 +52,8 @@ export interface KvReader {
    * undefined, where `scan` is as fast.
    */
   scanPacked?(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined;
+  /** For readers to note where they need not look again. Absent where there is no cache. */
+  readonly stretches?: Pick<Stretches, 'beyond' | 'survey'>;
 }
 
 export interface KvSnapshot extends KvReader {

@@ -5,6 +5,7 @@ import { PLACES } from '../kv/files/entries.ts';
 import type { PackedPairs } from '../kv/files/packed-pairs.ts';
 import type { PackedPage } from '../kv/files/read-page.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { beyondKnown } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
@@ -25,7 +26,7 @@ export function readPackedPage(
   limit: number,
 ): Promise<PackedScanPage | undefined> | undefined {
   return kv
-    .scanPacked?.(familyRange(DATA_FAMILY, range), limit)
+    .scanPacked?.(beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false), limit)
     ?.then((page) => (page === undefined ? undefined : committedRows(kv, page, range, at)));
 }
 

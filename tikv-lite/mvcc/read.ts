@@ -8,7 +8,8 @@
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { EnginePair } from '../kv/engine-pair.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { DATA_FAMILY, dataKey, familyRange, historyRange } from './keys.ts';
+import { beyondDeleted, beyondKnown, isDeleted } from './deleted-keys.ts';
+import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
 import { type Lock, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
 import { rememberedRecord } from './remembered-versions.ts';
@@ -66,7 +67,8 @@ export interface ScanPage {
 }
 
 /**
- * One page of a range as of the read timestamp: looks at `limit` keys, which may yield fewer pairs, even none.
+ * One page of a range as of the read timestamp: looks at `limit` keys, which may yield fewer pairs, even none. Where all of
+ * them are deleted, the rest begins behind those that follow, too.
  */
 export function readPage(
   kv: KvReader,
@@ -75,8 +77,21 @@ export function readPage(
   limit: number,
   reverse: boolean,
 ): ValueOrPromise<ScanPage> {
-  const records = kv.scan(familyRange(DATA_FAMILY, range), limit, reverse);
-  return chain(records, (page) => pageOf(kv, page, range, at, limit, reverse));
+  const unknown = beyondKnown(kv, familyRange(DATA_FAMILY, range), at, reverse);
+  return chain(kv.scan(unknown, limit, reverse), (records): ValueOrPromise<ScanPage> => {
+    if (records.length === 0 || records.length < limit || !records.every((record) => isDeleted(record, at)))
+      return pageOf(kv, records, range, at, limit, reverse);
+    return chain(beyondDeleted(kv, unknown, at, reverse), (left) => ({
+      pairs: [],
+      rest: left && userRest(left, range, reverse),
+    }));
+  });
+}
+
+/** What is left of `range`, given what is left of its records. */
+function userRest({ start, end }: KeyRange, range: KeyRange, reverse: boolean): KeyRange {
+  if (!reverse) return { start: plainUserKey(start), end: range.end };
+  return end?.startsWith(DATA_FAMILY) === true ? { start: range.start, end: plainUserKey(end) } : range;
 }
 
 /** The pairs of several small ranges at once; undefined where they are to be read one by one. */

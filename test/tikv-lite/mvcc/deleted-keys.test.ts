@@ -1,0 +1,118 @@
+/** Scans among deleted keys: what they answer, and how many records they look at. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type KeyRange, keyOf, SeededRandom } from '../../../base/index.ts';
+import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
+import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
+import { KeySpace, ts } from './key-space.ts';
+
+function name(row: number): string {
+  return `row${String(row).padStart(5, '0')}`;
+}
+
+class Table {
+  readonly space = new KeySpace();
+  now = 10;
+  /** Records that scans have got. */
+  looked = 0;
+  /** Happens after the engine has made a page, before the scan gets it. */
+  meanwhile: (() => void) | undefined;
+  readonly #reader: KvReader = {
+    stretches: this.space.cached.stretches,
+    get: (key) => this.space.cached.get(key),
+    scan: async (range, limit, reverse) => {
+      const made = this.space.cached.scan(range, limit, reverse);
+      const page = await made;
+      this.looked += page.length;
+      this.meanwhile?.();
+      return page;
+    },
+  };
+
+  write(row: number, op: 'put' | 'delete'): void {
+    this.space.put(name(row), this.now + 1, this.now + 2, { op });
+    this.now += 2;
+  }
+
+  writeAll(from: number, to: number, op: 'put' | 'delete'): void {
+    for (let row = from; row < to; row++) this.write(row, op);
+  }
+
+  async first(count: number, reverse: boolean, at = this.now, range: KeyRange = { start: keyOf('') }) {
+    const keys: string[] = [];
+    for (let rest: KeyRange | undefined = range; rest !== undefined && keys.length < count; ) {
+      const page = await readPage(this.#reader, rest, readTsOf(ts(at)), count - keys.length, reverse);
+      keys.push(...page.pairs.map(({ key }) => key));
+      rest = page.rest;
+    }
+    return keys;
+  }
+}
+
+for (const reverse of [false, true]) {
+  test(`the ${reverse ? 'last' : 'first'} row of a queue costs a few records, however many have gone`, async () => {
+    const table = new Table();
+    const row = (place: number): number => (reverse ? 30_000 - place : place);
+    for (let place = 0; place < 25_000; place++) table.write(row(place), 'put');
+    for (let place = 0; place < 5000; place++) table.write(row(place), 'delete');
+    assert.deepEqual(await table.first(1, reverse), [name(row(5000))]);
+    for (let place = 5000; place < 24_999; place++) {
+      const before = table.now;
+      table.write(row(place), 'delete');
+      table.looked = 0;
+      assert.deepEqual(await table.first(1, reverse), [name(row(place + 1))]);
+      assert.ok(place < 5003 || table.looked <= 20, `${table.looked} records at ${place}`);
+      if (place % 997 !== 0) continue;
+      assert.deepEqual(await table.first(1, reverse, before), [name(row(place))]);
+      assert.ok(table.looked <= 1000, `${table.looked} records for a reader that is a little older`);
+    }
+  });
+}
+
+test('a row that comes back among the deleted is found, also while they are walked over', async () => {
+  const table = new Table();
+  table.writeAll(0, 1000, 'put');
+  table.writeAll(0, 999, 'delete');
+  let pages = 0;
+  table.meanwhile = () => {
+    if (++pages === 3) table.write(100, 'put');
+  };
+  assert.deepEqual(await table.first(1, false), [name(999)]);
+  assert.deepEqual(await table.first(2, false), [name(100), name(999)]);
+  table.write(700, 'put');
+  assert.deepEqual(await table.first(3, false), [name(100), name(700), name(999)]);
+});
+
+for (const seed of [1, 2]) {
+  test(`scans of any time, part and direction answer what was there, seed ${seed}`, async () => {
+    const ROWS = 6000;
+    const random = new SeededRandom(seed);
+    const table = new Table();
+    /** Of each row the times at which it came and went, in turns. */
+    const changes: number[][] = Array.from({ length: ROWS }, () => []);
+    const set = (row: number, isThere: boolean): void => {
+      const times = changes[row] as number[];
+      if (times.length % 2 === (isThere ? 1 : 0)) return;
+      table.write(row, isThere ? 'put' : 'delete');
+      times.push(table.now);
+    };
+    for (let row = 0; row < ROWS; row++) set(row, true);
+    table.meanwhile = () => {
+      if (random.below(12) === 0) set(random.below(ROWS), true);
+    };
+    for (let round = 0; round < 600; round++) {
+      const from = random.below(ROWS);
+      if (random.below(4) === 0) for (let row = from; row < Math.min(ROWS, from + 300); row++) set(row, false);
+      const [start = 0, end = 0] = [random.below(ROWS), random.below(ROWS)].sort((a, b) => a - b);
+      const [count, reverse] = [1 + random.below(5), random.below(2) === 0];
+      const at = table.now - (random.below(3) === 0 ? random.below(2000) : 0);
+      const there = changes.flatMap((times, row) =>
+        row >= start && row < end && times.filter((time) => time <= at).length % 2 === 1 ? [name(row)] : [],
+      );
+      const range = { start: keyOf(name(start)), end: keyOf(name(end)) };
+      const expected = (reverse ? there.reverse() : there).slice(0, count);
+      assert.deepEqual(await table.first(count, reverse, at, range), expected, `round ${round}`);
+    }
+  });
+}

@@ -1,0 +1,69 @@
+/**
+ * Scans among deleted keys, whose records stay until the safe point has passed them. A table that is used as a queue begins
+ * with thousands: the first scan walks over them in large steps and notes how far they reach, the next ones jump.
+ */
+
+import {
+  chain,
+  defined,
+  isPromise,
+  type KeyRange,
+  type KvPair,
+  NO_TS,
+  nextKey,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { KvReader } from '../kv/kv-engine.ts';
+import type { ReadTs } from './read.ts';
+import { commitTsOf, isCommittedAfter, isPut } from './version.ts';
+
+/** Records of the first step of a walk, which mostly ends there, and of the others. */
+const FIRST_STEP = 8;
+const STEP = 256;
+/** Of one walk: then the caller has its turn. */
+const MAX_STEPS = 16;
+
+/** Whether a record of the `d` family leaves nothing of its key to a read at that time or later. */
+export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
+  return !isPut(value) && !isCommittedAfter(value, at.high, at.low);
+}
+
+/** A range of the `d` family without what is known to be deleted at its near end. */
+export function beyondKnown(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
+  return kv.stretches?.beyond(range, at.ts, reverse) ?? range;
+}
+
+/** The same after a walk over the records there; undefined when nothing is left. */
+export function beyondDeleted(
+  kv: KvReader,
+  range: KeyRange,
+  at: ReadTs,
+  reverse: boolean,
+  steps = 0,
+): ValueOrPromise<KeyRange | undefined> {
+  const { start } = range;
+  const end = defined(range.end, 'a family has an end');
+  if (start >= end) return undefined;
+  if (steps === MAX_STEPS) return range;
+  const limit = steps === 0 ? FIRST_STEP : STEP;
+  const scanned = kv.scan(range, limit, reverse);
+  const survey = kv.stretches?.survey(start, end, reverse);
+  if (isPromise(scanned)) scanned.catch(() => survey?.end());
+  return chain(scanned, (records) => {
+    let since = NO_TS;
+    let pairs = 0;
+    for (const record of records) {
+      if (!isDeleted(record, at)) break;
+      const commitTs = commitTsOf(record.value);
+      if (commitTs > since) since = commitTs;
+      pairs++;
+    }
+    // Where a whole step is deleted its last record is looked at once more.
+    const next = records[Math.min(pairs, limit - 1)]?.key;
+    const edge = next === undefined ? (reverse ? start : end) : reverse ? nextKey(next) : next;
+    survey?.end({ edge, since, pairs });
+    if (next === undefined) return undefined;
+    const rest = reverse ? { start, end: edge } : { start: edge, end };
+    return pairs < limit ? rest : beyondDeleted(kv, beyondKnown(kv, rest, at, reverse), at, reverse, steps + 1);
+  });
+}
