@@ -4,8 +4,9 @@
  *
  * Rows are read in windows, in the order of their keys, each window at one timestamp; its entries are written in the order of
  * theirs, by transactions that began before that timestamp. If a row of the window has changed since, its writer has written the
- * entry, too (a delete counts), and the commit meets a write conflict: then the window is read again. So what is in the index is
- * true at every timestamp, and another row's entry under a unique key is a duplicate.
+ * entry, too (a delete counts), and the commit meets a write conflict: then the window is read again. A writer that comes later
+ * commits later (`Transaction.shareKeys`). So what is in the index is true at every timestamp, and another row's entry under a
+ * unique key is a duplicate.
  */
 
 import { type Key, keyFromBytes, keyToBytes, nextKey, type Ts } from '../../base/index.ts';

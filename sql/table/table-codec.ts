@@ -38,6 +38,8 @@ export class TableCodec {
   /** Multi-valued indexes: rows have one entry for each element. */
   readonly arrays: readonly ArrayIndex[];
   readonly hasUniqueIndex: boolean;
+  /** Somebody may be writing entries for the rows that are older than one of its indexes. */
+  readonly isBeingIndexed: boolean;
   /** Rows have no key of their own: their handles are hidden ids. */
   readonly hasRowId: boolean;
   /** Column that is the integer handle; −1 for hidden row ids and common handles. */
@@ -61,6 +63,7 @@ export class TableCodec {
       .filter(({ kind, state }) => kind === 'array' && state !== 'none')
       .map((index) => new ArrayIndex(table, index, newIndexCodec));
     this.hasUniqueIndex = [...this.indexes, ...this.arrays].some(({ index }) => index.unique);
+    this.isBeingIndexed = table.indexes.some(({ state }) => state === 'write-only');
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;
     this.#stored = table.columns.filter((column) => !isStoredInHandle(table, column));

@@ -201,8 +201,9 @@ export class TableWriter {
     for (const key of words?.keys(row.values, row.handle, zone) ?? []) transaction.put(key, WORD_VALUE);
   }
 
-  /** Tells whoever copies the table that the row has changed. */
+  /** Tells whoever copies the table that the row has changed, and gets the change above what is put into a new index. */
   note(transaction: Transaction, handle: Handle): void {
+    if (this.codec.isBeingIndexed) transaction.shareKeys?.();
     const key = this.codec.noteKey(handle, transaction.startTs);
     if (key !== undefined) transaction.put(key, NOTE);
   }

@@ -177,6 +177,10 @@ class RoutedTransaction implements Transaction {
     return isTemporary(key) ? this.#own : this.#main;
   }
 
+  shareKeys(): void {
+    this.#main.shareKeys?.();
+  }
+
   currentReader(forUpdateTs: Ts): Reader {
     return new RoutedReader(this.#main.currentReader(forUpdateTs), this.#own);
   }

@@ -39,6 +39,8 @@ export interface Committing extends Writes {
   readonly writesNewKeys: boolean;
   /** It fails with a conflict where a key is taken or locked, and waits for nobody. */
   readonly givesWay?: boolean | undefined;
+  /** A commit_ts that a store promises may lie below that of somebody who has just written one of its unlocked keys. */
+  readonly sharesKeys?: boolean | undefined;
   /** Throws when a large commit shall end: while it is not decided, it is undone. */
   readonly checkInterrupted?: (() => void) | undefined;
 }
@@ -153,7 +155,7 @@ class Committer implements Beating {
   }
 
   run(): ValueOrPromise<Committed> {
-    const { sizeBytes, buffer, givesWay } = this.#committing;
+    const { sizeBytes, buffer, givesWay, sharesKeys } = this.#committing;
     const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
     const tooLong = buffer.keyOfValueAbove(maxBytes);
     if (tooLong !== undefined)
@@ -161,6 +163,8 @@ class Committer implements Beating {
     const few = this.#few;
     const bytes = givesWay === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
+    // Our stores keep the versions of a one-phase commit in order; those behind a network may be TiKV's.
+    if (sharesKeys === true && this.#context.router.isRemote) return this.#runInBatches();
     const located = this.#context.router.locate(few[0]!.key);
     if (!isPromise(located)) return this.#runFrom(located, few);
     return located.then(
@@ -370,7 +374,9 @@ class Committer implements Beating {
   }
 
   async #newCommitTs(): Promise<Ts> {
-    const { bound } = this.#committing;
+    const { bound, sharesKeys } = this.#committing;
+    // The very next timestamp may be one that a store has promised to somebody.
+    if (sharesKeys === true) await this.#context.oracle.getTs();
     const commitTs = await this.#context.oracle.getTs();
     if (bound !== undefined && commitTs > bound.allowedUntil) await bound.allow(commitTs);
     return commitTs;
@@ -544,6 +550,7 @@ class Committer implements Beating {
   }
 
   #fitsAsyncCommit(): boolean {
+    if (this.#committing.sharesKeys === true) return false;
     if (this.#few === undefined || this.#few.length > ASYNC_COMMIT_MAX_KEYS) return false;
     let keyBytes = 0;
     for (const { key } of this.#few) keyBytes += key.length;

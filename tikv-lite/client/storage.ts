@@ -241,6 +241,11 @@ export interface Transaction extends Reader {
    */
   insertUnlocked?(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined;
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined;
+  /**
+   * Others may write keys that this transaction writes without a lock, and need none of its locks for that. Its commit_ts
+   * is then above that of each who came first, which costs the commit a second phase. Absent where there are no others.
+   */
+  shareKeys?(): void;
   /** The buffered write of `key`: its value, null for a buffered delete, undefined when there is none. */
   buffered(key: Key): Uint8Array | null | undefined;
   /** The buffered writes of a range in key order, as they are now. Absent where nobody asks for them. */

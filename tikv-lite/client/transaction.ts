@@ -81,6 +81,7 @@ export class ClientTransaction implements Transaction {
   #isFinished = false;
   /** It writes keys that it has not locked. */
   #givesWay = false;
+  #sharesKeys = false;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastOrder: StatementOrder = 0;
   /** Of the newest statement, and how much had been written when it began. */
@@ -184,6 +185,10 @@ export class ClientTransaction implements Transaction {
     if (!this.#givesWay) this.#buffer.expectNewKeys();
     this.#givesWay = true;
     return this.#buffer.write(key, value, order, true);
+  }
+
+  shareKeys(): void {
+    this.#sharesKeys = true;
   }
 
   delete(key: Key, order?: StatementOrder): EarlierWrite | undefined {
@@ -534,6 +539,7 @@ export class ClientTransaction implements Transaction {
       bound: this.#bound,
       writesNewKeys: this.#writesNewKeys,
       givesWay: this.#givesWay,
+      sharesKeys: this.#sharesKeys,
       checkInterrupted: this.#checkInterrupted,
     });
     this.#leaveHeartBeats(done);
