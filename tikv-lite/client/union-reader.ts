@@ -59,6 +59,8 @@ export class UnionReader implements Reader {
   }
 }
 
+const MAX_HIDDEN_PAGE = 256;
+
 type Own = readonly [Key, BufferedWrite];
 
 class MergeScanner implements Scanner {
@@ -69,6 +71,8 @@ class MergeScanner implements Scanner {
   #page: readonly KvPair[] = [];
   #at = 0;
   #isExhausted = false;
+  /** Own deletions so far: pages grow with them, so that a small limit does not crawl over what is gone. */
+  #hidden = 0;
 
   constructor(snapshot: Scanner, own: Iterator<Own>, first: Own, reverse: boolean) {
     this.#snapshot = snapshot;
@@ -92,7 +96,7 @@ class MergeScanner implements Scanner {
   #fill(pairs: KvPair[], maxPairs: number): ValueOrPromise<readonly KvPair[]> {
     while (pairs.length < maxPairs) {
       if (this.#at >= this.#page.length && !this.#isExhausted) {
-        const page = this.#snapshot.next(maxPairs);
+        const page = this.#snapshot.next(Math.max(maxPairs, Math.min(this.#hidden, MAX_HIDDEN_PAGE)));
         if (isPromise(page)) {
           return page.then((late) => {
             this.#turnPage(late);
@@ -130,7 +134,8 @@ class MergeScanner implements Scanner {
     }
     if (theirs?.key === own[0]) this.#at++;
     const { value } = own[1];
-    if (value !== null) pairs.push({ key: own[0], value });
+    if (value === null) this.#hidden++;
+    else pairs.push({ key: own[0], value });
     const following = this.#own.next();
     this.#nextOwn = following.done === true ? undefined : following.value;
     return true;
