@@ -1,6 +1,6 @@
 /**
- * What conditions over a computed table say of single columns: `column = text` and `column IN (texts)`. They are tried on a
- * value before the row that it belongs to is made, and again on the row.
+ * What conditions over a computed table say of single columns: `column = text`, `column LIKE text` and `column IN (texts)`.
+ * They are tried on a value before the row that it belongs to is made, and again on the row.
  */
 
 import { compilePredicate, type EvaluationContext, type Expression } from '../../engine/index.ts';
@@ -12,6 +12,8 @@ interface EarlyTest {
   readonly name: string;
   passes(value: string, context: EvaluationContext): boolean;
 }
+
+const COMPARISONS: ReadonlySet<string> = new Set(['=', 'in', 'like']);
 
 export type EarlyTests = readonly EarlyTest[];
 
@@ -40,7 +42,7 @@ function operandsOf(condition: Expression): readonly Expression[] {
 
 /** Which column is compared, with nothing but texts that are the same for all rows. */
 function columnOfTexts(condition: Expression): number | undefined {
-  if (condition.kind !== 'call' || (condition.name !== '=' && condition.name !== 'in')) return undefined;
+  if (condition.kind !== 'call' || !COMPARISONS.has(condition.name)) return undefined;
   const [column, ...texts] = condition.args;
   return column?.kind === 'column' && column.type.class === 'string' && texts.every(isText) ? column.index : undefined;
 }

@@ -19,18 +19,21 @@ interface Located {
   readonly isVirtual: boolean;
 }
 
-/** Where TABLE_SCHEMA and TABLE_NAME tell what a row is about. */
-function* wantedTables(context: VirtualContext): Generator<Located> {
+/** Where TABLE_SCHEMA or CONSTRAINT_SCHEMA, and TABLE_NAME, tell what a row is about. */
+function wantedTables(context: VirtualContext): Generator<Located> {
   const { mayWant } = context;
-  for (const located of allTables(context, (schema) => mayWant('TABLE_SCHEMA', schema))) {
-    if (mayWant('TABLE_NAME', located.table.name)) yield located;
-  }
+  return allTables(
+    context,
+    (schema) => mayWant('TABLE_SCHEMA', schema) && mayWant('CONSTRAINT_SCHEMA', schema),
+    ({ name }) => mayWant('TABLE_NAME', name),
+  );
 }
 
 /** All tables that the asking account may know of, virtual ones included, by schema and name. */
 function* allTables(
   { catalog, statement: { access } }: VirtualContext,
   isWanted: (schema: string) => boolean = () => true,
+  isTableWanted: (table: TableInfo) => boolean = () => true,
 ): Generator<Located> {
   const schemas = new Map<string, { readonly tables: () => readonly TableInfo[]; readonly isVirtual: boolean }>();
   for (const [name, { tables }] of catalog.databases) {
@@ -46,13 +49,16 @@ function* allTables(
   }
   for (const [schema, { tables, isVirtual }] of [...schemas].sort(([left], [right]) => (left < right ? -1 : 1))) {
     if (!isWanted(schema)) continue;
-    const sorted = [...tables()].sort((left, right) => (left.name < right.name ? -1 : 1));
+    const sorted = tables()
+      .filter(isTableWanted)
+      .sort((left, right) => (left.name < right.name ? -1 : 1));
     for (const table of sorted) if (access.seesTable(schema, table.name)) yield { schema, table, isVirtual };
   }
 }
 
+/** Those of `wantedTables` that have data. */
 export function* storedTables(context: VirtualContext): Generator<Located> {
-  for (const located of allTables(context)) if (!located.isVirtual) yield located;
+  for (const located of wantedTables(context)) if (!located.isVirtual) yield located;
 }
 
 function localTime(seconds: number, zone: TimeZone): DateTime | null {
@@ -125,8 +131,11 @@ function tableRow(
     return { ...base, TABLE_TYPE: 'SYSTEM VIEW', VERSION: 10, TABLE_ROWS: 0, CREATE_TIME: null, TABLE_COMMENT: '' };
   }
   const { rows, dataBytes, indexBytes } = isVirtual ? NO_DATA : context.statistics.summary(table);
+  // A spread in front of so many properties takes ten times as long as all the rest.
   return {
-    ...base,
+    TABLE_CATALOG: CATALOG,
+    TABLE_SCHEMA: schema,
+    TABLE_NAME: table.name,
     TABLE_TYPE: 'BASE TABLE',
     TIDB_PLACEMENT_POLICY_NAME: policyOf(table) ?? null,
     ENGINE: schema === 'performance_schema' ? 'PERFORMANCE_SCHEMA' : engineOf(table),
@@ -242,7 +251,7 @@ function* statistics(context: VirtualContext): Generator<VirtualRow> {
   }
 }
 
-function constraintBase(schema: string, table: string, name: string): VirtualRow {
+function keyColumn(schema: string, table: string, name: string, column: string, position: number): VirtualRow {
   return {
     CONSTRAINT_CATALOG: CATALOG,
     CONSTRAINT_SCHEMA: schema,
@@ -250,6 +259,8 @@ function constraintBase(schema: string, table: string, name: string): VirtualRow
     TABLE_CATALOG: CATALOG,
     TABLE_SCHEMA: schema,
     TABLE_NAME: table,
+    COLUMN_NAME: column,
+    ORDINAL_POSITION: position,
   };
 }
 
@@ -263,20 +274,14 @@ function* keyColumnUsage(context: VirtualContext): Generator<VirtualRow> {
       for (const [i, { columnOffset }] of index.columns.entries()) {
         const { name: column = '', isIndexExpression } = table.columns[columnOffset] ?? {};
         if (isIndexExpression === true || isHidden(schema, table.name, column)) continue;
-        yield {
-          ...constraintBase(schema, table.name, index.name),
-          COLUMN_NAME: column,
-          ORDINAL_POSITION: i + 1,
-        };
+        yield keyColumn(schema, table.name, index.name, column, i + 1);
       }
     }
     for (const key of table.foreignKeys) {
       for (const [i, column] of key.columns.entries()) {
         if (isHidden(schema, table.name, column)) continue;
         yield {
-          ...constraintBase(schema, table.name, key.name),
-          COLUMN_NAME: column,
-          ORDINAL_POSITION: i + 1,
+          ...keyColumn(schema, table.name, key.name, column, i + 1),
           POSITION_IN_UNIQUE_CONSTRAINT: i + 1,
           REFERENCED_TABLE_SCHEMA: key.referencedDatabase,
           REFERENCED_TABLE_NAME: key.referencedTable,
