@@ -185,7 +185,7 @@ export class CachedEngine implements KvEngine {
       else for (const operation of cached) this.#cache.apply(operation);
       if (this.#past !== undefined && cached.length < operations.length) this.#forgetPast(operations, this.#past);
       if (this.#fills.size > 0) this.#markDirty(operations);
-      if (!this.stretches.isIdle) for (const { kind, key } of cached) if (kind === 'put') this.stretches.put(key);
+      this.stretches.written(cached);
     }
     return this.#inner.write(operations, options);
   }

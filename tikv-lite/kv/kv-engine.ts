@@ -52,7 +52,7 @@ export interface KvReader {
    * undefined, where `scan` is as fast.
    */
   scanPacked?(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined;
-  /** For readers to note where they need not look again. Absent where there is no cache. */
+  /** For readers to note where they need not look again. Absent in snapshots, and on a disk without a cache. */
   readonly stretches?: Pick<Stretches, 'beyond' | 'survey'>;
 }
 

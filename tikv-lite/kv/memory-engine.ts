@@ -9,6 +9,7 @@
 import { DiskError, type Key, type KeyRange, type KvPair, type Random } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
+import { Stretches } from './stretches.ts';
 
 type JournalEntry =
   | { readonly kind: 'batch'; readonly operations: readonly WriteOperation[] }
@@ -55,6 +56,7 @@ export class MemoryEngine implements KvEngine {
   #journal: JournalEntry[] = [];
   #state: KvEngineState = 'open';
   readonly pendingBytes = 0;
+  stretches = new Stretches();
 
   static lasting(pairs: Iterable<KvPair> = []): MemoryEngine {
     const engine = new MemoryEngine();
@@ -98,11 +100,13 @@ export class MemoryEngine implements KvEngine {
   apply(operations: readonly WriteOperation[]): void {
     this.#assertOpen();
     applyOperations(this.#tree, operations);
+    this.stretches.written(operations);
   }
 
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     if (this.#state !== 'open') return rejectClosed();
     this.#change({ kind: 'batch', operations });
+    this.stretches.written(operations);
     if (options.sync) this.#settle();
     return Promise.resolve();
   }
@@ -147,6 +151,7 @@ export class MemoryEngine implements KvEngine {
     const kept = random.below(this.#journal.length + 1);
     for (const entry of this.#journal.slice(0, kept)) applyEntry(this.#durable, entry);
     this.#tree = this.#durable.clone();
+    this.stretches = new Stretches();
     this.#journal = [];
     this.#state = 'closed';
   }

@@ -3,7 +3,8 @@
  * readers jump over them. The engine tells of every put; removing a key changes nothing.
  */
 
-import { type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import { defined, type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import type { WriteOperation } from './kv-engine.ts';
 
 interface Span {
   start: Key;
@@ -42,11 +43,6 @@ export class Stretches {
   readonly #surveys = new Set<Span & { readonly reverse: boolean }>();
   #uses = 0;
 
-  /** Then puts need not be told. */
-  get isIdle(): boolean {
-    return this.#all.length === 0 && this.#surveys.size === 0;
-  }
-
   /** `range` without the stretches at its near end that hold for `ts`; perhaps without any key. */
   beyond(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
     const all = this.#all;
@@ -64,8 +60,8 @@ export class Stretches {
   }
 
   /** In the turn in which the scan of a range begins. */
-  survey(start: Key, end: Key, reverse: boolean): Survey {
-    const span = { start, end, reverse };
+  survey({ start, end }: KeyRange, reverse: boolean): Survey {
+    const span = { start, end: defined(end, 'stretches have ends'), reverse };
     this.#surveys.add(span);
     return {
       end: (passed) => {
@@ -79,7 +75,12 @@ export class Stretches {
     };
   }
 
-  put(key: Key): void {
+  written(operations: readonly WriteOperation[]): void {
+    if (this.#all.length === 0 && this.#surveys.size === 0) return;
+    for (const { kind, key } of operations) if (kind === 'put') this.#put(key);
+  }
+
+  #put(key: Key): void {
     for (const span of this.#surveys) {
       if (key < span.start || key >= span.end) continue;
       if (span.reverse) span.start = nextKey(key);

@@ -7,15 +7,20 @@ import {
   chain,
   defined,
   isPromise,
+  type Key,
   type KeyRange,
   type KvPair,
   NO_TS,
   nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { PLACES } from '../kv/files/entries.ts';
+import type { PackedPage } from '../kv/files/read-page.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { Passed } from '../kv/stretches.ts';
 import type { ReadTs } from './read.ts';
-import { commitTsOf, isCommittedAfter, isPut } from './version.ts';
+import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
+import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
 
 /** Records of the first step of a walk, which mostly ends there, and of the others. */
 const FIRST_STEP = 8;
@@ -47,7 +52,7 @@ export function beyondDeleted(
   if (steps === MAX_STEPS) return range;
   const limit = steps === 0 ? FIRST_STEP : STEP;
   const scanned = kv.scan(range, limit, reverse);
-  const survey = kv.stretches?.survey(start, end, reverse);
+  const survey = kv.stretches?.survey(range, reverse);
   if (isPromise(scanned)) scanned.catch(() => survey?.end());
   return chain(scanned, (records) => {
     let since = NO_TS;
@@ -66,4 +71,23 @@ export function beyondDeleted(
     const rest = reverse ? { start, end: edge } : { start: edge, end };
     return pairs < limit ? rest : beyondDeleted(kv, beyondKnown(kv, rest, at, reverse), at, reverse, steps + 1);
   });
+}
+
+/** What a page of bytes begins with, if that is deleted. */
+export function deletedInFront({ pairs: page, next }: PackedPage, at: ReadTs): Passed | undefined {
+  const { bytes, places, count } = page;
+  let newest: number | undefined;
+  let pairs = 0;
+  for (let high = 0, low = 0; pairs < count; pairs++) {
+    const record = places[PLACES * pairs + 2]!;
+    if (isPutFlags(bytes[record]!) || isTsAbove(bytes, record + COMMIT_AT, at.high, at.low)) break;
+    if (newest !== undefined && !isTsAbove(bytes, record + COMMIT_AT, high, low)) continue;
+    newest = record + COMMIT_AT;
+    high = readUint32(bytes, newest);
+    low = readUint32(bytes, newest + 4);
+  }
+  if (newest === undefined) return undefined;
+  const keyAt = (place: number): Key => page.text(places[PLACES * place]!, places[PLACES * place + 1]!);
+  const edge = pairs < count ? keyAt(pairs) : (next ?? nextKey(keyAt(pairs - 1)));
+  return { edge, since: readTs(bytes, newest), pairs };
 }

@@ -5,7 +5,7 @@ import { PLACES } from '../kv/files/entries.ts';
 import type { PackedPairs } from '../kv/files/packed-pairs.ts';
 import type { PackedPage } from '../kv/files/read-page.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { beyondKnown } from './deleted-keys.ts';
+import { beyondKnown, deletedInFront } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
@@ -25,9 +25,15 @@ export function readPackedPage(
   at: ReadTs,
   limit: number,
 ): Promise<PackedScanPage | undefined> | undefined {
-  return kv
-    .scanPacked?.(beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false), limit)
-    ?.then((page) => (page === undefined ? undefined : committedRows(kv, page, range, at)));
+  const unknown = beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false);
+  const scanned = kv.scanPacked?.(unknown, limit);
+  if (scanned === undefined) return undefined;
+  const survey = kv.stretches?.survey(unknown, false);
+  scanned.catch(() => survey?.end());
+  return scanned.then((page) => {
+    survey?.end(page && deletedInFront(page, at));
+    return page && committedRows(kv, page, range, at);
+  });
 }
 
 /** Keeps the rows that were there at that time, in place. */

@@ -2,8 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KeyRange, keyOf, SeededRandom } from '../../../base/index.ts';
+import { type KeyRange, keyOf, nextKey, SeededRandom } from '../../../base/index.ts';
+import { packedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
+import { type PackedScanPage, readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace, ts } from './key-space.ts';
 
@@ -28,6 +30,11 @@ class Table {
       this.meanwhile?.();
       return page;
     },
+    scanPacked: async (range, limit) => {
+      const page = await this.#reader.scan(range, limit, false);
+      const last = page[limit - 1];
+      return { pairs: packedPairs(page), next: last && nextKey(last.key) };
+    },
   };
 
   write(row: number, op: 'put' | 'delete'): void {
@@ -47,6 +54,18 @@ class Table {
       rest = page.rest;
     }
     return keys;
+  }
+
+  /** From pages of bytes. */
+  async count(at = this.now, range: KeyRange = { start: keyOf('') }): Promise<number> {
+    let count = 0;
+    for (let rest: KeyRange | undefined = range; rest !== undefined; ) {
+      const page: PackedScanPage | undefined = await readPackedPage(this.#reader, rest, readTsOf(ts(at)), 100);
+      assert.ok(page !== undefined);
+      count += page.rows.count;
+      rest = page.rest;
+    }
+    return count;
   }
 }
 
@@ -69,6 +88,17 @@ for (const reverse of [false, true]) {
     }
   });
 }
+
+test('a table that is emptied again and again is counted without its past', async () => {
+  const table = new Table();
+  for (let from = 0; from < 2000; from += 40) {
+    table.writeAll(from, from + 40, 'put');
+    table.looked = 0;
+    assert.equal(await table.count(), 40);
+    assert.ok(table.looked <= 80, `${table.looked} records`);
+    table.writeAll(from, from + 40, 'delete');
+  }
+});
 
 test('a row that comes back among the deleted is found, also while they are walked over', async () => {
   const table = new Table();
@@ -111,6 +141,7 @@ for (const seed of [1, 2]) {
         row >= start && row < end && times.filter((time) => time <= at).length % 2 === 1 ? [name(row)] : [],
       );
       const range = { start: keyOf(name(start)), end: keyOf(name(end)) };
+      if (round % 4 === 0) assert.equal(await table.count(at, range), there.length, `round ${round}`);
       const expected = (reverse ? there.reverse() : there).slice(0, count);
       assert.deepEqual(await table.first(count, reverse, at, range), expected, `round ${round}`);
     }
