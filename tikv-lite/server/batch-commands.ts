@@ -83,7 +83,7 @@ class BatchConnection {
       this.#owners.belongs(value.startVersion as Ts, this.#owner);
     } else if ($case === 'commit' || $case === 'batchRollback') {
       this.#owners.ended(value.startVersion as Ts);
-    } else if ($case === 'empty' && value.keepsTransactions) this.#owner.promises(value.endsStreams);
+    } else if ($case === 'empty' && value.keepsTransactions) this.#owner.promises(value.endsStreams, value.saysGoodbye);
   }
 
   async #run(id: bigint, { $case, value }: Command, command: (value: unknown) => Promise<unknown>): Promise<void> {

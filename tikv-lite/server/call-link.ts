@@ -267,10 +267,10 @@ export class CallLink {
     if (this.#quietChecks >= QUIET_CHECKS_BEFORE_GIVING_UP) this.#broke(stream, 'it gives no sign of life');
   }
 
-  #ping(): tikvpb.BatchCommandsRequest {
+  #ping(isLast = false): tikvpb.BatchCommandsRequest {
     const empty = {
       $case: 'empty' as const,
-      value: { testId: 0n, delayTime: 0n, keepsTransactions: true, endsStreams: true },
+      value: { testId: 0n, delayTime: 0n, keepsTransactions: true, endsStreams: !isLast, saysGoodbye: true },
     };
     return { requests: [{ cmd: empty }], requestIds: [this.#nextId++], clientSendTimeNs: 0n };
   }
@@ -309,6 +309,7 @@ export class CallLink {
 
   /** The store learns that this client lives, if it can be reached. */
   #giveUp(stream: Stream | undefined, channel: GrpcChannel | undefined): void {
+    stream?.send(this.#ping(true));
     stream?.end();
     this.#options.timers.after(GOODBYE_MS, () => {
       stream?.cancel();

@@ -23,9 +23,12 @@ const MAX_TRANSACTIONS = 65_536;
 /** One connection, and the transactions that were heard of over it last. */
 export interface TxnOwner {
   heard(): void;
-  /** Its client keeps the promise above; `endsStreams`: it also says so when it gives a connection up. */
-  promises(endsStreams: boolean): void;
-  /** The client gives the connection up. */
+  /**
+   * Its client keeps the promise above. `endsStreams`: it also ends the stream when it gives a connection up; `saysGoodbye`: and
+   * takes that back before.
+   */
+  promises(endsStreams: boolean, saysGoodbye?: boolean): void;
+  /** The stream has ended: the client gives the connection up, or its socket was closed for it. */
   ended(): void;
   closed(): void;
 }
@@ -35,6 +38,7 @@ class Owner implements TxnOwner {
   isClosed = false;
   /** It would have ended the connection, and did not. */
   #isMissed = false;
+  #saysGoodbye = false;
   quietChecks = 0;
   transactions = 0;
 
@@ -42,13 +46,14 @@ class Owner implements TxnOwner {
     this.quietChecks = 0;
   }
 
-  promises(endsStreams: boolean): void {
+  promises(endsStreams: boolean, saysGoodbye = false): void {
+    this.#saysGoodbye = saysGoodbye;
     this.isPromising = true;
     this.#isMissed = endsStreams;
   }
 
   ended(): void {
-    this.#isMissed = false;
+    if (!this.#saysGoodbye) this.#isMissed = false;
   }
 
   closed(): void {

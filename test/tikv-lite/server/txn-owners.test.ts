@@ -47,6 +47,24 @@ test('a connection that breaks off without a good-bye had a client that is dead'
   );
 });
 
+test('of a client that says good-bye in words, the end of its stream alone is none', async () => {
+  const { world, owners } = start();
+  const [killed, leaving] = [owners.connected(), owners.connected()];
+  for (const owner of [killed, leaving]) owner.promises(true, true);
+  owners.belongs(FIRST, killed);
+  owners.belongs(2n as Ts, leaving);
+  leaving.promises(false, true);
+  for (const owner of [killed, leaving]) {
+    owner.ended();
+    owner.closed();
+  }
+  await world.run(3000);
+  assert.deepEqual(
+    [FIRST, 2n as Ts].map((ts) => owners.isAbandoned(ts)),
+    [true, false],
+  );
+});
+
 test('a client that hangs loses its transactions after some seconds, one that tells of itself never', async () => {
   const { world, owners, connect } = start();
   const [silent, alive] = [connect(), connect()];
