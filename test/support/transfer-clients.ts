@@ -14,18 +14,19 @@ interface Failure extends Error {
 export async function createAccounts(url: string): Promise<void> {
   const sql = await createConnection({ uri: url });
   await sql.query('CREATE DATABASE IF NOT EXISTS d');
-  await sql.query('CREATE TABLE d.account (id INT PRIMARY KEY, balance INT)');
+  await sql.query('CREATE TABLE d.account (id INT PRIMARY KEY, balance INT, KEY (balance))');
   const rows = Array.from({ length: ACCOUNTS }, (_, i) => `(${i}, ${BALANCE})`);
   await sql.query(`INSERT INTO d.account VALUES ${rows.join(', ')}`);
   await sql.end();
 }
 
-/** Whether all the money is there. */
+/** Whether all the money is there, by the rows and by the index. */
 export async function isBalanced(url: string): Promise<boolean> {
   const sql = await createConnection({ uri: url, rowsAsArray: true });
-  const [rows] = await sql.query('SELECT SUM(balance) FROM d.account');
+  const sums = ['PRIMARY', 'balance'].map((index) => `SELECT SUM(balance) FROM d.account FORCE INDEX (${index})`);
+  const [rows] = await sql.query(sums.join(' UNION ALL '));
   await sql.end();
-  return Number((rows as unknown[][])[0]?.[0]) === ACCOUNTS * BALANCE;
+  return (rows as unknown[][]).every(([sum]) => Number(sum) === ACCOUNTS * BALANCE);
 }
 
 export interface ClientOptions {
@@ -39,6 +40,9 @@ export class TransferClients {
   readonly #options: ClientOptions;
   readonly #running: Promise<void>;
   #isStopped = false;
+  #avoided: string | undefined;
+  /** By client: where it is at work, and when it has left. */
+  readonly #visits = new Map<number, { readonly url: string; readonly left: Promise<void> }>();
   transfers = 0;
   /** What a client is not prepared for: errors within a transaction that do not tell it to begin again. */
   readonly surprises: string[] = [];
@@ -55,25 +59,41 @@ export class TransferClients {
     await this.#running;
   }
 
+  /** As a load balancer does it: clients leave the gateway behind their transactions, and stay away during `work`. */
+  async avoiding(url: string, work: () => Promise<void>): Promise<void> {
+    this.#avoided = url;
+    await Promise.all([...this.#visits.values()].flatMap((visit) => (visit.url === url ? [visit.left] : [])));
+    await work();
+    this.#avoided = undefined;
+  }
+
   async #run(number: number): Promise<void> {
     const { urls } = this.#options;
     for (let turn = number; !this.#isStopped; turn++) {
-      let connection: Connection;
-      try {
-        connection = await createConnection({ uri: urls[turn % urls.length] ?? '' });
-      } catch (error) {
-        this.lost.push(`client ${number} is refused: ${(error as Failure).message}`);
-        continue;
-      }
-      connection.on('error', () => undefined);
-      await this.#use(connection, number);
-      connection.destroy();
+      const url = urls[turn % urls.length] ?? '';
+      if (url === this.#avoided) continue;
+      const left = this.#visit(url, number);
+      this.#visits.set(number, { url, left });
+      await left;
     }
   }
 
-  async #use(connection: Connection, number: number): Promise<void> {
+  async #visit(url: string, number: number): Promise<void> {
+    let connection: Connection;
+    try {
+      connection = await createConnection({ uri: url });
+    } catch (error) {
+      this.lost.push(`client ${number} is refused: ${(error as Failure).message}`);
+      return;
+    }
+    connection.on('error', () => undefined);
+    await this.#use(connection, url, number);
+    connection.destroy();
+  }
+
+  async #use(connection: Connection, url: string, number: number): Promise<void> {
     const { perConnection = Number.POSITIVE_INFINITY } = this.#options;
-    for (let count = 0; count < perConnection && !this.#isStopped; count++) {
+    for (let count = 0; count < perConnection && !this.#isStopped && url !== this.#avoided; count++) {
       let isBegun = false;
       try {
         await connection.query('BEGIN');

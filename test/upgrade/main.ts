@@ -2,11 +2,12 @@
  * `npm run test:upgrade [-- --checkout DIRECTORY]`
  *
  * A cluster of an earlier version is replaced by today's, one process at a time, as an operator does it. After each step
- * gateways of both versions change schema and rows of the same tables, and have to agree about them; a client that moves
- * money all the while loses none. The earlier version is built from the history of this repository, or stands built in
+ * gateways of both versions change schema and rows of the same tables, and have to agree about them; clients that move
+ * money all the while, on every gateway, lose none and meet no error that does not tell them to try again. The earlier version is built from the history of this repository, or stands built in
  * DIRECTORY.
  */
 
+import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { existsSync } from 'node:fs';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
@@ -14,7 +15,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
-import { Transfers } from './transfers.ts';
+import { createAccounts, isBalanced, TransferClients } from '../support/transfer-clients.ts';
 import { tryNewIndex, workTogether } from './work-together.ts';
 
 const root = join(import.meta.dirname, '..', '..', '..');
@@ -63,19 +64,31 @@ async function replaceOneByOne(commit: string, checkout: string): Promise<void> 
   });
   try {
     const urls = cluster.gateways.map(({ url }) => url);
-    const transfers = await Transfers.begin(urls);
+    await createAccounts(urls[0] ?? '');
+    const clients = new TransferClients({ urls, clients: 4, perConnection: 20 });
     await check(`${commit} alone`, () => workTogether(urls, 'alone'));
     for (const member of inOrder(cluster)) {
-      await member.end('SIGTERM');
-      replaced.add(member.name);
-      await member.start();
-      await check(`${commit} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
+      const replace = async (): Promise<void> => {
+        await member.end('SIGTERM');
+        replaced.add(member.name);
+        await member.start();
+      };
       const gateway = cluster.gateways.find(({ name }) => name === member.name);
+      // Gateways of 4a3c884 end without waiting for transactions.
+      await (gateway === undefined ? replace() : clients.avoiding(gateway.url, replace));
+      await check(`${commit} beside today's ${[...replaced].join(', ')}`, () => workTogether(urls, member.name));
       if (gateway === undefined) continue;
       const areAllNew = cluster.gateways.every(({ name }) => replaced.has(name));
       await check(`multi-valued indexes at ${gateway.name}`, () => tryNewIndex(gateway.url, member.name, areAllNew));
     }
-    await check('no money was lost', () => transfers.end());
+    await clients.stop();
+    await check(`${clients.transfers} transfers met no error`, async () => {
+      assert.ok(clients.transfers > 0);
+      assert.deepEqual([...clients.surprises, ...clients.lost], []);
+    });
+    await check('no money was lost', async () => {
+      for (const url of urls) assert.ok(await isBalanced(url));
+    });
   } finally {
     await cluster.stop();
   }

@@ -53,7 +53,7 @@ export async function workTogether(urls: readonly string[], name: string): Promi
     for (const uri of urls) connections.push(await createConnection({ uri, rowsAsArray: true }));
     await connections[0]?.query(`CREATE DATABASE together_${name}`);
     // A gateway that was cut off from the placement driver learns at its next read what it missed.
-    for (const connection of connections) await connection.query('SELECT COUNT(*) FROM bank.accounts');
+    for (const connection of connections) await connection.query('SELECT COUNT(*) FROM d.account');
     for (const connection of connections) await connection.query(`USE together_${name}`);
     for (const [i, sql] of STEPS.entries()) {
       await connections[i % connections.length]?.query(sql).catch((error: unknown) => {
