@@ -4,6 +4,7 @@ import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as delay } from 'node:timers/promises';
 import { listenerOn } from './cpu-time.ts';
 import { capture, type Target } from './sysbench.ts';
 
@@ -25,6 +26,8 @@ async function start(): Promise<Target> {
 async function restart(): Promise<Target> {
   const pid = listenerOn(PORT);
   if (pid !== undefined) process.kill(pid, 'SIGKILL');
+  // A large process takes a while to go.
+  while (listenerOn(PORT) !== undefined) await delay(10);
   // The starter takes the socket of a server for a sign that it runs.
   await rm(join(DIRECTORY, `data-${PORT}`, 's.sock'), { force: true });
   return start();
