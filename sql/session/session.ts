@@ -874,8 +874,10 @@ export class Session implements SqlSession, RunningSession, Process {
     const behind = this.transaction.behindSchema;
     // With temporary tables names mean something else.
     const shared = this.server === this.#shared ? prepared.shared : undefined;
-    const now = { schemaVersion: this.server.planner.schema().version, settings: this.state.planSettings };
-    const known = behind === undefined ? knownPlan(prepared, shared, { ...now, parameters, values }) : undefined;
+    const schemaVersion = this.server.planner.schema().version;
+    const settings = this.state.planSettings;
+    const execution = { schemaVersion, settings, parameters, values };
+    const known = behind === undefined ? knownPlan(prepared, shared, execution) : undefined;
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
     const request = { ...this.plans.request(types), parameterValues: values };
@@ -885,7 +887,7 @@ export class Session implements SqlSession, RunningSession, Process {
         : this.plans.planBehind(statement, source, types, behind);
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       if (behind === undefined && ready.cacheable && request.fitsKey())
-        keepPlan(prepared, shared, { ...now, plan: ready, types });
+        keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
     return isPromise(plan) ? plan.then(run) : run(plan);

@@ -5,7 +5,6 @@
 
 import {
   type Charset,
-  canonicalInt,
   DateTime,
   type Datum,
   Decimal,
@@ -96,7 +95,7 @@ function readValue(reader: PayloadReader, code: number, unsigned: boolean, chars
     case WireType.INT24:
       return integer(unsigned ? reader.u32() : reader.i32(), unsigned);
     case WireType.LONGLONG:
-      return integer(canonicalInt(unsigned ? reader.u64() : reader.i64()), unsigned);
+      return integer(reader.int64(unsigned), unsigned);
     case WireType.FLOAT:
       return { value: finite(reader.float()), type: DOUBLE };
     case WireType.DOUBLE:

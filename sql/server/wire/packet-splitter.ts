@@ -86,7 +86,7 @@ export class PacketSplitter {
         continue;
       }
       if (this.#available < 4 + length) return undefined;
-      this.#take(4);
+      this.#drop(4);
       const payload = this.#take(length);
       if (this.#nextSequence < 0 && isLast) return { kind: 'packet', payload, sequence, lastSequence: sequence };
       if (this.#nextSequence < 0) this.#packetSequence = sequence;
@@ -98,7 +98,7 @@ export class PacketSplitter {
   }
 
   #beginSkip(length: number, sequence: number, total: number): void {
-    this.#take(4);
+    this.#drop(4);
     if (this.#nextSequence < 0) this.#packetSequence = sequence;
     this.#nextSequence = (sequence + 1) & 0xff;
     this.#packetBytes = total;

@@ -64,8 +64,13 @@ export class PayloadReader {
     return this.#bytes.readBigUInt64LE(this.#take(8));
   }
 
-  i64(): bigint {
-    return this.#bytes.readBigInt64LE(this.#take(8));
+  /** Eight bytes: a number where that is exact. */
+  int64(unsigned: boolean): number | bigint {
+    const at = this.#take(8);
+    const high = unsigned ? this.#bytes.readUInt32LE(at + 4) : this.#bytes.readInt32LE(at + 4);
+    const value = high * 2 ** 32 + this.#bytes.readUInt32LE(at);
+    if (Number.isSafeInteger(value)) return value;
+    return unsigned ? this.#bytes.readBigUInt64LE(at) : this.#bytes.readBigInt64LE(at);
   }
 
   float(): number {
