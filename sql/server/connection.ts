@@ -437,7 +437,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       const { buffer } = out;
       if (transport.writeLarge(out.built(), () => PacketBuffer.giveBack(buffer))) out.release();
       else out.detach();
-    } else if (transport.write(out.built())) {
+    } else if (transport.write(out.buffer, out.position)) {
       out.release();
     } else {
       out.detach();

@@ -7,6 +7,7 @@ import { Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { type SecureContext, TLSSocket } from 'node:tls';
 import type { ClientCertificate } from './auth/admission.ts';
+import { readDirectly, writeDirectly } from './direct-socket.ts';
 
 export interface TlsContext {
   readonly secureContext: SecureContext;
@@ -37,6 +38,8 @@ const LOOPBACK = '127.0.0.1';
 export class Transport {
   readonly remoteAddress: string;
   #socket: Duplex;
+  /** The same, while it is a socket of the operating system that carries the bytes as they are. */
+  #plain: Socket | undefined;
   readonly #listener: TransportListener;
   #closed = false;
   #tls = false;
@@ -50,6 +53,10 @@ export class Transport {
       this.remoteAddress = socket.remoteAddress ?? '';
       socket.setNoDelay(true);
       socket.setKeepAlive(true, 60_000);
+    }
+    if (socket instanceof Socket && !(socket instanceof TLSSocket)) {
+      this.#plain = socket;
+      readDirectly(socket, (chunk) => listener.onData(chunk));
     }
     this.#attach(socket);
     socket.on('close', () => this.#onClose());
@@ -83,10 +90,12 @@ export class Transport {
     return this.#closed;
   }
 
-  /** True when the bytes are gone and their buffer may be reused; false when the socket still refers to them. */
-  write(bytes: Uint8Array): boolean {
+  /** True when the first `length` bytes are gone and their buffer may be reused; false when the socket still refers to them. */
+  write(bytes: Uint8Array, length = bytes.length): boolean {
     if (this.#closed) return true;
-    this.#socket.write(bytes);
+    const taken = this.#plain === undefined ? 0 : writeDirectly(this.#plain, bytes, length);
+    if (taken === length) return true;
+    this.#socket.write(bytes.subarray(taken, length));
     return this.#socket.writableLength === 0;
   }
 
@@ -113,6 +122,7 @@ export class Transport {
     const secure = new TLSSocket(plain, { ...context, isServer: true, rejectUnauthorized: false });
     this.#asksForCertificate = context.requestCert;
     this.#socket = secure;
+    this.#plain = undefined;
     this.#tls = true;
     this.#attach(secure);
     secure.on('close', () => this.#onClose());
@@ -139,7 +149,6 @@ export class Transport {
   }
 
   #attach(socket: Duplex): void {
-    if (socket instanceof Socket) readOn(socket);
     socket.on('data', (chunk: Buffer) => this.#listener.onData(chunk));
     socket.on('drain', () => this.#listener.onDrain());
     // The error itself is the client's; 'close' follows.
@@ -152,14 +161,4 @@ export class Transport {
     this.#closed = true;
     this.#listener.onClose();
   }
-}
-
-/**
- * After each chunk a readable stream looks, in a tick of its own, whether to ask for more, which takes as long as parsing the
- * packet in it. A socket goes on by itself while it flows, so its stream is told that the look is under way already. Streams
- * that do not know the flag go on as they are.
- */
-function readOn(socket: Socket): void {
-  const { _readableState: state } = socket as { readonly _readableState?: { readingMore?: boolean } };
-  if (state?.readingMore !== undefined) state.readingMore = true;
 }

@@ -1,0 +1,44 @@
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
+import { buffer } from 'node:stream/consumers';
+import { type TestContext, test } from 'node:test';
+import { readDirectly } from '../../../sql/server/direct-socket.ts';
+import { Transport } from '../../../sql/server/transport.ts';
+
+async function pair(t: TestContext): Promise<{ readonly client: Socket; readonly accepted: Socket }> {
+  const server = createServer().listen(0, '127.0.0.1');
+  await once(server, 'listening');
+  const client = connect((server.address() as AddressInfo).port, '127.0.0.1');
+  const [accepted] = (await once(server, 'connection')) as [Socket];
+  t.after(() => {
+    client.destroy();
+    accepted.destroy();
+    server.close();
+  });
+  return { client, accepted };
+}
+
+test('this version of Node reads past its stream, and chunks stay as they were', async (t) => {
+  const { client, accepted } = await pair(t);
+  const chunks: Buffer[] = [];
+  readDirectly(accepted, (chunk) => chunks.push(chunk));
+  accepted.on('data', () => assert.fail('the stream got it'));
+  const sent = randomBytes(1 << 20);
+  client.end(sent);
+  await once(accepted, 'end');
+  assert.ok(Buffer.concat(chunks).equals(sent));
+});
+
+test('what the operating system does not take at once follows in order', async (t) => {
+  const { client, accepted } = await pair(t);
+  const transport = new Transport(accepted, { onData: () => {}, onDrain: () => {}, onClose: () => {} });
+  const large = randomBytes(24 << 20);
+  assert.equal(transport.write(Buffer.from('first, not this'), 5), true);
+  assert.equal(transport.write(large, large.length - 1), false);
+  assert.equal(transport.write(Buffer.from('last')), false);
+  transport.end();
+  const expected = Buffer.concat([Buffer.from('first'), large.subarray(0, -1), Buffer.from('last')]);
+  assert.ok((await buffer(client)).equals(expected));
+});
