@@ -203,8 +203,7 @@ class CollectedColumn implements ColumnFigures {
     const place = value === undefined ? undefined : placeOf(value, expression.type, this.#type);
     if (place === undefined) return this.#rows * averageShare(distribution) * this.#growth();
     if (place.kind !== 'at') return 0;
-    const isFrequent = distribution.frequent.some(({ key }) => key === place.key);
-    return this.#rows * shareOfKey(distribution, place.key) * (isFrequent ? 1 : this.#growth());
+    return this.#rows * shareOfKey(distribution, place.key, this.#growth());
   }
 
   rowsIn(values: readonly Expression[]): number {

@@ -28,11 +28,21 @@ export interface KeyLimit {
   readonly behind: boolean;
 }
 
+/** Plans ask with every execution whether they still fit. */
+const restShares = new WeakMap<Distribution, number>();
+
 /** Rows that are neither NULL nor have one of the frequent values. */
-export function restShare({ nullShare, frequent }: Distribution): number {
-  let share = 1 - nullShare;
-  for (const value of frequent) share -= value.share;
-  return Math.max(0, share);
+export function restShare(distribution: Distribution): number {
+  let share = restShares.get(distribution);
+  if (share === undefined) {
+    const { frequent, nullShare } = distribution;
+    share = Math.max(
+      0,
+      frequent.reduce((rest, value) => rest - value.share, 1 - nullShare),
+    );
+    restShares.set(distribution, share);
+  }
+  return share;
 }
 
 /** Rows with one average value of those that are not frequent. */
@@ -45,7 +55,8 @@ export function averageShare({ distinct, nullShare }: Distribution): number {
   return distinct <= 0 ? 0 : (1 - nullShare) / distinct;
 }
 
-export function shareOfKey(distribution: Distribution, key: string): number {
+/** `growth`: by how much the share of a value that is not frequent has changed with the size of the table. */
+export function shareOfKey(distribution: Distribution, key: string, growth = 1): number {
   const { frequent, bounds } = distribution;
   const at = firstFrom(frequent, key);
   if (frequent[at]?.key === key) return (frequent[at] as FrequentValue).share;
@@ -53,7 +64,8 @@ export function shareOfKey(distribution: Distribution, key: string): number {
   const bucket = firstBound(bounds, key) - 1;
   const values = distribution.spread[Math.max(0, bucket)] ?? 0;
   const average = averageRestShare(distribution);
-  return values <= 0 ? average : Math.min(restShare(distribution), average / (values * distribution.spread.length));
+  if (values <= 0) return average * growth;
+  return Math.min(restShare(distribution), average / (values * distribution.spread.length)) * growth;
 }
 
 /** The first bound that is not smaller, the last one where all are. */
