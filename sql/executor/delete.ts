@@ -56,7 +56,9 @@ export class DeletePlan {
     }
     let affectedRows = 0;
     const removeBatch = (batch: Batch): ValueOrPromise<void> => {
-      const rows = rowsOf(batch).flatMap((row) => target.find(session, row) ?? []);
+      const rows = rowsOf(batch)
+        .map((row) => target.find(session, row))
+        .filter((row) => row !== undefined);
       affectedRows += rows.length;
       return target.changer.remove(session, rows);
     };

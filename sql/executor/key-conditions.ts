@@ -7,6 +7,7 @@ import { keyBound } from '../table/key-bounds.ts';
 import { END, type Interval, intersect, type KeyTree, unite } from './key-intervals.ts';
 import {
   after,
+  ascending,
   boundLimits,
   type CompiledValue,
   compileBound,
@@ -58,7 +59,7 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
       return (context) => {
         const encode = encodeIn(context.timeZone);
         const { found, hasNull } = keys(context, encode);
-        if (hasNull && condition.nullSafe && limited.minimum !== '') found.add(encode(null));
+        if (hasNull && condition.nullSafe && limited.minimum !== '') found.push(encode(null));
         return ascending(found).map(pointAt);
       };
     }
@@ -89,10 +90,10 @@ function compilePart(condition: Exclude<KeyPartCondition, { kind: 'switch' }>, s
 function compileKeys(
   values: Extract<KeyPartCondition, { kind: 'points' }>['values'],
   type: FieldType,
-): (context: EvaluationContext, encode: (value: Datum) => string) => { found: Set<string>; hasNull: boolean } {
+): (context: EvaluationContext, encode: (value: Datum) => string) => { found: string[]; hasNull: boolean } {
   const compiled = values.map(compileValue);
   return (context, encode) => {
-    const found = new Set<string>();
+    const found: string[] = [];
     let hasNull = false;
     for (const { value, type: from } of compiled) {
       const datum = value(NO_ROW, context);
@@ -101,14 +102,10 @@ function compileKeys(
         continue;
       }
       const bound = keyBound(datum, from, type);
-      if (bound.kind === 'value' && bound.exact) found.add(encode(bound.floor));
+      if (bound.kind === 'value' && bound.exact) found.push(encode(bound.floor));
     }
     return { found, hasNull };
   };
-}
-
-function ascending(keys: ReadonlySet<string>): string[] {
-  return [...keys].sort((left, right) => (left < right ? -1 : left > right ? 1 : 0));
 }
 
 function pointAt(key: string): Interval {

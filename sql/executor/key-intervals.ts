@@ -66,10 +66,10 @@ function withNext(intervals: readonly Interval[], tree: KeyTree): readonly Inter
   });
 }
 
-export function unite(trees: readonly (KeyTree | undefined)[]): KeyTree | undefined {
-  if (trees.length <= 2) return uniteTwo(trees[0], trees.length === 2 ? trees[1] : trees[0]);
-  const middle = trees.length >> 1;
-  return uniteTwo(unite(trees.slice(0, middle)), unite(trees.slice(middle)));
+export function unite(trees: readonly (KeyTree | undefined)[], from = 0, to = trees.length): KeyTree | undefined {
+  if (to - from <= 1) return trees[from];
+  const middle = (from + to) >> 1;
+  return uniteTwo(unite(trees, from, middle), unite(trees, middle, to));
 }
 
 function uniteTwo(left: KeyTree | undefined, right: KeyTree | undefined): KeyTree | undefined {
@@ -94,16 +94,16 @@ function merge(left: readonly Interval[], right: readonly Interval[]): readonly 
       append(merged, b);
       b = right[++j];
     } else if (a.start < b.start) {
-      append(merged, { ...a, end: b.start });
-      a = { ...a, start: b.start };
+      append(merged, within(a, a.start, b.start));
+      a = within(a, b.start, a.end);
     } else if (b.start < a.start) {
-      append(merged, { ...b, end: a.start });
-      b = { ...b, start: a.start };
+      append(merged, within(b, b.start, a.start));
+      b = within(b, a.start, b.end);
     } else {
       const end = smaller(a.end, b.end);
-      append(merged, { start: a.start, end, isPoint: a.isPoint || b.isPoint, next: unite([a.next, b.next]) });
-      a = a.end === end ? left[++i] : { ...a, start: end };
-      b = b.end === end ? right[++j] : { ...b, start: end };
+      append(merged, { start: a.start, end, isPoint: a.isPoint || b.isPoint, next: uniteTwo(a.next, b.next) });
+      a = a.end === end ? left[++i] : within(a, end, a.end);
+      b = b.end === end ? right[++j] : within(b, end, b.end);
     }
   }
   for (; a !== undefined; a = left[++i]) append(merged, a);
@@ -111,11 +111,15 @@ function merge(left: readonly Interval[], right: readonly Interval[]): readonly 
   return merged;
 }
 
+function within({ isPoint, next }: Interval, start: string, end: string): Interval {
+  return { start, end, isPoint, next };
+}
+
 /** Neighbours are one interval, but for single values: a condition on the next part may yet follow them. */
 function append(intervals: Interval[], next: Interval): void {
   const last = intervals.at(-1);
   if (last?.end === next.start && isPlain(last) && isPlain(next)) {
-    intervals[intervals.length - 1] = { ...last, end: next.end };
+    intervals[intervals.length - 1] = within(last, last.start, next.end);
   } else {
     intervals.push(next);
   }

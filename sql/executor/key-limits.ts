@@ -100,6 +100,12 @@ function beforeSpace(key: string, { type, descending }: LimitedPart): string {
   return descending ? invertBytes(end) : end;
 }
 
+/** Each once, in order; `keys` are sorted in place. */
+export function ascending(keys: string[]): readonly string[] {
+  keys.sort((left, right) => (left < right ? -1 : 1));
+  return keys.filter((key, i) => i === 0 || key !== keys[i - 1]);
+}
+
 /** Where the keys end that start with this. */
 export function after(key: string): string {
   return prefixNextKey(key as Key) ?? `${key}\xff`;

@@ -24,6 +24,7 @@ import type { ExecutionContext } from './execution-context.ts';
 import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type KeyTree } from './key-intervals.ts';
 import {
+  ascending,
   boundLimits,
   type CompiledValue,
   compileBound,
@@ -121,9 +122,12 @@ function compileKeyRanges(
   const allPrefixes = (context: EvaluationContext): string[] => {
     let prefixes = [prefix];
     for (const [position, { values }] of points.entries()) {
-      const encoded = new Set(values.map((value) => encodePoint(position, value, context)));
-      const sorted = [...encoded].filter((part) => part !== undefined).sort(compareBinary);
-      prefixes = prefixes.flatMap((start) => sorted.map((part) => start + part));
+      const encoded: string[] = [];
+      for (const value of values) {
+        const part = encodePoint(position, value, context);
+        if (part !== undefined) encoded.push(part);
+      }
+      prefixes = combined(prefixes, ascending(encoded));
     }
     return prefixes;
   };
@@ -132,6 +136,8 @@ function compileKeyRanges(
     const prefixes = prefixesOf(context);
     if (condition !== undefined) {
       const tree = condition(context);
+      const [only, second] = prefixes;
+      if (only !== undefined && second === undefined) return treeRanges(only, tree, points.length);
       return prefixes.flatMap((start) => treeRanges(start, tree, points.length));
     }
     if (low === undefined && high === undefined) return prefixes.map(wholePrefix);
@@ -145,8 +151,11 @@ function compileKeyRanges(
   };
 }
 
-function compareBinary(left: string, right: string): number {
-  return left < right ? -1 : left > right ? 1 : 0;
+/** Each prefix with each part behind it. */
+function combined(prefixes: readonly string[], parts: readonly string[]): string[] {
+  const all: string[] = [];
+  for (const prefix of prefixes) for (const part of parts) all.push(prefix + part);
+  return all;
 }
 
 function wholePrefix(prefix: string): KeyRange {
@@ -164,16 +173,18 @@ function limitEnd(prefix: string, end: string | undefined): Key | undefined {
 function treeRanges(prefix: string, tree: KeyTree | undefined, part: number): KeyRange[] {
   if (tree?.part !== part) return [wholePrefix(prefix)];
   const ranges: KeyRange[] = [];
+  let before: string | undefined;
   for (const { start, end, isPoint, next } of tree.intervals) {
     const found =
       isPoint && next !== undefined
         ? treeRanges(prefix + start, next, part + 1)
         : [{ start: (prefix + start) as Key, end: limitEnd(prefix, end === END ? undefined : end) }];
     for (const range of found) {
-      const last = ranges.at(-1);
-      if (last !== undefined && last.end === range.start) ranges[ranges.length - 1] = { ...last, end: range.end };
+      const last = before === start ? ranges.at(-1) : undefined;
+      if (last?.end === range.start) ranges[ranges.length - 1] = { start: last.start, end: range.end };
       else ranges.push(range);
     }
+    before = end;
   }
   return ranges;
 }
