@@ -1,5 +1,6 @@
 /** Numbers the distinct values of one key column from 0 on, in the sense of `=` of its type. NULL is a value here. */
 
+import type { TextHead } from '../charset/text-heads.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -12,6 +13,16 @@ const ENTRY_BYTES = 48;
 /** Spellings that are remembered. When they were seldom met again, they are given up. */
 const REMEMBERED_TEXTS = 16_384;
 
+/** Texts that are told apart by their heads alone, at most. */
+const UNKEYED_TEXTS = 1024;
+
+/** The first texts, for as long as no two begin alike: none of them has been read to its end. */
+interface UnkeyedTexts {
+  readonly headOf: TextHead;
+  readonly heads: NumberTable;
+  readonly texts: string[];
+}
+
 export class KeyDictionary {
   readonly #keyOf: (value: Datum) => GroupKey;
   readonly #isText: boolean;
@@ -19,6 +30,7 @@ export class KeyDictionary {
   readonly #others = new Map<GroupKey | null, number>();
   /** Texts that are not their own keys, which are then not made again. */
   #spellings: Map<string, number> | undefined = new Map();
+  #unkeyed: UnkeyedTexts | undefined;
   #repeated = 0;
   #count = 0;
   #bytes = 0;
@@ -26,6 +38,8 @@ export class KeyDictionary {
   constructor(type: FieldType) {
     this.#keyOf = groupKeyOf(type);
     this.#isText = type.class === 'string';
+    const headOf = this.#isText ? type.collation.head : undefined;
+    this.#unkeyed = headOf && { headOf, heads: new NumberTable(), texts: [] };
   }
 
   get count(): number {
@@ -39,7 +53,7 @@ export class KeyDictionary {
   /** The number of each value. A new one gets the next, or −1 when the dictionary is not to grow. */
   numbersOf(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
     const numbers = new Int32Array(length);
-    for (let i = 0; i < length; i++) {
+    for (let i = this.#numberByHeads(values, numbers, canGrow); i < length; i++) {
       const value = values[i]!;
       if (this.#isText && value !== null) numbers[i] = this.#numberOfText(value as string, canGrow);
       else {
@@ -48,6 +62,28 @@ export class KeyDictionary {
       }
     }
     return numbers;
+  }
+
+  /** Answers how many values got a number so; if not all, keys are made from now on. */
+  #numberByHeads(values: readonly Datum[], numbers: Int32Array, canGrow: boolean): number {
+    if (this.#unkeyed === undefined) return 0;
+    const { headOf, heads, texts } = this.#unkeyed;
+    let i = 0;
+    for (; i < numbers.length && canGrow && texts.length < UNKEYED_TEXTS; i++) {
+      const text = values[i] as string | null;
+      if (text === null) break;
+      const head = headOf(text, 0);
+      if (heads.get(head) >= 0) break;
+      numbers[i] = heads.add(head, this.#count++);
+      texts.push(text);
+      this.#bytes += ENTRY_BYTES + datumBytes(text);
+    }
+    if (i === numbers.length) return i;
+    this.#unkeyed = undefined;
+    this.#count = 0;
+    this.#bytes = 0;
+    for (const text of texts) this.#numberOfText(text, true);
+    return i;
   }
 
   #numberOf(key: number, canGrow: boolean): number {
