@@ -67,7 +67,8 @@ export async function bundle() {
     cwd: root,
     input: { index: 'embedded/index.ts', main: 'cli/main.ts', helper: 'cli/helper.ts' },
     platform: 'node',
-    transform: { target: 'node20.19' },
+    // The global `Buffer` is a getter, which V8 calls at each use.
+    transform: { target: 'node20.19', inject: { Buffer: ['node:buffer', 'Buffer'] } },
     external: EXTERNAL,
     plugins: [versionText(version)],
     logLevel: 'warn',
