@@ -50,6 +50,11 @@ addKeywords(RESERVED_WORDS, TOKEN.reserved);
 addKeywords(NONRESERVED_WORDS, TOKEN.word);
 addKeywords(EXTENSION_WORDS, TOKEN.word);
 
+/** 0 behind the end: once V8 has seen `charCodeAt` go there, it calls a function for each character. */
+function codeAt(source: string, at: number): number {
+  return at < source.length ? source.charCodeAt(at) : 0;
+}
+
 function equalsUpperCase(source: string, start: number, word: string): boolean {
   for (let i = 0; i < word.length; i++) {
     let char = source.charCodeAt(start + i);
@@ -126,7 +131,7 @@ class Lexer {
       this.#skipBlanks();
       const start = this.#position;
       if (start >= length) break;
-      const char = source.charCodeAt(start);
+      const char = codeAt(source, start);
       if (char === 0x3b) {
         this.#tokens.statementEnd = start;
         this.#tokens.nextStatement = start + 1;
@@ -155,8 +160,8 @@ class Lexer {
   /** `\G` and `\g`, which clients use to end a statement, are let through at the very end of the text. */
   #isClientTerminator(start: number): boolean {
     const source = this.#source;
-    if (source.charCodeAt(start) !== 0x5c) return false;
-    if ((source.charCodeAt(start + 1) | 0x20) !== 0x67 || source.slice(start + 2).trim() !== '') return false;
+    if (codeAt(source, start) !== 0x5c) return false;
+    if ((codeAt(source, start + 1) | 0x20) !== 0x67 || source.slice(start + 2).trim() !== '') return false;
     this.#tokens.statementEnd = start;
     return true;
   }
@@ -193,16 +198,15 @@ class Lexer {
     const source = this.#source;
     for (;;) {
       const start = this.#position;
-      const char = source.charCodeAt(start);
+      const char = codeAt(source, start);
       if (CLASSES[char]! & SPACE) {
         this.#position = start + 1;
         this.#nameFollows = false;
       } else if (char === 0x23) this.#skipLine();
-      else if (char === 0x2d && source.charCodeAt(start + 1) === 0x2d && this.#isBlankOrEnd(start + 2))
-        this.#skipLine();
-      else if (char === 0x2f && source.charCodeAt(start + 1) === 0x2a) {
+      else if (char === 0x2d && codeAt(source, start + 1) === 0x2d && this.#isBlankOrEnd(start + 2)) this.#skipLine();
+      else if (char === 0x2f && codeAt(source, start + 1) === 0x2a) {
         if (!this.#comment(start)) return;
-      } else if (char === 0x2a && this.#insideVersionComment && source.charCodeAt(start + 1) === 0x2f) {
+      } else if (char === 0x2a && this.#insideVersionComment && codeAt(source, start + 1) === 0x2f) {
         this.#insideVersionComment = false;
         this.#remove(start, start + 2);
       } else return;
@@ -210,7 +214,7 @@ class Lexer {
   }
 
   #isBlankOrEnd(at: number): boolean {
-    return at >= this.#source.length || this.#source.charCodeAt(at) <= 0x20;
+    return at >= this.#source.length || codeAt(this.#source, at) <= 0x20;
   }
 
   #skipLine(): void {
@@ -226,9 +230,9 @@ class Lexer {
   /** At a comment's start. False: a token begins here (hint, or an unterminated comment, which is left to `#operator`). */
   #comment(start: number): boolean {
     const source = this.#source;
-    const third = source.charCodeAt(start + 2);
+    const third = codeAt(source, start + 2);
     if (third === 0x21) return this.#versionComment(start);
-    if (third === 0x54 && source.charCodeAt(start + 3) === 0x21) return this.#tidbComment(start);
+    if (third === 0x54 && codeAt(source, start + 3) === 0x21) return this.#tidbComment(start);
     if (third === 0x2b && HINTABLE.has(this.#tokens.symbols.at(-1) ?? '')) {
       const end = source.indexOf('*/', start + 3);
       if (end < 0) return false;
@@ -244,8 +248,8 @@ class Lexer {
   /** Versions have five digits; six where white space follows. */
   #versionComment(start: number): boolean {
     let at = start + 3;
-    while (at < start + 9 && CLASSES[this.#source.charCodeAt(at)]! & DIGIT) at++;
-    if (at === start + 9 && !(CLASSES[this.#source.charCodeAt(at)]! & SPACE)) at--;
+    while (at < start + 9 && CLASSES[codeAt(this.#source, at)]! & DIGIT) at++;
+    if (at === start + 9 && !(CLASSES[codeAt(this.#source, at)]! & SPACE)) at--;
     const digits = at - start - 3;
     if (digits < 5) {
       this.#insideVersionComment = true;
@@ -284,7 +288,7 @@ class Lexer {
   /** TiDB's feature comments: slash, star, T, `!` and perhaps [feature,…]. */
   #tidbComment(start: number): boolean {
     let at = start + 4;
-    if (this.#source.charCodeAt(at) === 0x5b) {
+    if (codeAt(this.#source, at) === 0x5b) {
       const close = this.#source.indexOf(']', at);
       if (close < 0) return false;
       at = close + 1;
@@ -298,7 +302,7 @@ class Lexer {
 
   #word(start: number, first: number): number {
     const source = this.#source;
-    if (source.charCodeAt(start + 1) === 0x27) {
+    if (codeAt(source, start + 1) === 0x27) {
       const lower = first | 0x20;
       if (lower === 0x78) return this.#quotedDigits(start, HEX_DIGIT, TOKEN.hex);
       if (lower === 0x62) return this.#quotedDigits(start, DIGIT, TOKEN.bit);
@@ -311,7 +315,7 @@ class Lexer {
     let char = first;
     do {
       hash = hashChar(hash, char);
-      char = source.charCodeAt(++end);
+      char = codeAt(source, ++end);
     } while (CLASSES[char]! & WORD_CHAR);
     const length = end - start;
     for (let slot = hash & (KEYWORD_SLOTS - 1); keywordTable[slot] !== ''; slot = (slot + 1) & (KEYWORD_SLOTS - 1)) {
@@ -331,20 +335,20 @@ class Lexer {
 
   #spanOf(start: number, charClass: number): number {
     let end = start;
-    while (CLASSES[this.#source.charCodeAt(end)]! & charClass) end++;
+    while (CLASSES[codeAt(this.#source, end)]! & charClass) end++;
     return end;
   }
 
   #number(start: number): number {
     const source = this.#source;
     const digitsEnd = this.#spanOf(start, DIGIT);
-    const next = source.charCodeAt(digitsEnd);
+    const next = codeAt(source, digitsEnd);
     if (next === 0x2e) return this.#fraction(start, digitsEnd + 1);
     if (!(CLASSES[next]! & WORD_CHAR)) return this.#push(TOKEN.integer, start, digitsEnd, '');
     const exponentEnd = this.#exponentEnd(digitsEnd);
     if (exponentEnd > 0) return this.#push(TOKEN.float, start, exponentEnd, '');
     const wordEnd = this.#spanOf(start, WORD_CHAR);
-    if (digitsEnd === start + 1 && source.charCodeAt(start) === 0x30 && wordEnd > start + 2) {
+    if (digitsEnd === start + 1 && codeAt(source, start) === 0x30 && wordEnd > start + 2) {
       if (next === 0x78 && this.#spanOf(start + 2, HEX_DIGIT) === wordEnd) {
         return this.#push(TOKEN.hex, start, wordEnd, '');
       }
@@ -360,23 +364,23 @@ class Lexer {
     const end = this.#spanOf(fractionStart, DIGIT);
     const exponentEnd = this.#exponentEnd(end);
     if (exponentEnd > 0) return this.#push(TOKEN.float, start, exponentEnd, '');
-    if ((this.#source.charCodeAt(end) | 0x20) === 0x65) return this.#push(TOKEN.invalid, start, end, '');
+    if ((codeAt(this.#source, end) | 0x20) === 0x65) return this.#push(TOKEN.invalid, start, end, '');
     return this.#push(TOKEN.decimal, start, end, '');
   }
 
   /** The end of an exponent that begins at `at`, or 0. */
   #exponentEnd(at: number): number {
     const source = this.#source;
-    if ((source.charCodeAt(at) | 0x20) !== 0x65) return 0;
+    if ((codeAt(source, at) | 0x20) !== 0x65) return 0;
     let digits = at + 1;
-    const sign = source.charCodeAt(digits);
+    const sign = codeAt(source, digits);
     if (sign === 0x2b || sign === 0x2d) digits++;
     const end = this.#spanOf(digits, DIGIT);
     return end > digits ? end : 0;
   }
 
   #dot(start: number): number {
-    const next = CLASSES[this.#source.charCodeAt(start + 1)]!;
+    const next = CLASSES[codeAt(this.#source, start + 1)]!;
     const last = this.#tokens.ends.at(-1);
     const afterName = last === start && isName(this.#tokens.types.at(-1)!);
     if (next & DIGIT && !afterName) return this.#fraction(start, start + 1);
@@ -389,22 +393,23 @@ class Lexer {
   /** A quoted text whose opening quote is at `open`; the token begins at `start`. Doubled quotes stand for one. */
   #quoted(start: number, open: number, quote: number, type: number, escapes: boolean): number {
     const source = this.#source;
-    const length = source.length;
+    const mark = source.charAt(open);
     let at = open + 1;
-    while (at < length) {
-      const char = source.charCodeAt(at++);
-      if (char === quote) {
-        if (source.charCodeAt(at) !== quote) return this.#push(type, start, at, '');
-        at++;
-      } else if (char === 0x5c && escapes) at++;
+    for (let close = source.indexOf(mark, at); close >= 0; close = source.indexOf(mark, at)) {
+      at = close + 1;
+      let backslashes = 0;
+      if (escapes) while (source.charCodeAt(close - 1 - backslashes) === 0x5c) backslashes++;
+      if (backslashes % 2 === 1) continue;
+      if (codeAt(source, at) !== quote) return this.#push(type, start, at, '');
+      at++;
     }
-    return this.#push(TOKEN.invalid, start, length, '');
+    return this.#push(TOKEN.invalid, start, source.length, '');
   }
 
   /** x'…' and b'…'; odd hex digits or other characters make it invalid. */
   #quotedDigits(start: number, digitClass: number, type: number): number {
     const end = this.#spanOf(start + 2, digitClass);
-    const closed = this.#source.charCodeAt(end) === 0x27;
+    const closed = codeAt(this.#source, end) === 0x27;
     const length = end - start - 2;
     const valid = type === TOKEN.hex ? length % 2 === 0 : !/[2-9]/.test(this.#source.slice(start + 2, end));
     if (!closed || !valid) return this.#push(TOKEN.invalid, start, end, '');
@@ -414,13 +419,13 @@ class Lexer {
   /** `@@`, which must touch the name behind it. */
   #systemVariable(start: number): number {
     const end = this.#push(TOKEN.operator, start, start + 2, '@@');
-    const next = this.#source.charCodeAt(end);
+    const next = codeAt(this.#source, end);
     return CLASSES[next]! & WORD_CHAR || next === 0x60 ? end : this.#push(TOKEN.invalid, end, end, '');
   }
 
   /** A `?` that touches a name is none. */
   #parameter(start: number): number {
-    const touchesName = (CLASSES[this.#source.charCodeAt(start + 1)]! & WORD_CHAR) !== 0;
+    const touchesName = (CLASSES[codeAt(this.#source, start + 1)]! & WORD_CHAR) !== 0;
     const type = this.#acceptsParameters && !touchesName ? TOKEN.parameter : TOKEN.invalid;
     return this.#push(type, start, start + 1, '');
   }
@@ -428,20 +433,20 @@ class Lexer {
   /** A user variable; a lone `@` is the variable without name. */
   #at(start: number): number {
     const source = this.#source;
-    const next = source.charCodeAt(start + 1);
+    const next = codeAt(source, start + 1);
     if (next === 0x40) return this.#systemVariable(start);
     if (next === 0x27 || next === 0x22 || next === 0x60) {
       const escapes = next !== 0x60 && !this.#mode.noBackslashEscapes && !(next === 0x22 && this.#mode.ansiQuotes);
       return this.#quoted(start, start + 1, next, TOKEN.userVariable, escapes);
     }
     let end = start + 1;
-    while (CLASSES[source.charCodeAt(end)]! & WORD_CHAR || source.charCodeAt(end) === 0x2e) end++;
+    while (CLASSES[codeAt(source, end)]! & WORD_CHAR || codeAt(source, end) === 0x2e) end++;
     return this.#push(TOKEN.userVariable, start, end, '');
   }
 
   #operator(start: number, char: number): number {
     const source = this.#source;
-    const next = source.charCodeAt(start + 1);
+    const next = codeAt(source, start + 1);
     if (char === 0x2f && next === 0x2a) return this.#push(TOKEN.invalid, start, source.length, '');
     if (next === 0x3d || next === 0x3e || next === 0x3c || next === 0x7c || next === 0x26) {
       const three = source.slice(start, start + 3);

@@ -3,6 +3,7 @@
 import type { ParserMode } from './sql-mode.ts';
 
 const BACKSLASH = 0x5c;
+const ZERO = 0x30;
 const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
@@ -89,7 +90,11 @@ const LARGEST_UNSIGNED = '18446744073709551615';
 
 /** The value of a row of digits, or undefined beyond 2^64 − 1 (which makes the literal a DECIMAL). */
 export function integerValue(digits: string): number | bigint | undefined {
-  if (digits.length <= 15) return Number(digits);
+  if (digits.length <= 15) {
+    let small = 0;
+    for (let i = 0; i < digits.length; i++) small = small * 10 + (digits.charCodeAt(i) - ZERO);
+    return small;
+  }
   const significant = digits.replace(/^0+(?=\d)/, '');
   const { length } = significant;
   if (length > 20 || (length === 20 && significant > LARGEST_UNSIGNED)) return undefined;

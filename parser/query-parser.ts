@@ -181,7 +181,8 @@ export class QueryParser extends ExpressionParser {
       this.index++;
       return { kind: 'default', column: undefined, start, end: this.end };
     }
-    return this.expression();
+    const isAlone = this.peekIs(1, ',') || this.peekIs(1, ')');
+    return (isAlone ? this.literal() : undefined) ?? this.expression();
   }
 
   /* ------------------------------------------------------------------ SELECT */

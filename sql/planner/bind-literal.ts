@@ -87,11 +87,6 @@ function literalType(node: ast.Literal, context: BindContext): FieldType {
 }
 
 function literalConstant(node: ast.Literal, context: BindContext, negative: boolean): ConstantExpression {
-  const constant = (value: ConstantExpression['value'], type: FieldType): ConstantExpression => ({
-    kind: 'constant',
-    value,
-    type: { ...type, nullable: value === null },
-  });
   switch (node.kind) {
     case 'integer':
       return integerConstant(node, negative);
@@ -107,21 +102,23 @@ function literalConstant(node: ast.Literal, context: BindContext, negative: bool
     case 'bytes':
       if (node.charset !== undefined) return introducedDigits(node.bytes, node.charset);
       return {
-        ...constant(node.bytes, fieldTypes.varbinary(node.bytes.length)),
+        kind: 'constant',
+        value: node.bytes,
+        type: bytesConstant(node.bytes).type,
         isHexLiteral: true,
         isBitLiteral: node.notation === 'bit',
       };
     case 'null':
       return { kind: 'constant', value: null, type: nullType };
     case 'boolean':
-      return { ...constant(node.value ? 1 : 0, { ...fieldTypes.bigint(), length: 1 }), isBooleanLiteral: true };
+      return { kind: 'constant', value: node.value ? 1 : 0, type: booleanType, isBooleanLiteral: true };
     case 'temporal':
       return temporalConstant(node, context);
   }
 }
 
 function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantExpression {
-  const digits = String(node.value).length;
+  const digits = node.text.startsWith('0') ? String(node.value).length : node.text.length;
   if (typeof node.value === 'number') {
     return { kind: 'constant', value: negative ? 0 - node.value : node.value, type: integerType(false, digits) };
   }
@@ -137,6 +134,7 @@ function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantE
 const integerTypes: Readonly<Record<'signed' | 'unsigned', FieldType[]>> = { signed: [], unsigned: [] };
 const decimalTypes: FieldType[][] = [];
 const doubleType: FieldType = { ...fieldTypes.double(), nullable: false };
+const booleanType: FieldType = { ...fieldTypes.bigint(), length: 1, nullable: false };
 const nullType: FieldType = { ...fieldTypes.null(), nullable: true };
 const textTypes = new WeakMap<Collation, FieldType[]>();
 const MAX_KEPT_LENGTH = 1024;
@@ -160,9 +158,12 @@ function textType(length: number, collation: Collation): FieldType {
   return (known[length] ??= { ...fieldTypes.varchar(length, collation), nullable: false });
 }
 
+const SURROGATE = /[\ud800-\udbff]/;
+
 /** Characters, of which some have two code units. */
 function characterCount(text: string): number {
   let count = text.length;
+  if (!SURROGATE.test(text)) return count;
   for (let i = 1; i < text.length; i++) {
     if (text.charCodeAt(i) >>> 10 === 0x37 && text.charCodeAt(i - 1) >>> 10 === 0x36) count--;
   }
