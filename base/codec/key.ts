@@ -10,6 +10,18 @@ export function keyToBytes(key: Key): Buffer {
   return Buffer.from(key, 'latin1');
 }
 
+const LONGEST_LENT_KEY = 128;
+/** By length. */
+const lent = new Array<Buffer | undefined>(LONGEST_LENT_KEY + 1).fill(undefined);
+
+/** The same for those who copy them at once: the next call overwrites them. */
+export function lentKeyBytes(key: Key): Buffer {
+  if (key.length > LONGEST_LENT_KEY) return keyToBytes(key);
+  const bytes = (lent[key.length] ??= Buffer.allocUnsafeSlow(key.length));
+  bytes.write(key, 0, key.length, 'latin1');
+  return bytes;
+}
+
 /** Bytes of a text key part; only for ASCII constants and tests. */
 export function keyOf(text: string): Key {
   return keyFromBytes(Buffer.from(text, 'utf8'));

@@ -9,6 +9,7 @@ import type { PackedPage } from './files/read-page.ts';
 import { rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { mergePage } from './merge-scan.ts';
+import { NewKeys } from './new-keys.ts';
 import { type PendingPair, TOMBSTONE } from './pending-writes.ts';
 import { type PastOfKeys, RangeCache, UNKNOWN } from './range-cache.ts';
 import { Stretches } from './stretches.ts';
@@ -40,6 +41,8 @@ const MAX_DIRTY_KEYS = 256;
 /** So many writes at once enter the cache only while less of it than this share is taken: reads fill it as well, with what they need. */
 const BULK_WRITES = 512;
 const BULK_SHARE = 1 / 8;
+/** Of the quota, beside it: what tells that a new key is free. */
+const NEW_KEYS_SHARE = 1 / 8;
 
 /** Entries of an index come in the order of the records. */
 function byKey(a: WriteOperation, b: WriteOperation): number {
@@ -55,6 +58,7 @@ export class CachedEngine implements KvEngine {
   readonly #bulkWrites: number;
   readonly #past: PastOfKeys | undefined;
   readonly #fills = new Set<Fill>();
+  #newKeys: NewKeys | undefined;
   #hits = 0;
   #misses = 0;
 
@@ -64,6 +68,14 @@ export class CachedEngine implements KvEngine {
     this.#bulkWrites = options.bulkWrites ?? BULK_WRITES;
     this.#past = options.past;
     this.#cache = new RangeCache(options.quotaBytes, options.past);
+  }
+
+  /** From now on keys behind the greatest one of today are known to be free, as long as nobody has put them. */
+  async watchNewKeys(): Promise<void> {
+    const newKeys = new NewKeys(this.#cache.quotaBytes * NEW_KEYS_SHARE);
+    this.#newKeys = newKeys;
+    const [greatest] = await this.#inner.scan(this.#range, 1, true);
+    newKeys.beginBehind(greatest?.key ?? this.#range.start);
   }
 
   get state(): KvEngineState {
@@ -94,6 +106,7 @@ export class CachedEngine implements KvEngine {
 
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
+    if (this.#newKeys?.isAbsent(key) === true) return undefined;
     // That there is nothing costs the engine less than finding the gap among many others.
     const cached = isOneOfMany ? this.#cache.held(key) : this.#cache.lookup(key);
     if (cached !== UNKNOWN) {
@@ -180,6 +193,7 @@ export class CachedEngine implements KvEngine {
     const { state } = this.#inner;
     if (state === 'open' || (options.keep === true && state !== 'closed')) {
       const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
+      for (const { kind, key } of cached) if (kind === 'put') this.#newKeys?.note(key);
       if (cached.length >= this.#bulkWrites && !this.#hasRoomFor(cached.length))
         this.#cache.applyMany(cached.sort(byKey));
       else for (const operation of cached) this.#cache.apply(operation);

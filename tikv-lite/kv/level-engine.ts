@@ -20,6 +20,7 @@ import {
   type KvPair,
   keyFromBytes,
   keyToBytes,
+  lentKeyBytes,
   nextKey,
   type TimerHandle,
   type Timers,
@@ -198,7 +199,7 @@ export class LevelEngine implements KvEngine {
   get(key: Key): Uint8Array | undefined {
     const pending = this.#queue.get(key);
     if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
-    return this.#database.getSync(keyToBytes(key));
+    return this.#database.getSync(lentKeyBytes(key));
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
@@ -443,9 +444,9 @@ export class LevelEngine implements KvEngine {
     let sizeBytes = 0;
     for (const [key, value] of writes.entries()) {
       if (value === TOMBSTONE) {
-        batch.del(keyToBytes(key));
+        batch.del(lentKeyBytes(key));
         this.#deletions.note(key);
-      } else batch.put(keyToBytes(key), asBuffer(value));
+      } else batch.put(lentKeyBytes(key), asBuffer(value));
       sizeBytes += BYTES_PER_OPERATION + key.length + value.length;
       if (sizeBytes < BATCHED_PER_TURN) continue;
       sizeBytes = 0;

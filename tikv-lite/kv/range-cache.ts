@@ -101,7 +101,7 @@ class NodeQueue {
 }
 
 /** Written keys in one gap between nodes. */
-interface NewKeys {
+interface KeysInGap {
   /** The node before the gap. */
   readonly below: CacheNode;
   readonly end: Key;
@@ -269,7 +269,7 @@ export class RangeCache {
    * others that nobody has read either, these go: the next such writes are through with the whole stretch at once.
    */
   applyMany(operations: Iterable<WriteOperation>): void {
-    let run: NewKeys | undefined;
+    let run: KeysInGap | undefined;
     let passed: CacheNode | undefined;
     for (const operation of operations) {
       const { key } = operation;
@@ -294,7 +294,7 @@ export class RangeCache {
   }
 
   /** Answers the node behind which the run lies, where it was a single key among unread ones. */
-  #keepLast({ below, last, count }: NewKeys): CacheNode | undefined {
+  #keepLast({ below, last, count }: KeysInGap): CacheNode | undefined {
     const isScattered = count === 1 && below.hits === 0 && !below.isProtected;
     if (below.isContinuous) {
       if (isScattered || count > 1) below.isContinuous = false;

@@ -159,6 +159,8 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
   if (cacheBytes === 0) return engine;
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, past: PAST_OF_RECORDS });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
+  // Behind many deleted keys the greatest takes a while to find; without it the engine is asked.
+  cached.watchNewKeys().catch(() => {});
   return cached;
 }
 

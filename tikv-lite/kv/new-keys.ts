@@ -1,0 +1,85 @@
+/**
+ * Which keys are certainly not there, of those behind the greatest one that the engine had at its start. Tables and their rows
+ * are numbered upwards, so those of a load lie there, and each asks first whether its key is free: the engine takes ten times
+ * as long to say so.
+ *
+ * Bloom filters of what has been put since, each eight times as large as the one before; the last one takes whatever comes, and
+ * says "perhaps" the more often.
+ */
+
+import type { Key } from '../../base/index.ts';
+import { ABOVE_ALL_KEYS } from './key-tree.ts';
+
+const FIRST_WORDS = 1 << 13;
+const GROWTH = 8;
+/** With four bits of a word each, one key in a hundred is mistaken for another. */
+const KEYS_PER_WORD = 2;
+
+export class NewKeys {
+  readonly #quotaBytes: number;
+  /** The newest first. */
+  readonly #filters: Int32Array[] = [new Int32Array(FIRST_WORDS)];
+  /** In the newest filter. */
+  #count = 0;
+  /** Undefined while it is not known: all keys are noted, and nothing is said of any. */
+  #greatestOld: Key | undefined;
+
+  /** To be made before the engine is asked for its greatest key. */
+  constructor(quotaBytes: number) {
+    this.#quotaBytes = quotaBytes;
+  }
+
+  beginBehind(greatestOld: Key): void {
+    this.#greatestOld = greatestOld;
+  }
+
+  isAbsent(key: Key): boolean {
+    return key > (this.#greatestOld ?? ABOVE_ALL_KEYS) && !this.#mayHold(hashOf(key));
+  }
+
+  note(key: Key): void {
+    if (this.#greatestOld !== undefined && key <= this.#greatestOld) return;
+    const hash = hashOf(key);
+    if (this.#mayHold(hash)) return;
+    const filter = this.#filterWithRoom();
+    filter[hash & (filter.length - 1)]! |= bitsOf(hash);
+    this.#count++;
+  }
+
+  #filterWithRoom(): Int32Array {
+    const newest = this.#filters[0]!;
+    if (this.#count < newest.length * KEYS_PER_WORD || newest.byteLength * GROWTH > this.#quotaBytes) return newest;
+    this.#filters.unshift(new Int32Array(newest.length * GROWTH));
+    this.#count = 0;
+    return this.#filters[0]!;
+  }
+
+  #mayHold(hash: number): boolean {
+    const bits = bitsOf(hash);
+    for (const filter of this.#filters) if ((filter[hash & (filter.length - 1)]! & bits) === bits) return true;
+    return false;
+  }
+}
+
+/** Two bytes at a time. */
+function hashOf(key: Key): number {
+  let hash = 0x811c_9dc5;
+  let at = key.length - 1;
+  for (; at > 0; at -= 2) {
+    hash = Math.imul(hash ^ (key.charCodeAt(at) | (key.charCodeAt(at - 1) << 8)), 0x9e37_79b1);
+    hash ^= hash >>> 15;
+  }
+  return stirred(at === 0 ? hash ^ key.charCodeAt(0) : hash);
+}
+
+function stirred(hash: number): number {
+  const once = Math.imul(hash ^ (hash >>> 16), 0x85eb_ca6b);
+  const twice = Math.imul(once ^ (once >>> 13), 0xc2b2_ae35);
+  return twice ^ (twice >>> 16);
+}
+
+/** A shift counts modulo 32. */
+function bitsOf(hash: number): number {
+  const other = stirred(hash + 1);
+  return (1 << other) | (1 << (other >>> 5)) | (1 << (other >>> 10)) | (1 << (other >>> 15));
+}
