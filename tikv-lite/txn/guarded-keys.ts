@@ -7,6 +7,7 @@ import type { Key, KeyRange, Ts } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { Lock } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
+import { hasKey, isAscending, placeOf } from './sorted-keys.ts';
 
 interface Guarded {
   readonly lock: Lock;
@@ -30,7 +31,7 @@ export class GuardedKeys {
   }
 
   add(keys: readonly Key[], lock: Lock): void {
-    this.#commits.set(lock.startTs, { lock, keys: isOrdered(keys) ? keys : [...keys].sort() });
+    this.#commits.set(lock.startTs, { lock, keys: isAscending(keys) ? keys : [...keys].sort() });
   }
 
   remove(startTs: Ts): void {
@@ -42,7 +43,7 @@ export class GuardedKeys {
   }
 
   get(key: Key): Lock | undefined {
-    for (const { lock, keys } of this.#commits.values()) if (keys[placeOf(keys, key)] === key) return lock;
+    for (const { lock, keys } of this.#commits.values()) if (hasKey(keys, key)) return lock;
     return undefined;
   }
 
@@ -88,21 +89,4 @@ export class GuardedKeys {
       else this.#commits.set(startTs, { lock, keys: inside });
     }
   }
-}
-
-/** Of the first key at or behind `key`. */
-function placeOf(keys: readonly Key[], key: Key): number {
-  let from = 0;
-  let to = keys.length;
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (keys[middle]! < key) from = middle + 1;
-    else to = middle;
-  }
-  return from;
-}
-
-function isOrdered(keys: readonly Key[]): boolean {
-  for (let i = 1; i < keys.length; i++) if (keys[i]! < keys[i - 1]!) return false;
-  return true;
 }

@@ -3,9 +3,16 @@
  *
  * A ticket joins the queues of all its keys in one step, so every queue has the same order and no two tickets can wait
  * for each other. Held from the first read of a command until its writes are applied.
+ *
+ * A ticket of many keys in order that meets nobody is kept as a whole; its keys are entered one by one only when somebody else
+ * wants one of them.
  */
 
 import { assert, type Key } from '../../base/index.ts';
+import { hasKey, isAscending } from './sorted-keys.ts';
+
+/** From here on keys that are in order stay together. */
+const MANY_KEYS = 64;
 
 export class LatchTicket {
   /** Distinct. */
@@ -37,14 +44,46 @@ export class Latches {
   readonly #queues = new Map<Key, LatchTicket[]>();
   /** Readers that wait for a holder to finish; they claim nothing. */
   readonly #watchers = new Map<Key, (() => void)[]>();
+  /** Held, and not among the owners; none lies between the first and the last key of another. */
+  readonly #whole = new Set<LatchTicket>();
 
   isFree(key: Key): boolean {
-    return this.#owners.size === 0 || !this.#owners.has(key);
+    if (this.#owners.size > 0 && this.#owners.has(key)) return false;
+    return this.#wholeWith(key) === undefined;
+  }
+
+  #wholeWith(key: Key): LatchTicket | undefined {
+    if (this.#whole.size === 0) return undefined;
+    for (const ticket of this.#whole) if (hasKey(ticket.keys, key)) return ticket;
+    return undefined;
+  }
+
+  #takeApart(ticket: LatchTicket | undefined): void {
+    if (ticket === undefined) return;
+    this.#whole.delete(ticket);
+    for (const key of ticket.keys) this.#owners.set(key, ticket);
+  }
+
+  /** Of many keys. Whole tickets that are in its way are taken apart. */
+  #mayStayWhole(keys: readonly Key[]): boolean {
+    const isOrdered = isAscending(keys);
+    for (const other of this.#whole) {
+      const isAside = isOrdered && (other.keys.at(-1)! < keys[0]! || other.keys[0]! > keys.at(-1)!);
+      if (!isAside) this.#takeApart(other);
+    }
+    if (!isOrdered || this.#owners.size > keys.length / 4) return false;
+    for (const key of this.#owners.keys()) if (hasKey(keys, key)) return false;
+    return true;
   }
 
   /** Claims keys (a repeated one counts once); the ticket is held at once when all of them are free. */
   acquire(keys: readonly Key[]): LatchTicket {
     const ticket = new LatchTicket(keys);
+    if (keys.length < MANY_KEYS) for (const key of keys) this.#takeApart(this.#wholeWith(key));
+    else if (this.#mayStayWhole(keys)) {
+      this.#whole.add(ticket);
+      return ticket;
+    }
     let hasRepeats = false;
     for (const key of keys) {
       const owner = this.#owners.get(key);
@@ -67,6 +106,7 @@ export class Latches {
 
   release(ticket: LatchTicket): void {
     assert(ticket.isHeld, 'only a held ticket is released');
+    if (this.#whole.size > 0 && this.#whole.delete(ticket)) return;
     for (const key of ticket.keys) {
       if (this.#watchers.size > 0) this.#notify(key);
       if (this.#queues.size > 0) this.#handOver(key);
@@ -76,6 +116,7 @@ export class Latches {
 
   /** Resolves when the present holder of the key has finished; the next may hold it then. */
   whenReleased(key: Key): Promise<void> {
+    this.#takeApart(this.#wholeWith(key));
     assert(this.#owners.has(key), 'somebody holds the key');
     return new Promise((resolve) => {
       const watchers = this.#watchers.get(key);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Key } from '../../../base/index.ts';
-import { Latches } from '../../../tikv-lite/txn/latches.ts';
+import { type Key, SeededRandom } from '../../../base/index.ts';
+import { Latches, type LatchTicket } from '../../../tikv-lite/txn/latches.ts';
 
 const keys = (names: string): Key[] => names.split('') as Key[];
 
@@ -46,4 +46,38 @@ test('watchers hear of the end of the present holder and never hold the key them
   latches.release(first);
   assert.ok(latches.isFree('a' as Key));
   await Promise.all(waiting);
+});
+
+test('a ticket is held exactly when no earlier one has a key of it, however many keys they have', () => {
+  const random = new SeededRandom(1);
+  const keyOf = (n: number): Key => String(1000 + n) as Key;
+  const latches = new Latches();
+  const open: LatchTicket[] = [];
+  for (let step = 0; step < 1500; step++) {
+    if (open.length > random.below(5)) {
+      const held = open.filter((ticket) => ticket.isHeld);
+      const done = held[random.below(held.length)] as LatchTicket;
+      open.splice(open.indexOf(done), 1);
+      latches.release(done);
+    } else {
+      const [first, stride] = [random.below(600), 1 + random.below(2)];
+      const wanted = Array.from({ length: random.below(2) === 0 ? 2 : 70 }, (_, i) => keyOf(first + i * stride));
+      open.push(latches.acquire(random.below(8) === 0 ? wanted.reverse() : wanted));
+    }
+    const taken = new Set<Key>();
+    for (const ticket of open) {
+      assert.equal(ticket.isHeld, !ticket.keys.some((key) => taken.has(key)));
+      for (const key of ticket.keys) taken.add(key);
+    }
+    for (let n = step % 7; n < 750; n += 7) assert.equal(latches.isFree(keyOf(n)), !taken.has(keyOf(n)));
+  }
+});
+
+test('a watcher of one of many keys hears of their end', async () => {
+  const latches = new Latches();
+  const many = latches.acquire(Array.from({ length: 100 }, (_, i) => String(1000 + i) as Key));
+  const released = latches.whenReleased('1050' as Key);
+  latches.release(many);
+  await released;
+  assert.ok(latches.isFree('1050' as Key) && latches.isFree('1051' as Key));
 });

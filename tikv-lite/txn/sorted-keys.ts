@@ -1,0 +1,26 @@
+/** Keys in ascending order, as a set. */
+
+import type { Key } from '../../base/index.ts';
+
+/** Each key above the one before. */
+export function isAscending(keys: readonly Key[]): boolean {
+  for (let i = 1; i < keys.length; i++) if (keys[i]! <= keys[i - 1]!) return false;
+  return true;
+}
+
+/** Of the first key at or behind `key`. */
+export function placeOf(keys: readonly Key[], key: Key): number {
+  let from = 0;
+  let to = keys.length;
+  while (from < to) {
+    const middle = (from + to) >> 1;
+    if (keys[middle]! < key) from = middle + 1;
+    else to = middle;
+  }
+  return from;
+}
+
+/** Of keys that are not none. Most that are asked for lie before or behind all of them. */
+export function hasKey(keys: readonly Key[], key: Key): boolean {
+  return key >= keys[0]! && key <= keys[keys.length - 1]! && keys[placeOf(keys, key)] === key;
+}
