@@ -94,7 +94,8 @@ export class ByteArena {
 
   #find(address: number): { readonly block: Block; readonly at: number } {
     const index = Math.floor(address / MAX_BLOCK_BYTES);
-    return { block: this.#blocks[index]!, at: address - index * MAX_BLOCK_BYTES };
+    // An integer to V8, or all objects of this shape are slow.
+    return { block: this.#blocks[index]!, at: (address - index * MAX_BLOCK_BYTES) | 0 };
   }
 
   #spillOldest(): void {

@@ -218,7 +218,7 @@ export class Membuffer {
   /** All writes in key order, while there are few. */
   forEach(visit: (key: Key, write: BufferedWrite) => void): void {
     if (this.#tree !== undefined) this.#tree.forEachPair(visit);
-    else for (const key of [...this.#writes.keys()].sort()) visit(key, this.#writes.get(key) as BufferedWrite);
+    else for (const key of inOrder(this.#writes.keys())) visit(key, this.#writes.get(key) as BufferedWrite);
   }
 
   /** The writes of a range as they are now; later ones do not show. */
@@ -254,6 +254,18 @@ export class Membuffer {
     for (const [key, write] of this.#writes) tree.set(key, write);
     return tree;
   }
+}
+
+/** Rows mostly come in order, with their entries of indexes between them: only these are compared with each other. */
+function inOrder(keys: Iterable<Key>): readonly Key[] {
+  const rising: Key[] = [];
+  const others: Key[] = [];
+  let last = '' as Key;
+  for (const key of keys) {
+    if (key < last) others.push(key);
+    else rising.push((last = key));
+  }
+  return others.length === 0 ? rising : others.concat(rising).sort();
 }
 
 function* ascending(tree: KeyTree<BufferedWrite>, range: KeyRange): Generator<readonly [Key, BufferedWrite]> {

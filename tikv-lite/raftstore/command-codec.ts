@@ -29,7 +29,7 @@ const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
 const OPERATION_PUT = 1;
 /** From here on the native copy wins over the loop. */
-const NATIVE_COPY_LENGTH = 48;
+const NATIVE_COPY_LENGTH = 18;
 
 function putVarint(buffer: Buffer, at: number, value: number): number {
   let offset = at;
@@ -45,7 +45,7 @@ function putVarint(buffer: Buffer, at: number, value: number): number {
 function putKey(buffer: Buffer, at: number, key: Key): number {
   const { length } = key;
   const start = putVarint(buffer, at, length);
-  if (length >= NATIVE_COPY_LENGTH) return start + buffer.write(key, start, 'latin1');
+  if (length >= NATIVE_COPY_LENGTH) return start + buffer.write(key, start, length, 'latin1');
   for (let i = 0; i < length; i++) buffer[start + i] = key.charCodeAt(i);
   return start + length;
 }

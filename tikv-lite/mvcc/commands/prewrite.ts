@@ -103,7 +103,7 @@ class Prewrite {
 
   keysLookedAt(): readonly Key[] {
     this.#lookForNothing();
-    return this.#request.mutations.flatMap(({ key }) => (this.#isNew(key) ? [] : [key]));
+    return this.#request.mutations.map(({ key }) => key).filter((key) => !this.#isNew(key));
   }
 
   run(): PrewriteResult {
