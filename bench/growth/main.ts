@@ -3,7 +3,7 @@
  *                          [--peer mysql://root@host:port]`
  *
  * What ten times the rows cost: loading, scans, changes, a new index, and the start after kill -9, beside a real MySQL. CPU
- * time is that of the server with its threads and helpers; memory is the most that was resident during the step.
+ * time is that of the server with its threads and helpers, until it is at rest again; memory is the most that was resident during the step.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -14,6 +14,7 @@ import { type Connection, createConnection } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../../test/support/server-process.ts';
 import { cpuMicros, peakMb, resetPeak } from '../oltp/cpu-time.ts';
 import { closePeer, openPeer, type Peer } from '../oltp/peer.ts';
+import { untilAtRest } from '../oltp/rest.ts';
 import type { Target } from '../oltp/sysbench.ts';
 import { STEPS, type Step } from './steps.ts';
 
@@ -21,7 +22,9 @@ const RESTART = 'kill -9, start';
 const DATABASE = 'bench_growth';
 
 interface Cost {
+  /** Until the answer, and from there until the server is at rest. */
   readonly seconds: number;
+  readonly laterSeconds: number;
   readonly cpuSeconds: number | undefined;
   readonly peakMb: number | undefined;
 }
@@ -43,9 +46,11 @@ async function costOf(target: Target, work: () => Promise<unknown>): Promise<Cos
   const startedAt = performance.now();
   await work();
   const seconds = (performance.now() - startedAt) / 1000;
+  const laterSeconds = await untilAtRest(target.pid);
   const after = cpuMicros(target.pid);
   return {
     seconds,
+    laterSeconds,
     cpuSeconds: after === undefined ? undefined : (after - before) / 1e6,
     peakMb: peakMb(target.pid),
   };
@@ -71,16 +76,17 @@ async function startCost(start: () => Promise<Target>): Promise<{ readonly targe
   await connection.query('SELECT * FROM growth LIMIT 1');
   const seconds = (performance.now() - startedAt) / 1000;
   connection.destroy();
+  const laterSeconds = await untilAtRest(target.pid);
   const cpu = cpuMicros(target.pid);
   const cpuSeconds = cpu === undefined ? undefined : cpu / 1e6;
-  return { target, cost: { seconds, cpuSeconds, peakMb: peakMb(target.pid) } };
+  return { target, cost: { seconds, laterSeconds, cpuSeconds, peakMb: peakMb(target.pid) } };
 }
 
 function describe(cost: Cost | undefined): string {
-  if (cost === undefined) return '–'.padEnd(36);
+  if (cost === undefined) return '–'.padEnd(46);
   const cpu = cost.cpuSeconds === undefined ? '' : `, CPU ${cost.cpuSeconds.toFixed(2)} s`;
   const memory = cost.peakMb === undefined ? '' : `, ${cost.peakMb.toFixed(0)} MB`;
-  return `${cost.seconds.toFixed(2)} s${cpu}${memory}`.padEnd(36);
+  return `${cost.seconds.toFixed(2)} + ${cost.laterSeconds.toFixed(1)} s${cpu}${memory}`.padEnd(46);
 }
 
 function print({ rows, step, shoal, peer }: Line): void {

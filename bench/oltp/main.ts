@@ -12,6 +12,7 @@ import { parseArgs } from 'node:util';
 import { startServer } from '../../test/support/server-process.ts';
 import { cpuMicros, residentMb } from './cpu-time.ts';
 import { closePeer, openPeer } from './peer.ts';
+import { untilAtRest } from './rest.ts';
 import { type Load, prepare, reset, run, type Target } from './sysbench.ts';
 
 /** In this order: those that read find all rows, the last one removes them. */
@@ -36,7 +37,7 @@ interface Measured {
   /** Of rows, where rows are loaded. */
   readonly transactionsPerSecond: number;
   readonly ignoredErrors: number;
-  /** Server CPU microseconds per transaction. */
+  /** Server CPU microseconds per transaction, with what it left to the background. */
   readonly cpuMicros: number | undefined;
   /** Cores that the server kept busy. */
   readonly cores: number | undefined;
@@ -63,13 +64,15 @@ async function measured(
 ): Promise<Measured> {
   const before = cpuMicros(target.pid);
   const { count, seconds, ignoredErrors } = await work();
+  const atEnd = cpuMicros(target.pid);
+  await untilAtRest(target.pid);
   const after = cpuMicros(target.pid);
   const used = before === undefined || after === undefined ? undefined : after - before;
   return {
     transactionsPerSecond: count / seconds,
     ignoredErrors,
     cpuMicros: used === undefined ? undefined : used / Math.max(1, count),
-    cores: used === undefined ? undefined : used / 1e6 / seconds,
+    cores: before === undefined || atEnd === undefined ? undefined : (atEnd - before) / 1e6 / seconds,
   };
 }
 

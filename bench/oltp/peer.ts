@@ -28,8 +28,8 @@ async function restart(): Promise<Target> {
   if (pid !== undefined) process.kill(pid, 'SIGKILL');
   // A large process takes a while to go.
   while (listenerOn(PORT) !== undefined) await delay(10);
-  // The starter takes the socket of a server for a sign that it runs.
-  await rm(join(DIRECTORY, `data-${PORT}`, 's.sock'), { force: true });
+  // The starter takes the socket of a server for a sign that it runs, and MySQL its lock file.
+  for (const name of ['s.sock', 's.sock.lock']) await rm(join(DIRECTORY, `data-${PORT}`, name), { force: true });
   return start();
 }
 
