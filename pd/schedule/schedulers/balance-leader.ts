@@ -12,22 +12,80 @@ import { Scores } from '../scores.ts';
 const CANDIDATES = 64;
 /** A difference that is let be, as a share of what the fuller store has. */
 const TOLERANCE = 0.05;
+/** Searches in vain after which only stores are looked at that stand out from the middle. */
+const MAX_MISSES = 16;
 
 /** Transfers, one after the other; the next counts with those before, if they were taken. */
 export function* balanceLeader(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
-  const scores = new Scores(view, operators);
+  const search = new Search(view, operators);
   for (let hasFound = true; hasFound; ) {
     hasFound = false;
-    const sources = byLeaders(view, scores);
-    const least = sources.findLast((store) => mayLead(view, store))?.store.storeId;
-    if (least === undefined) return;
-    for (const { store } of sources) {
-      if (isEven(scores.leaders(store.storeId), scores.leaders(least))) break;
-      const plan = transferFrom(view, store.storeId, scores, operators);
-      if (plan === undefined) continue;
+    for (const plan of search.round()) {
       hasFound = true;
       yield plan;
     }
+  }
+}
+
+class Search {
+  readonly #view: ClusterView;
+  readonly #operators: OperatorController;
+  readonly #scores: Scores;
+  /** Stores at which nothing was found. */
+  readonly #missed = new Set<StoreId>();
+
+  constructor(view: ClusterView, operators: OperatorController) {
+    this.#view = view;
+    this.#operators = operators;
+    this.#scores = new Scores(view, operators);
+  }
+
+  /**
+   * One transfer for each store that has too many. Beside a store that has just joined, that is all others, of which few share a
+   * region with it: then its own regions are looked at.
+   */
+  *round(): Generator<OperatorPlan> {
+    const stores = byLeaders(this.#view, this.#scores);
+    const able = stores.filter((store) => mayLead(this.#view, store)).map(({ store }) => store.storeId);
+    const [middle, least] = [able[able.length >> 1], able.at(-1)];
+    if (middle === undefined || least === undefined) return;
+    const { regions } = this.#view;
+    for (const { store } of stores) {
+      const from = store.storeId;
+      if (this.#areEven(from, this.#missed.size < MAX_MISSES ? least : middle)) break;
+      yield* this.#firstAt(from, () => regions.leadersInTurn(from, CANDIDATES));
+    }
+    if (this.#missed.size < MAX_MISSES) return;
+    for (const to of able.reverse()) {
+      if (this.#areEven(middle, to)) break;
+      yield* this.#firstAt(to, () => regions.peersInTurn(to, CANDIDATES));
+    }
+  }
+
+  #areEven(more: StoreId, fewer: StoreId): boolean {
+    return isEven(this.#scores.leaders(more), this.#scores.leaders(fewer));
+  }
+
+  *#firstAt(storeId: StoreId, candidates: () => Iterable<RegionInfo>): Generator<OperatorPlan> {
+    if (this.#missed.has(storeId)) return;
+    for (const info of candidates()) {
+      const plan = this.#transferOf(info);
+      if (plan === undefined) continue;
+      yield plan;
+      return;
+    }
+    this.#missed.add(storeId);
+  }
+
+  #transferOf(info: RegionInfo): OperatorPlan | undefined {
+    const view = this.#view;
+    const { regionId } = info.region;
+    const from = info.leader?.storeId;
+    if (from === undefined || !info.isHeard || this.#operators.has(regionId) || isYoung(view, regionId))
+      return undefined;
+    const to = bestFollower(view, info, this.#scores);
+    if (to === undefined || this.#areEven(from, to) || addsHeat(view, regionId, { from, to })) return undefined;
+    return { regionId, kind: 'leader', description: 'balance-leader', steps: [{ kind: 'transfer-leader', to }] };
   }
 }
 
@@ -41,25 +99,6 @@ function byLeaders({ stores }: ClusterView, scores: Scores): readonly StoreView[
 
 function isEven(more: number, fewer: number): boolean {
   return more - fewer < Math.max(2, more * TOLERANCE);
-}
-
-function transferFrom(
-  view: ClusterView,
-  from: StoreId,
-  scores: Scores,
-  operators: OperatorController,
-): OperatorPlan | undefined {
-  const mine = scores.leaders(from);
-  for (const info of view.regions.leadersInTurn(from, CANDIDATES)) {
-    const { regionId } = info.region;
-    if (!info.isHeard || operators.has(regionId) || isYoung(view, regionId)) continue;
-    const to = bestFollower(view, info, scores);
-    if (to === undefined || isEven(mine, scores.leaders(to))) continue;
-    if (addsHeat(view, regionId, { from, to })) continue;
-    const steps = [{ kind: 'transfer-leader', to } as const];
-    return { regionId, kind: 'leader', description: 'balance-leader', steps };
-  }
-  return undefined;
 }
 
 /** Of the stores whose replicas could take over at once the one that leads least. */
