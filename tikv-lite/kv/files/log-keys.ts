@@ -83,7 +83,9 @@ export class LogKeys {
       const write = order[i]!;
       // Of one key the newest write comes last.
       if (i + 1 < count && this.#isSameKey(write, order[i + 1]!)) continue;
-      places.set(this.#places.subarray(PLACES * write, PLACES * (write + 1)), PLACES * kept++);
+      for (let place = 0; place < PLACES; place++)
+        places[PLACES * kept + place] = this.#places[PLACES * write + place]!;
+      kept++;
     }
     this.#places = places;
     this.#count = kept;
@@ -93,7 +95,8 @@ export class LogKeys {
   #orderOf(heads: Float64Array): number[] {
     heads.sort();
     const order: number[] = new Array(heads.length);
-    for (let i = 0; i < heads.length; i++) order[i] = heads[i]! % NUMBER_RANGE;
+    for (let i = 0; i < heads.length; i++)
+      order[i] = (heads[i]! - Math.floor(heads[i]! / NUMBER_RANGE) * NUMBER_RANGE) | 0;
     for (let from = 0; from < order.length; ) {
       const head = Math.floor(heads[from]! / NUMBER_RANGE);
       let to = from + 1;

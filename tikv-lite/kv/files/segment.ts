@@ -5,16 +5,15 @@
 
 import { type Entries, PLACES } from './entries.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
-import { UNCOMPRESS_SLACK, viewOf } from './uncompress.ts';
+import { copyWords, UNCOMPRESS_SLACK, viewOf } from './uncompress.ts';
 
 /** Behind each key of a table: the number of the write, and whether it was a deletion. */
 export const KEY_SUFFIX_BYTES = 8;
 const PUT = 1;
 /** Longer runs are worth a native call. */
-const LONG_RUN = 256;
+const LONG_RUN = 160;
 const FIRST_BYTES = 512 << 10;
 const FIRST_ENTRIES = 4096;
-const FIRST_KEY_BYTES = 256;
 
 export class Segment implements Entries {
   readonly bytes: Buffer;
@@ -65,56 +64,36 @@ export class SegmentBuilder {
   #count = 0;
   /** Where the block is being read. */
   #at = 0;
-  /** The last key, with its suffix. */
-  #key = new Uint8Array(FIRST_KEY_BYTES);
-  #keyLength = 0;
 
   /** Adds the entries of one block, which lie in `source` from `start` to `end`; there are some bytes behind them. */
   add(source: Uint8Array, view: DataView, start: number, end: number): void {
     this.#at = start;
-    this.#keyLength = 0;
+    // A key begins like the one before, whose suffix may belong to what they share.
+    let before = 0;
+    let beforeLength = 0;
     while (this.#at < end) {
       const shared = this.#number(source);
       const own = this.#number(source);
-      const valueLength = this.#number(source);
-      const ownAt = this.#at;
-      const valueAt = ownAt + own;
-      this.#at = valueAt + valueLength;
+      const rest = own + this.#number(source);
+      const restAt = this.#at;
+      this.#at += rest;
       if (this.#at > end) throw new RangeError('an entry beyond its block');
-      this.#readKey(source, ownAt, shared, own);
-      this.#addEntry(source, view, valueAt, valueLength);
+      if (shared > beforeLength || shared + own < KEY_SUFFIX_BYTES) throw new RangeError('a key without a beginning');
+      this.#reserve(shared + rest + UNCOMPRESS_SLACK);
+      const keyStart = this.#filled;
+      copyWords(this.#view, before, this.#view, keyStart, shared);
+      if (rest > LONG_RUN) this.#bytes.set(source.subarray(restAt, restAt + rest), keyStart + shared);
+      else copyWords(view, restAt, this.#view, keyStart + shared, rest);
+      before = keyStart;
+      beforeLength = shared + own;
+      this.#addEntry(keyStart, keyStart + beforeLength, keyStart + shared + rest);
     }
   }
 
-  /** A key begins like the one before, whose suffix may belong to what they share. */
-  #readKey(source: Uint8Array, ownAt: number, shared: number, own: number): void {
-    const length = shared + own;
-    if (shared > this.#keyLength || length < KEY_SUFFIX_BYTES) throw new RangeError('a key without a beginning');
-    if (length > this.#key.length) {
-      const longer = new Uint8Array(2 * length);
-      longer.set(this.#key);
-      this.#key = longer;
-    }
-    const key = this.#key;
-    for (let i = 0; i < own; i++) key[shared + i] = source[ownAt + i]!;
-    this.#keyLength = length;
-  }
-
-  #addEntry(source: Uint8Array, view: DataView, valueAt: number, valueLength: number): void {
-    const key = this.#key;
-    const keyLength = this.#keyLength - KEY_SUFFIX_BYTES;
-    const keyStart = this.#filled;
-    const keyEnd = keyStart + keyLength;
-    this.#reserve(keyLength + valueLength + UNCOMPRESS_SLACK);
-    const bytes = this.#bytes;
-    for (let i = 0; i < keyLength; i++) bytes[keyStart + i] = key[i]!;
+  #addEntry(keyStart: number, valueStart: number, end: number): void {
+    const keyEnd = valueStart - KEY_SUFFIX_BYTES;
     if (this.#isLast(keyStart, keyEnd)) return;
-    if (valueLength > LONG_RUN) bytes.set(source.subarray(valueAt, valueAt + valueLength), keyEnd);
-    else {
-      const target = this.#view;
-      for (let i = 0; i < valueLength; i += 4) target.setInt32(keyEnd + i, view.getInt32(valueAt + i, true), true);
-    }
-    this.#filled = keyEnd + valueLength;
+    this.#filled = end;
     let at = PLACES * this.#count++;
     if (at === this.#places.length) {
       const more = new Int32Array(2 * at);
@@ -124,8 +103,8 @@ export class SegmentBuilder {
     const places = this.#places;
     places[at++] = keyStart;
     places[at++] = keyEnd;
-    places[at++] = key[keyLength] === PUT ? keyEnd : -1;
-    places[at] = this.#filled;
+    places[at++] = this.#bytes[keyEnd] === PUT ? valueStart : -1;
+    places[at] = end;
   }
 
   /** An older word on the same key does not count. */
@@ -150,7 +129,7 @@ export class SegmentBuilder {
   #reserve(length: number): void {
     if (this.#filled + length <= this.#bytes.length) return;
     const larger = Buffer.allocUnsafeSlow(Math.max(2 * this.#bytes.length, this.#filled + length));
-    larger.set(this.#bytes.subarray(0, this.#filled));
+    larger.set(this.#bytes);
     this.#bytes = larger;
     this.#view = viewOf(larger);
   }

@@ -15,6 +15,14 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
+/** Eight bytes a step, in two words: up to seven behind the end are read and written, too. */
+export function copyWords(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  for (let i = 0; i < length; i += 8) {
+    target.setInt32(to + i, source.getInt32(from + i, true), true);
+    target.setInt32(to + i + 4, source.getInt32(from + i + 4, true), true);
+  }
+}
+
 /** What `source` from `start` to `end` takes when it is uncompressed. Throws RangeError when that cannot be. */
 export function uncompressedLength(source: Uint8Array, start: number, end: number): number {
   let length = 0;
@@ -29,7 +37,7 @@ export function uncompressedLength(source: Uint8Array, start: number, end: numbe
 }
 
 /**
- * Writes `source` from `start` to `end` into `target` at `at`, four bytes a step. The target has room for the length and
+ * Writes `source` from `start` to `end` into `target` at `at`. The target has room for the length and
  * UNCOMPRESS_SLACK more. Throws RangeError when the source is damaged.
  */
 export function uncompress(
@@ -57,11 +65,9 @@ export function uncompress(
       }
       length++;
       if (from + length > end || filled + length > last) throw new RangeError('a run beyond the end');
-      if (length > LONG_RUN || from + length + 4 > source.length) {
+      if (length > LONG_RUN || from + length + UNCOMPRESS_SLACK > source.length) {
         target.set(source.subarray(from, from + length), filled);
-      } else {
-        for (let i = 0; i < length; i += 4) targetView.setInt32(filled + i, sourceView.getInt32(from + i, true), true);
-      }
+      } else copyWords(sourceView, from, targetView, filled, length);
       from += length;
       filled += length;
       continue;
@@ -81,9 +87,8 @@ export function uncompress(
     }
     const copied = filled - back;
     if (back === 0 || copied < at || filled + length > last) throw new RangeError('a copy of nothing');
-    if (back >= 4) {
-      for (let i = 0; i < length; i += 4) targetView.setInt32(filled + i, targetView.getInt32(copied + i, true), true);
-    } else for (let i = 0; i < length; i++) target[filled + i] = target[copied + i]!;
+    if (back >= 4) copyWords(targetView, copied, targetView, filled, length);
+    else for (let i = 0; i < length; i++) target[filled + i] = target[copied + i]!;
     filled += length;
   }
   if (filled !== last) throw new RangeError('another length than it says');
