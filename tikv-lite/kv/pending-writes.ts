@@ -1,10 +1,11 @@
 /**
  * The overlay: writes that were accepted but did not reach the disk part yet, one value per key. Point lookups are one
  * hash probe. Ordered views are made when a scan asks: from scratch while there are few keys, through a tree kept from
- * the first such scan on when there are many.
+ * the first such scan on when there are many, and some of them may lie in its range.
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
+import { KeySpans } from './key-spans.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { WriteOperation } from './kv-engine.ts';
 
@@ -23,6 +24,8 @@ const SMALL_KEY_COUNT = 512;
 export class PendingWrites {
   readonly #values = new Map<Key, Uint8Array>();
   #tree: KeyTree<Uint8Array> | undefined;
+  /** From the first scan of many keys on. */
+  #spans: KeySpans | undefined;
   #sizeBytes = 0;
 
   get sizeBytes(): number {
@@ -58,6 +61,7 @@ export class PendingWrites {
       this.#values.delete(key);
     }
     this.#tree = undefined;
+    this.#spans = undefined;
   }
 
   entries(): IterableIterator<[Key, Uint8Array]> {
@@ -75,8 +79,10 @@ export class PendingWrites {
    * a merged page of that many pairs needs no more.
    */
   collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
-    if (this.#tree !== undefined || this.#values.size > SMALL_KEY_COUNT) {
-      return this.#collectFromTree(range, putLimit, reverse);
+    if (this.#tree !== undefined) return this.#collectFromTree(range, putLimit, reverse);
+    if (this.#values.size > SMALL_KEY_COUNT) {
+      this.#spans ??= new KeySpans(this.#values.keys());
+      return this.#spans.meets(range) ? this.#collectFromTree(range, putLimit, reverse) : [];
     }
     const found: PendingPair[] = [];
     for (const [key, value] of this.#values) if (rangeContains(range, key)) found.push({ key, value });
@@ -108,7 +114,8 @@ export class PendingWrites {
     const before = this.#values.get(key);
     this.#sizeBytes += before === undefined ? sizeOf(key, value) : value.byteLength - before.byteLength;
     this.#values.set(key, value);
-    this.#tree?.set(key, value);
+    if (this.#tree !== undefined) this.#tree.set(key, value);
+    else this.#spans?.add(key);
   }
 }
 
