@@ -28,6 +28,7 @@ import {
   valueBytesOf,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
+import { isIndexKey } from './index-keys.ts';
 import type { PrewrittenKeys } from './prewritten-versions.ts';
 
 const DATA = DATA_FAMILY.charCodeAt(0);
@@ -50,7 +51,10 @@ function isNews(record: Uint8Array): boolean {
   return isVersion(record) && (commitHighOf(record) !== 0 || commitLowOf(record) !== 0);
 }
 
-export function committedVersions(operations: readonly WriteOperation[]): readonly FoundChange[] {
+export function committedVersions(
+  operations: readonly WriteOperation[],
+  withoutIndexes = false,
+): readonly FoundChange[] {
   const found: FoundChange[] = [];
   let last: Uint8Array | undefined;
   let startTs: Ts | undefined;
@@ -59,6 +63,7 @@ export function committedVersions(operations: readonly WriteOperation[]): readon
     const operation = operations[i] as WriteOperation;
     if (operation.kind !== 'put') continue;
     const family = operation.key.charCodeAt(0);
+    if (withoutIndexes && family === DATA && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
     const record = operation.value;
     if (family === DATA ? !isNews(record) : !isBehindNewest(operation, operations[i + 1])) continue;
     const before = family === DATA ? operations[i - 1] : undefined;
@@ -112,5 +117,10 @@ export class AppliedWrite {
       this.#operations = undefined;
     }
     return this.#changes;
+  }
+
+  /** At least those that are no entries of indexes. */
+  get changesOfRows(): readonly FoundChange[] {
+    return this.#changes ?? committedVersions(this.#operations ?? [], true);
   }
 }

@@ -7,6 +7,8 @@ const INDEX = 'i'.charCodeAt(0);
 /** Behind the letter and a number of 8 bytes. */
 const SEPARATOR_AT = 9;
 
-export function isIndexKey(key: Key): boolean {
-  return key.charCodeAt(0) === TABLE && key.charCodeAt(SEPARATOR_AT + 1) === INDEX && key[SEPARATOR_AT] === '_';
+/** `start`: where the user's key begins. */
+export function isIndexKey(key: Key, start = 0): boolean {
+  const at = start + SEPARATOR_AT;
+  return key.length > at + 1 && key.charCodeAt(start) === TABLE && key.charCodeAt(at + 1) === INDEX && key[at] === '_';
 }

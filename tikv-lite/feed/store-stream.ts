@@ -301,12 +301,13 @@ export class StoreStream implements FeedStream {
         events.push({ kind: 'changes', requestId, changes });
         current = registration;
       }
-      for (const change of write.changes) {
+      const found = registration.request.withoutIndexes ? write.changesOfRows : write.changes;
+      for (const change of found) {
         if (!registration.wants(change, false) || registration.large?.hasTold(change) === true) continue;
         changes.push(change);
         if (change.needsOldValue) unread.push(change);
       }
-      count += write.changes.length;
+      count += Math.max(1, found.length);
       bytes += write.sizeBytes;
     }
     this.#waiting = this.#waiting.slice(at);

@@ -79,12 +79,12 @@ export class MvccReader {
     return { ...lock, value: decodeLock(record).value };
   }
 
-  /** The `d` record. */
-  newest(key: Key): Uint8Array | undefined {
+  /** The `d` record. `isUnread`: it is replaced without anybody having asked for it, as entries of indexes are. */
+  newest(key: Key, isUnread = false): Uint8Array | undefined {
     const { newest } = this.#memo;
     if (newest?.has(key)) return newest.get(key);
     const kv = this.#kv;
-    return kv.peek === undefined ? kv.get(dataKey(key)) : kv.peek(dataKey(key), this.#hasManyKeys);
+    return kv.peek === undefined ? kv.get(dataKey(key)) : kv.peek(dataKey(key), isUnread || this.#hasManyKeys);
   }
 
   status(key: Key, startTs: Ts): TransactionStatus | undefined {

@@ -402,7 +402,7 @@ class Prewrite {
       const outcome = checked[i]!;
       if (outcome.kind !== 'write') continue;
       const { key, op, value, order } = mutations[i]!;
-      const newest = outcome.newest === 'unread' ? this.#reader.newest(key) : outcome.newest;
+      const newest = outcome.newest === 'unread' ? this.#reader.newest(key, outcome.own === undefined) : outcome.newest;
       const isUnguarded = this.#isPessimistic && outcome.own === undefined && newest !== undefined;
       if (isUnguarded && commitTsOf(newest) >= commitTs) return undefined;
       if (op === 'lock') changes.putLockCommit(key, newest, startTs, commitTs);
