@@ -7,12 +7,10 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { IndexCodec } from './index-codec.ts';
 import { decodeHandle, handleLayoutOf, RowDecoder } from './row-decoder.ts';
-import { decodeIntHandle, type Handle, handleOfRecordKey } from './table-keys.ts';
+import { decodeIntHandle, handleOfRecordKey } from './table-keys.ts';
 
 /** Appends one row to `vectors`, one array per wanted column. */
 export type RowAppender = (vectors: readonly Datum[][], key: Key, value: Uint8Array, zone: TimeZone) => void;
-
-const NO_HANDLE: Handle = '';
 
 /** Decodes records. `offsets` are table columns; −1 is the hidden row id. */
 export function recordAppender(table: TableInfo, offsets: readonly number[]): RowAppender {
@@ -20,10 +18,7 @@ export function recordAppender(table: TableInfo, offsets: readonly number[]): Ro
   const columns = offsets.filter((offset) => offset >= 0).map((offset) => table.columns[offset] as ColumnInfo);
   const decoder = new RowDecoder(table, columns);
   if (offsets.length === 0) return () => undefined;
-  if (rowIdAt < 0) {
-    if (!decoder.readsHandle) return (vectors, _key, value, zone) => decoder.appendTo(vectors, NO_HANDLE, value, zone);
-    return (vectors, key, value, zone) => decoder.appendTo(vectors, handleOfRecordKey(key), value, zone);
-  }
+  if (rowIdAt < 0) return (vectors, key, value, zone) => decoder.appendRecord(vectors, key, value, zone);
   return (vectors, key, value, zone) => {
     const handle = handleOfRecordKey(key);
     (vectors[rowIdAt] as Datum[]).push(decodeIntHandle(handle));

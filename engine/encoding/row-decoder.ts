@@ -5,7 +5,7 @@
  * column's origin default (the row is older than the column).
  */
 
-import { AssertionError, assert } from '../../base/index.ts';
+import { AssertionError, assert, type Key } from '../../base/index.ts';
 import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, TableInfo } from '../schema/schema.ts';
 import { DateTime } from '../types/date-time.ts';
@@ -31,7 +31,7 @@ import {
   ROW_VERSION,
   type ValueLayout,
 } from './row-format.ts';
-import { decodeIntHandle, HANDLE_START, type Handle } from './table-keys.ts';
+import { decodeIntHandle, HANDLE_START, type Handle, handleOfRecordKey } from './table-keys.ts';
 import { timestampFromUtc } from './time-zone-shift.ts';
 
 const TWO_32 = 0x1_0000_0000;
@@ -111,11 +111,6 @@ export class RowDecoder {
     this.#hints = columns.map(() => 0);
   }
 
-  /** Whether a wanted column lies in the handle; else any handle will do. */
-  get readsHandle(): boolean {
-    return this.#anyInHandle;
-  }
-
   /** The wanted columns of one row. `zone` is the session's, for TIMESTAMP. */
   decode(handle: Handle, row: Uint8Array, zone: TimeZone): Datum[] {
     const values: Datum[] = new Array(this.#ids.length);
@@ -131,6 +126,22 @@ export class RowDecoder {
     const handleValues = this.#anyInHandle ? this.#readHandle(handle, zone) : undefined;
     for (let i = 0; i < vectors.length; i++) {
       (vectors[i] as Datum[]).push(this.#column(reader, i, handleValues, zone));
+    }
+  }
+
+  /** The same for a record with its key. */
+  appendRecord(vectors: readonly Datum[][], key: Key, row: Uint8Array, zone: TimeZone): void {
+    if (!this.#intHandle) {
+      this.appendTo(vectors, this.#anyInHandle ? handleOfRecordKey(key) : '', row, zone);
+      return;
+    }
+    const reader = openRow(row);
+    for (let i = 0; i < vectors.length; i++) {
+      const value =
+        (this.#handleParts[i] as number) < 0
+          ? this.#column(reader, i, undefined, zone)
+          : decodeIntHandle(key, this.#handleTypes[0]?.unsigned, HANDLE_START);
+      (vectors[i] as Datum[]).push(value);
     }
   }
 

@@ -62,8 +62,8 @@ export function encodeIntHandle(value: number | bigint): Handle {
   return encodeInt64(typeof value === 'bigint' ? BigInt.asIntN(64, value) : value);
 }
 
-export function decodeIntHandle(handle: Handle, unsigned = false): number | bigint {
-  const value = decodeInt64(handle);
+export function decodeIntHandle(handle: Handle, unsigned = false, at = 0): number | bigint {
+  const value = decodeInt64(handle, at);
   return unsigned && value < 0 ? BigInt.asUintN(64, BigInt(value)) : value;
 }
 
