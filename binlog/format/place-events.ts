@@ -15,7 +15,7 @@ export function placeEvents(events: Buffer, position: number): number {
     const length = events.readUInt32LE(at + LENGTH_AT);
     end += length;
     events.writeUInt32LE(end % POSITION_WRAP, at + POSITION_AT);
-    signEvent(events.subarray(at, at + length));
+    events.writeUInt32LE(checksumOf(events, at, at + length), at + length - CHECKSUM_BYTES);
     at += length;
   }
   return end;
@@ -26,9 +26,9 @@ export function signEvent(event: Buffer): void {
   event.writeUInt32LE(checksumOf(event), event.length - CHECKSUM_BYTES);
 }
 
-export function checksumOf(event: Buffer): number {
-  const covered = event.subarray(0, event.length - CHECKSUM_BYTES);
-  const isInUse = event[TYPE_AT] === EVENT.formatDescription && (event[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
+export function checksumOf(events: Buffer, start = 0, end = events.length): number {
+  const covered = events.subarray(start, end - CHECKSUM_BYTES);
+  const isInUse = covered[TYPE_AT] === EVENT.formatDescription && (covered[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
   if (!isInUse) return crc32(covered);
   const closed = Buffer.from(covered);
   closed[FLAGS_AT]! &= ~EVENT_FLAG.inUse;
