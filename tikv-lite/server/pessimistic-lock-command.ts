@@ -32,13 +32,13 @@ export async function lockPessimistically(
   }
   for (const { key, assertion } of request.mutations) {
     const command = {
-      ...commonOf(request),
       key: keyFromBytes(key),
       shouldNotExist: assertion === kvrpcpb.Assertion.NotExist,
       returnValues: request.returnValues,
       checkExistence: request.checkExistence,
       lockOnlyIfExists: request.lockOnlyIfExists,
       allowLockWithConflict,
+      ...commonOf(request),
     };
     const reply = await kv.handle(context, 'pessimisticLock', [command, waitMs]);
     if (reply.kind === 'failed') {
@@ -61,7 +61,7 @@ function takesAllOrNone(request: kvrpcpb.PessimisticLockRequest): boolean {
 
 function lockAllOf(request: kvrpcpb.PessimisticLockRequest): PessimisticLockAllRequest {
   const shouldNotExist = request.mutations[0]?.assertion === kvrpcpb.Assertion.NotExist;
-  return { ...commonOf(request), keys: request.mutations.map(({ key }) => keyFromBytes(key)), shouldNotExist };
+  return { keys: request.mutations.map(({ key }) => keyFromBytes(key)), shouldNotExist, ...commonOf(request) };
 }
 
 function commonOf(request: kvrpcpb.PessimisticLockRequest) {

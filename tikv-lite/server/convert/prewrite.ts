@@ -31,9 +31,9 @@ export function prewriteFromProto(request: kvrpcpb.PrewriteRequest): PrewriteReq
     const op = OP_WORDS.get(mutation.op);
     if (op === undefined) return `operation ${mutation.op} in a prewrite`;
     mutations.push({
-      ...mutationFromProto(op, mutation),
       action: ACTIONS[request.pessimisticActions[at] ?? 0],
       expectedForUpdateTs: expected.get(at),
+      ...mutationFromProto(op, mutation),
     });
   }
   return {
