@@ -20,9 +20,12 @@ import { balanceRegion } from './schedulers/balance-region.ts';
 import { evictLeader } from './schedulers/evict-leader.ts';
 import { scatter } from './schedulers/scatter.ts';
 import { SlowStores } from './slow-stores.ts';
+import { conditionOf } from './store-condition.ts';
 
 /** One scheduler may begin so many operators in one tick, or as many as there are stores. */
 const MIN_NEW_OPERATORS = 16;
+/** Regions of a store that is to be emptied, in one tick: more than its limit lets go. */
+const CHECKED_PER_STORE = 8;
 const MAX_RECENT_SPLITS = 100_000;
 const MIN_PAUSE_MS = 400;
 const MAX_PAUSE_MS = 5000;
@@ -164,9 +167,23 @@ export class Coordinator {
       if (info !== undefined) this.#check(info, view);
     }
     this.#suspects.clear();
+    if (regions.size > config.patrolBatch) this.#checkLeavingStores(view);
     const batch = regions.scan({ start: this.#cursor }, config.patrolBatch);
     for (const info of batch) this.#check(info, view);
     this.#cursor = batch.length < config.patrolBatch ? MIN_KEY : (batch.at(-1)?.region.range.end ?? MIN_KEY);
+  }
+
+  /** The patrol takes minutes to come by the regions of a store that is lost or being emptied. */
+  #checkLeavingStores(view: ClusterView): void {
+    const { config, regions } = view;
+    for (const store of view.stores.values()) {
+      const condition = conditionOf(store, config);
+      if (condition === 'up' || condition === 'disconnected') continue;
+      for (const info of regions.peersInTurn(store.store.storeId, CHECKED_PER_STORE)) {
+        if (this.operators.count('replica') >= config.replicaScheduleLimit) return;
+        this.#check(info, view);
+      }
+    }
   }
 
   #check(info: RegionInfo, view: ClusterView): void {

@@ -105,3 +105,13 @@ test('what waits for a lost store is given up, so that its region gets another r
   assert.ok(made.driver.isScheduling(region.regionId));
   assert.ok(await made.world.run(31_000, () => !made.driver.isScheduling(region.regionId)), 'not after ten minutes');
 });
+
+test('a store is emptied without waiting for the patrol to come by its regions', async () => {
+  const schedule = { ...swift, patrolBatch: 1, pausedSchedulers: ['balance-region', 'balance-leader'] as const };
+  const made = await SyntheticCluster.make(new SimulatedWorld(9), 4, schedule);
+  made.spread(600, (at) => [1, 2, at % 20 === 0 ? 4 : 3]);
+  await made.world.run(MINUTE_MS);
+  assert.equal(made.peersOn(4), 30);
+  await made.world.settle(made.driver.removeStore(4 as StoreId));
+  assert.ok(await made.world.run(MINUTE_MS, () => made.peersOn(4) === 0));
+});

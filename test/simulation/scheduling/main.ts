@@ -64,6 +64,7 @@ const schedule = {
   storeLimitPerMinute,
   leaderScheduleLimit: leaderLimit,
   hotRegionScheduleLimit: leaderLimit,
+  replicaScheduleLimit: Math.max(64, stores / 2),
   maxStoreDownMs: 10 * 60_000,
 };
 let fleet: Fleet | undefined;
