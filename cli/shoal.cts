@@ -16,6 +16,9 @@ if (!['store', 'pd'].includes(process.argv[2] ?? '')) {
 // everybody's slowest answers. Near the heap's limit it takes smaller steps all the same.
 if (process.argv[2] !== 'pd') process.getBuiltinModule('node:v8').setFlagsFromString('--heap-growing-percent=200');
 
+// After one large statement V8 would make the objects of all later ones among the old ones, where they keep alive what they refer to.
+process.getBuiltinModule('node:v8').setFlagsFromString('--no-allocation-site-pretenuring');
+
 process.env['UV_THREADPOOL_SIZE'] ??= '8';
 // What goes wrong is told by whoever asked, not by the library in passing.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
