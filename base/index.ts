@@ -90,6 +90,7 @@ export {
 export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
 export { type Counter, type Gauge, type Histogram, Metrics } from './metrics.ts';
 export { Opened } from './opened.ts';
+export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

@@ -3,6 +3,7 @@
  * runs only while somebody does.
  */
 
+import { PassingSet } from '../passing.ts';
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { Timers } from './env.ts';
 
@@ -16,7 +17,7 @@ interface Wait {
 
 export class InterruptibleWaits {
   readonly #timers: Timers;
-  readonly #waits = new Set<Wait>();
+  readonly #waits = new PassingSet<Wait>();
   #isLooking = false;
 
   constructor(timers: Timers) {

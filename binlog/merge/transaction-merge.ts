@@ -4,7 +4,7 @@
  * region holds up.
  */
 
-import type { TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
+import { PassingMap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isBinlogImage } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -38,7 +38,7 @@ export interface Gathering extends TransactionName {
 export class TransactionMerge {
   readonly #options: MergeOptions;
   readonly #queue = new TransactionQueue<Gathering>(compareTransactions);
-  readonly #open = new Map<Ts, Gathering>();
+  readonly #open = new PassingMap<Ts, Gathering>();
   readonly #runs: SortedRuns<GatheredChange>;
   /** Transactions on disk that changed a row more than once. */
   readonly #withImages = new Set<Ts>();

@@ -13,7 +13,7 @@
  * steps (F1's states) takes no lock: it waits until nobody is left who wrote under an older version.
  */
 
-import type { Clock, Timers } from '../../base/index.ts';
+import { type Clock, PassingMap, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Patience } from './server-locks.ts';
 
@@ -29,7 +29,7 @@ export type TableLockMode = 'read' | 'write';
 
 interface TableLock {
   /** With the schema versions under which they took the lock. */
-  readonly holders: Map<object, number>;
+  readonly holders: PassingMap<object, number>;
   exclusive: boolean;
   /** Of LOCK TABLES, by their names. */
   readonly locks: Map<string, TableLockMode>;
@@ -313,7 +313,7 @@ export class MetadataLocks {
   #lockOf(tableId: number): TableLock {
     let lock = this.#tables.get(tableId);
     if (lock === undefined) {
-      lock = { holders: new Map(), exclusive: false, locks: new Map(), waiting: [], heldBack: [] };
+      lock = { holders: new PassingMap(), exclusive: false, locks: new Map(), waiting: [], heldBack: [] };
       this.#tables.set(tableId, lock);
     }
     return lock;

@@ -3,14 +3,14 @@
  * that one of them may read is left alone.
  */
 
-import type { Ts } from '../../base/index.ts';
+import { PassingSet, type Ts } from '../../base/index.ts';
 
 interface Reading {
   readonly ts: Ts;
 }
 
 export class ActiveReads {
-  readonly #members = new Set<Reading>();
+  readonly #members = new PassingSet<Reading>();
 
   get size(): number {
     return this.#members.size;

@@ -8,7 +8,7 @@
  * wants one of them.
  */
 
-import { assert, type Key } from '../../base/index.ts';
+import { assert, type Key, PassingMap } from '../../base/index.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
 /** From here on keys that are in order stay together. */
@@ -40,7 +40,7 @@ export class LatchTicket {
 }
 
 export class Latches {
-  readonly #owners = new Map<Key, LatchTicket>();
+  readonly #owners = new PassingMap<Key, LatchTicket>();
   readonly #queues = new Map<Key, LatchTicket[]>();
   /** Readers that wait for a holder to finish; they claim nothing. */
   readonly #watchers = new Map<Key, (() => void)[]>();

@@ -7,7 +7,7 @@
  * large transactions are not here, but in `stored`.
  */
 
-import type { Key, KeyRange, Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, PassingMap, type Ts } from '../../base/index.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
 import type { Lock, LockInfo } from '../mvcc/lock.ts';
@@ -25,7 +25,7 @@ const MANY_KEYS = 32;
 export class LockTable implements LockView {
   readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
   readonly #guarded = new GuardedKeys();
-  readonly #pessimistic = new Map<Key, Lock>();
+  readonly #pessimistic = new PassingMap<Key, Lock>();
   readonly stored: StoredLocks;
 
   constructor(stored = new StoredLocks()) {
@@ -153,7 +153,7 @@ export class LockTable implements LockView {
   }
 
   pessimisticEntries(): IterableIterator<readonly [Key, Lock]> {
-    return this.#pessimistic.entries();
+    return this.#pessimistic[Symbol.iterator]();
   }
 
   /** Drops everything outside `range`; answers the pessimistic locks that were there. */

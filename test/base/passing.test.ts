@@ -1,0 +1,21 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { PassingMap, PassingSet, SeededRandom } from '../../base/index.ts';
+
+test('entries and their order outlive any number of renewals', () => {
+  const random = new SeededRandom(1);
+  const [map, set, model] = [new PassingMap<number, number>(), new PassingSet<number>(), new Map<number, number>()];
+  for (let step = 0; step < 3000; step++) {
+    const key = random.below(40);
+    if (random.below(2) === 0) {
+      model.set(key, step);
+      map.set(key, step);
+      set.add(key);
+    } else {
+      const was = model.delete(key);
+      assert.deepEqual([map.delete(key), set.delete(key)], [was, was]);
+    }
+    assert.deepEqual([...map], [...model]);
+    assert.deepEqual([...set], [...model.keys()]);
+  }
+});
