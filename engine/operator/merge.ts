@@ -223,7 +223,13 @@ class Cursor {
   load(): ValueOrPromise<boolean> {
     const run = this.#run;
     const number = this.#nextBlock++;
-    if (run.kind === 'memory') return this.#accept(number === 0 ? run.rows : NO_ROWS);
+    if (run.kind === 'memory') {
+      // Piece by piece, or the heads of all rows of all runs would be made in one step.
+      const [start, { length }] = [number * MAX_BATCH_ROWS, run.rows];
+      return this.#accept(
+        start < length ? sliceBatch(run.rows, start, Math.min(start + MAX_BATCH_ROWS, length)) : NO_ROWS,
+      );
+    }
     const block = run.blocks[number];
     if (block === undefined || this.#options.file === undefined) return this.#accept(NO_ROWS);
     return chain(this.#options.file.read(block, this.#options.types), (batch) => this.#accept(batch));

@@ -19,6 +19,9 @@ import { BLOCK_BYTES, type Block, SpillFile } from './spill-file.ts';
 const MAX_FAN_IN = 64;
 const MAX_MERGED_BYTES = MAX_FAN_IN * BLOCK_BYTES;
 
+/** Of a run whose rows may have to be compared one by one: some milliseconds. */
+const MAX_COMPARED_ROWS = 16_384;
+
 /** Batches of long values are taken in pieces of this size. */
 const MAX_ADDED_BYTES = 4 * 1024 * 1024;
 
@@ -84,7 +87,8 @@ export class SortedRows {
   #keep(batch: Batch, bytes: number): void {
     this.#context.memory.consume(bytes);
     this.#charged += bytes;
-    if (this.#store.length + batch.length > MAX_SORTED_ROWS) this.#closeRun();
+    const most = this.#keyed.order.isExact ? MAX_SORTED_ROWS : MAX_COMPARED_ROWS;
+    if (this.#store.length + batch.length > most) this.#closeRun();
     this.#store.append(batch);
   }
 
