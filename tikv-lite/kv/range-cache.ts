@@ -58,6 +58,9 @@ const MAX_HITS = 3;
 /** One of so many new nodes enters the tree, and one that so many steps lead to. */
 const INDEXED_SHARE = 2;
 const MAX_STEPS = 6;
+/** Nodes that get another chance in one step; the cache goes so far beyond its quota until the next ones have had theirs. */
+const MAX_SPARED = 256;
+const OVERDRAFT = 1.05;
 const PROBATION_SHARE = 0.1;
 /** One value may have this part of the quota. */
 const LONGEST_SHARE = 1 / 32;
@@ -459,7 +462,8 @@ export class RangeCache {
 
   /** A boundary stays for as long as the gap that it ends is known; the node below it decides. */
   #evict(): void {
-    while (this.sizeBytes > this.#quotaBytes) {
+    for (let spared = 0; this.sizeBytes > this.#quotaBytes; ) {
+      if (spared >= MAX_SPARED && this.sizeBytes <= this.#quotaBytes * OVERDRAFT) return;
       const fromProbation =
         this.#protected.oldest === undefined || this.#probation.sizeBytes > this.#quotaBytes * PROBATION_SHARE;
       const queue = fromProbation ? this.#probation : this.#protected;
@@ -472,6 +476,7 @@ export class RangeCache {
         node.isProtected = true;
         if (node.content instanceof EnginePair) node.content = ownPair(node.content);
         this.#protected.push(node);
+        spared++;
       } else {
         if (below !== undefined) below.isContinuous = false;
         this.#remove(node);
