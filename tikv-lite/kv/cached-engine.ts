@@ -39,7 +39,7 @@ const LARGEST_FILL_BYTES = 4 << 20;
 const PAIR_BYTES = 700;
 const MAX_DIRTY_KEYS = 256;
 /** So many writes at once enter the cache only while less of it than this share is taken: reads fill it as well, with what they need. */
-const BULK_WRITES = 512;
+const BULK_WRITES = 128;
 const BULK_SHARE = 1 / 8;
 /** Of the quota, beside it: what tells that a new key is free. */
 const NEW_KEYS_SHARE = 1 / 8;
