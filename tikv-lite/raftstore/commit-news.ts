@@ -19,6 +19,8 @@ export class CommitNews<Peer extends Committer> {
   readonly #timers: Timers;
   readonly #wake: (peer: Peer) => void;
   #peers = new Set<Peer>();
+  /** Those of them that have sent entries, and their news with them, since the timer was set. */
+  #talking = new Set<Peer>();
 
   constructor(timers: Timers, wake: (peer: Peer) => void) {
     this.#timers = timers;
@@ -26,19 +28,23 @@ export class CommitNews<Peer extends Committer> {
   }
 
   /** A round of the replica has ended. */
-  note(peer: Peer): void {
-    if (!peer.hasUnsentCommit) return;
+  note(peer: Peer, hadEntries: boolean): void {
+    if (hadEntries && this.#peers.has(peer)) this.#talking.add(peer);
+    if (!peer.hasUnsentCommit || this.#peers.has(peer)) return;
     this.#peers.add(peer);
     if (this.#peers.size === 1) this.#timers.after(COMMIT_NEWS_MS, () => this.#tell());
   }
 
   #tell(): void {
-    const peers = this.#peers;
+    const [peers, talking] = [this.#peers, this.#talking];
     this.#peers = new Set();
+    this.#talking = new Set();
     for (const peer of peers) {
-      if (!peer.hasUnsentCommit) continue;
-      peer.announceCommit();
-      this.#wake(peer);
+      if (talking.has(peer)) this.note(peer, false);
+      else if (peer.hasUnsentCommit) {
+        peer.announceCommit();
+        this.#wake(peer);
+      }
     }
   }
 }

@@ -375,7 +375,7 @@ export class StoreLoop {
       peer.apply(unapplied, batch);
       this.appliedEntries += unapplied.length;
       peer.finish();
-      this.#commitNews.note(peer);
+      this.#commitNews.note(peer, ready.entries.length > 0);
       this.attend(peer);
     }
     if (messages.length > 0) this.#host.transport.send(messages);
