@@ -68,6 +68,8 @@ export class Registered {
   readonly requestId: number;
   readonly storeId: StoreId;
   readonly stream: FeedStream;
+  /** All keys of the region: a lock at any of them holds it up. */
+  readonly regionRange: KeyRange;
   parts: readonly FollowedPart[];
   isInitialized = false;
   holder: OpenTransaction | undefined;
@@ -76,12 +78,13 @@ export class Registered {
 
   constructor(
     requestId: number,
-    link: { readonly storeId: StoreId; readonly stream: FeedStream },
+    link: { readonly storeId: StoreId; readonly stream: FeedStream; readonly regionRange: KeyRange },
     parts: readonly FollowedPart[],
   ) {
     this.requestId = requestId;
     this.storeId = link.storeId;
     this.stream = link.stream;
+    this.regionRange = link.regionRange;
     this.parts = parts;
   }
 

@@ -231,12 +231,12 @@ export class Subscription implements FeedSubscription {
     });
   }
 
-  #register({ region, storeId }: LedRegion, parts: readonly FollowedPart[]): void {
+  #register({ region, range: regionRange, storeId }: LedRegion, parts: readonly FollowedPart[]): void {
     const stream = this.#streams.get(storeId) ?? this.#connect(storeId);
     const requestId = ++this.#requests;
     const { regionId, epoch } = region;
     for (const part of parts) part.registered(regionId);
-    this.#registered.set(requestId, new Registered(requestId, { storeId, stream }, parts));
+    this.#registered.set(requestId, new Registered(requestId, { storeId, stream, regionRange }, parts));
     stream.register({
       requestId,
       regionId,
@@ -362,13 +362,12 @@ export class Subscription implements FeedSubscription {
   }
 
   #settle(registered: Registered): void {
-    const { holder, parts, requestId } = registered;
+    const { holder, regionRange, requestId } = registered;
     if (holder === undefined || this.#registered.get(requestId) !== registered) return;
-    const range = { start: (parts[0] as FollowedPart).range.start, end: parts.at(-1)?.range.end };
     const again = (): void => {
       this.#timers.after(SETTLE_MS, () => this.#settle(registered));
     };
-    this.#stores.settleLocks(range, holder.startTs).then((pushed) => {
+    this.#stores.settleLocks(regionRange, holder.startTs).then((pushed) => {
       if (pushed.length > 0) for (const stream of this.#streams.values()) stream.pushed(pushed);
       again();
     }, again);

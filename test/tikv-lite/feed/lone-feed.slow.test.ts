@@ -183,6 +183,11 @@ test('a transaction that takes long to commit holds nobody else up, and one that
   const dead = await host.storage.currentTs();
   await prewrite('row6', 'row6', dead, 1);
   await reachNow(host, folding);
+  // It holds the region up as well where it lies beside the keys that are followed.
+  await prewrite('index1', 'index1', await host.storage.currentTs(), 1);
+  const later = await host.storage.currentTs();
+  await host.settle(Promise.race([folding.subscription.reach(later), pause(host.machine.timers, 5000)]));
+  assert.ok(folding.resolvedTs >= later);
   const early = await host.settle(
     Promise.resolve(region!.commit({ keys: [keyOf('row1')], startTs, commitTs: (now - 1n) as Ts })),
   );
