@@ -38,7 +38,6 @@ const RAW_AND_TXN = { RAW_PD: 1, TXN_PD: 3 };
 
 const suites: Readonly<Record<string, Suite>> = {
   tikv: { command: GO_TEST, storeCounts: RAW_AND_TXN },
-  'tikv-pipelined': { command: GO_TEST, storeCounts: { TXN_PD: 3 } },
   'tikv-rust': { command: ['cargo', 'test', '--locked'], storeCounts: RAW_AND_TXN },
 };
 

@@ -20,7 +20,7 @@ import (
 	"github.com/tikv/client-go/v2/txnkv"
 	"github.com/tikv/client-go/v2/txnkv/rangetask"
 	"github.com/tikv/client-go/v2/txnkv/transaction"
-	pdclient "github.com/tikv/pd/client"
+	"github.com/tikv/pd/client/clients/router"
 	"google.golang.org/grpc"
 	"google.golang.org/grpc/credentials/insecure"
 	"google.golang.org/grpc/health/grpc_health_v1"
@@ -106,13 +106,13 @@ func TestTxnReadsOnReplicas(t *testing.T) {
 				snapshot.SetReplicaRead(mode)
 				got, err := snapshot.Get(ctx, []byte("replica/0"))
 				must(t, err)
-				equal(t, string(got), value)
+				equal(t, string(got.Value), value)
 				batch := client.GetSnapshot(now(t, client))
 				batch.SetReplicaRead(mode)
 				found, err := batch.BatchGet(ctx, [][]byte{[]byte("replica/0"), []byte("replica/1"), []byte("replica/2")})
 				must(t, err)
 				for _, key := range []string{"replica/0", "replica/1", "replica/2"} {
-					equal(t, string(found[key]), value)
+					equal(t, string(found[key].Value), value)
 				}
 				pairs, err := batch.Iter([]byte("replica/"), []byte("replica0"))
 				must(t, err)
@@ -145,7 +145,7 @@ func TestTxnStaleReads(t *testing.T) {
 		snapshot.SetIsStalenessReadOnly(true)
 		value, err := snapshot.Get(ctx, []byte("stale/a"))
 		must(t, err)
-		equal(t, string(value), "old")
+		equal(t, string(value.Value), "old")
 	}
 }
 
@@ -431,7 +431,7 @@ func TestPlacementDriver(t *testing.T) {
 	client := openTxn(t)
 	splitAt(t, client, "driver/", "1", "2")
 	pd := client.GetPDClient()
-	var region *pdclient.Region
+	var region *router.Region
 	eventually(t, func() (err error) {
 		if region, err = pd.GetRegion(ctx, []byte("driver/")); err == nil && region == nil {
 			err = errors.New("the region of a key is not known")

@@ -48,13 +48,18 @@ func put(t *testing.T, client *txnkv.Client, pairs ...string) {
 
 func get(t *testing.T, client *txnkv.Client, key string) string {
 	t.Helper()
-	txn := begin(t, client)
+	return see(t, begin(t, client), key)
+}
+
+// The value that the transaction sees, or "none".
+func see(t *testing.T, txn *transaction.KVTxn, key string) string {
+	t.Helper()
 	value, err := txn.Get(context.Background(), []byte(key))
 	if tikverr.IsErrNotFound(err) {
 		return "none"
 	}
 	must(t, err)
-	return string(value)
+	return string(value.Value)
 }
 
 func scan(t *testing.T, client *txnkv.Client, prefix string) []string {
@@ -101,7 +106,7 @@ func TestTxnBatchGetAndReverseScan(t *testing.T) {
 	found, err := txn.GetSnapshot().BatchGet(ctx, [][]byte{[]byte("many/a"), []byte("many/c"), []byte("many/x")})
 	must(t, err)
 	equal(t, len(found), 2)
-	pairs, err := txn.IterReverse([]byte("many/\xff"))
+	pairs, err := txn.IterReverse([]byte("many/\xff"), nil)
 	must(t, err)
 	defer pairs.Close()
 	var keys []string
@@ -135,7 +140,7 @@ func balance(ctx context.Context, txn *transaction.KVTxn, key []byte) (int, erro
 		return 0, err
 	}
 	var n int
-	_, err = fmt.Sscan(string(value), &n)
+	_, err = fmt.Sscan(string(value.Value), &n)
 	return n, err
 }
 

@@ -1,4 +1,4 @@
-package pipelined
+package tikv
 
 import (
 	"context"
@@ -15,7 +15,7 @@ import (
 
 func beginPipelined(t *testing.T, client *txnkv.Client) *transaction.KVTxn {
 	t.Helper()
-	txn, err := client.Begin(tikv.WithDefaultPipelinedTxn())
+	txn, err := client.Begin(tikv.WithPipelinedMemDB())
 	must(t, err)
 	return txn
 }
@@ -31,7 +31,7 @@ func flush(t *testing.T, txn *transaction.KVTxn) {
 
 func TestPipelinedTxnAcrossRegions(t *testing.T) {
 	ctx := context.Background()
-	client := open(t)
+	client := openTxn(t)
 	put(t, client, "pipe/000", "before", "pipe/250", "before")
 	var splits [][]byte
 	for i := 100; i < 300; i += 100 {
@@ -69,7 +69,7 @@ func TestPipelinedTxnAcrossRegions(t *testing.T) {
 }
 
 func TestPipelinedTxnRollsBack(t *testing.T) {
-	client := open(t)
+	client := openTxn(t)
 	put(t, client, "undo/a", "before")
 	txn := beginPipelined(t, client)
 	for generation := 1; generation <= 2; generation++ {
@@ -84,7 +84,7 @@ func TestPipelinedTxnRollsBack(t *testing.T) {
 }
 
 func TestPipelinedTxnConflicts(t *testing.T) {
-	client := open(t)
+	client := openTxn(t)
 	txn := beginPipelined(t, client)
 	must(t, txn.Set([]byte("conflict/a"), []byte("1")))
 	flush(t, txn)
@@ -104,7 +104,7 @@ func TestPipelinedTxnConflicts(t *testing.T) {
 
 func TestPipelinedTxnInsertsOnce(t *testing.T) {
 	ctx := context.Background()
-	client := open(t)
+	client := openTxn(t)
 	put(t, client, "once/there", "1")
 	insert := func(txn *transaction.KVTxn, key string) error {
 		buffer := txn.GetMemBuffer()
