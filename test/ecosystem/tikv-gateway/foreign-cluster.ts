@@ -2,15 +2,14 @@
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { mkdirSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { freePorts } from '../../support/role-process.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'ecosystem', 'tikv-gateway', 'server');
-/** TiDB looks into the maps of Go's runtime, and starts with none but this line of versions. */
-const GO_VERSION = 'go1.25.8';
+const STORES = 3;
 const BUILD_TIMEOUT_MS = 20 * 60 * 1000;
 
 export interface ForeignCluster {
@@ -27,7 +26,6 @@ export function buildForeignCluster(): { readonly program: string } | { readonly
   const program = join(folder, 'cluster');
   const { status, stderr } = spawnSync('go', ['build', '-o', program, '.'], {
     cwd: sources,
-    env: { ...process.env, GOTOOLCHAIN: GO_VERSION },
     timeout: BUILD_TIMEOUT_MS,
     encoding: 'utf8',
   });
@@ -35,15 +33,9 @@ export function buildForeignCluster(): { readonly program: string } | { readonly
 }
 
 export async function startForeignCluster(program: string): Promise<ForeignCluster> {
-  const directory = mkdtempSync(join(tmpdir(), 'shoal-unistore-'));
-  const [pd, store] = (await freePorts(2)).map((port) => `127.0.0.1:${port}`) as [string, string];
-  const child = spawn(program, ['-pd', pd, '-store', store, '-data', directory], {
-    stdio: ['ignore', 'pipe', 'inherit'],
-  });
-  const stop = async (): Promise<void> => {
-    await end(child);
-    rmSync(directory, { recursive: true });
-  };
+  const [pd, ...stores] = (await freePorts(1 + STORES)).map((port) => `127.0.0.1:${port}`) as [string, ...string[]];
+  const child = spawn(program, ['-pd', pd, '-stores', stores.join(',')], { stdio: ['ignore', 'pipe', 'inherit'] });
+  const stop = (): Promise<void> => end(child);
   for await (const line of createInterface({ input: child.stdout })) if (line === 'ready') return { pd, stop };
   await stop();
   throw new Error('the store ended before it was ready');

@@ -1,6 +1,6 @@
 /**
- * `npm run test:ecosystem -- tikv-gateway [WORDS…]`: SQL gateways over a TiKV cluster that is not ours: TiDB's own test store behind
- * a placement driver with PD's calls. SQL cases answer as everywhere; then two gateways work together, fail and come back.
+ * `npm run test:ecosystem -- tikv-gateway [WORDS…]`: SQL gateways over a TiKV cluster that is not ours: the test stores of TiKV's client
+ * behind a placement driver with PD's calls. SQL cases answer as everywhere; then two gateways work together, fail and come back.
  * Needs Go and the network once.
  */
 

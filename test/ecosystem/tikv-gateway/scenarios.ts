@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { ask, type Gateway, run } from './gateways.ts';
-import { checkSum, openAccounts, transfer } from './transfers.ts';
+import { checkAccounts, checkSum, openAccounts, transfer } from './transfers.ts';
 
 export interface Place {
   readonly pd: string;
@@ -35,9 +35,13 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'transfers through two gateways keep their sum': async ({ gateways, database }) => {
     const connection = await gateways[0].connect(database);
     await openAccounts(connection);
-    const work = [0, 1, 2, 3].map((i) => transfer(gateways[i % 2] as Gateway, database, 25, i));
-    const done = (await Promise.all(work)).reduce((sum, count) => sum + count, 0);
-    assert.ok(done > 50, `${done} of 100 transfers were committed`);
+    // Beside deadlocks, mocktikv ends every transaction with 1213 that has locked a row which is newer than its start.
+    const work = [...gateways, ...gateways].map((gateway, first) =>
+      transfer({ gateway, database, count: 25, first, tries: 100 }),
+    );
+    const done = (await Promise.all(work)).flat();
+    assert.equal(done.length, 100);
+    await checkAccounts(connection, done);
     await checkSum(connection);
     await connection.end();
   },
@@ -74,8 +78,10 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     holder.on('error', () => undefined);
     await run(holder, 'BEGIN');
     await run(holder, 'UPDATE account SET money = 0 WHERE id = 9');
-    const others = [0, 1, 2].map((i) => transfer(dies, database, Number.POSITIVE_INFINITY, i));
-    await transfer(stays, database, 5, 0);
+    const others = [0, 1, 2].map((first) =>
+      transfer({ gateway: dies, database, count: Number.POSITIVE_INFINITY, first }),
+    );
+    await transfer({ gateway: stays, database, count: 5, first: 0 });
     await dies.end('SIGKILL');
     await Promise.all(others);
     assert.equal(await run(connection, 'UPDATE account SET money = money + 1 WHERE id = 9'), 1);
@@ -84,7 +90,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await ask(connection, 'SELECT id FROM account USE INDEX () FOR UPDATE');
     await checkSum(connection);
     await dies.start();
-    assert.equal(await transfer(dies, database, 5, 0), 5);
+    assert.equal((await transfer({ gateway: dies, database, count: 5, first: 0 })).length, 5);
     await dies.end('SIGTERM');
     await dies.start();
     const again = await dies.connect(database);

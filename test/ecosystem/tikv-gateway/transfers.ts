@@ -25,25 +25,52 @@ export async function checkSum(connection: Connection): Promise<void> {
   assert.deepEqual([sum, byKey], [String(ACCOUNTS * START), String(ACCOUNTS * START)]);
 }
 
-/** Ends with the connection when its gateway dies. Answers how many transfers were committed. */
-export async function transfer(gateway: Gateway, database: string, count: number, first: number): Promise<number> {
+export interface Transfer {
+  readonly from: number;
+  readonly to: number;
+}
+
+export interface Errand {
+  readonly gateway: Gateway;
+  readonly database: string;
+  readonly count: number;
+  /** The account that pays first. */
+  readonly first: number;
+  /** How often a transfer is tried before the next one is; once without it. */
+  readonly tries?: number;
+}
+
+/** Every account holds what these transfers, and no others, have left there. */
+export async function checkAccounts(connection: Connection, transfers: readonly Transfer[]): Promise<void> {
+  const expected = Array.from({ length: ACCOUNTS }, (_, id) => {
+    const gained = transfers.reduce((sum, { from, to }) => sum + Number(to === id) - Number(from === id), 0);
+    return [String(START + gained)];
+  });
+  assert.deepEqual(await ask(connection, 'SELECT money FROM account ORDER BY id'), expected);
+}
+
+/** Ends with the connection when its gateway dies. Answers the transfers that were committed. */
+export async function transfer({ gateway, database, count, first, tries = 1 }: Errand): Promise<Transfer[]> {
   const connection = await gateway.connect(database);
   // A gateway that dies ends the connection, which the next statement tells.
   connection.on('error', () => undefined);
   await run(connection, `SET innodb_lock_wait_timeout = ${PATIENCE_SECONDS}`);
-  let done = 0;
+  const done: Transfer[] = [];
   for (let i = 0; i < count; i++) {
     const from = (first + i * 3) % ACCOUNTS;
     const to = (from + 1 + (i % (ACCOUNTS - 1))) % ACCOUNTS;
-    try {
-      await run(connection, 'BEGIN');
-      await run(connection, `UPDATE account SET money = money - 1 WHERE id = ${from}`);
-      await run(connection, `UPDATE account SET money = money + 1 WHERE id = ${to}`);
-      await run(connection, 'COMMIT');
-      done++;
-    } catch (error) {
-      if (!(error instanceof Error && 'errno' in error && RETRYABLE.has(Number(error.errno)))) return done;
-      await run(connection, 'ROLLBACK');
+    for (let tried = 0; tried < tries; tried++) {
+      try {
+        await run(connection, 'BEGIN');
+        await run(connection, `UPDATE account SET money = money - 1 WHERE id = ${from}`);
+        await run(connection, `UPDATE account SET money = money + 1 WHERE id = ${to}`);
+        await run(connection, 'COMMIT');
+        done.push({ from, to });
+        break;
+      } catch (error) {
+        if (!(error instanceof Error && 'errno' in error && RETRYABLE.has(Number(error.errno)))) return done;
+        await run(connection, 'ROLLBACK');
+      }
     }
   }
   await connection.end();

@@ -1,21 +1,20 @@
-// Command tikv-gateway is a small TiKV cluster that is not ours: the store that TiDB tests itself with (unistore), and a placement
-// driver with the calls and answers of PD 8.5, each behind its own gRPC port. It prints "ready" and runs until it is killed.
+// Command tikv-gateway is a small TiKV cluster that is not ours: the stores that TiKV's client in Go tests itself with (mocktikv), and
+// a placement driver with the calls and answers of PD 8.5, each behind its own gRPC port. The leaders of its regions keep moving from
+// store to store. It prints "ready" and runs until it is killed.
 package main
 
 import (
-	"context"
 	"flag"
 	"fmt"
 	"log"
 	"net"
-	"os"
+	"strings"
+	"time"
 
-	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
 	zaplog "github.com/pingcap/log"
-	"github.com/pingcap/tidb/pkg/store/mockstore/unistore/config"
-	"github.com/pingcap/tidb/pkg/store/mockstore/unistore/server"
+	"github.com/tikv/client-go/v2/testutils"
 	"go.etcd.io/etcd/api/v3/etcdserverpb"
 	"go.etcd.io/etcd/api/v3/mvccpb"
 	"go.uber.org/zap"
@@ -27,59 +26,57 @@ const (
 	version     = "8.5.6"
 	gitHash     = "ae18096e023780bb56bfce33698abec0d4640d0a"
 	maxMessage  = 256 << 20
-	firstStore  = 1
-	firstRegion = 2
-	firstPeer   = 3
+	leaderLasts = 500 * time.Millisecond
 )
 
 func main() {
 	pdAddress := flag.String("pd", "127.0.0.1:2379", "where the placement driver listens")
-	storeAddress := flag.String("store", "127.0.0.1:20160", "where the store listens")
-	directory := flag.String("data", "", "directory of the store's data")
+	storeAddresses := flag.String("stores", "127.0.0.1:20160", "where the stores listen, with commas between")
 	flag.Parse()
-	if err := serve(*pdAddress, *storeAddress, *directory); err != nil {
+	if err := serve(*pdAddress, strings.Split(*storeAddresses, ",")); err != nil {
 		log.Fatal(err)
 	}
 }
 
-func serve(pdAddress, storeAddress, directory string) error {
+func serve(pdAddress string, storeAddresses []string) error {
 	zaplog.ReplaceGlobals(zap.NewNop(), &zaplog.ZapProperties{})
-	if err := os.MkdirAll(directory, 0o750); err != nil {
-		return err
-	}
-	conf := config.DefaultConf
-	conf.Engine.DBPath = directory
-	conf.Engine.ValueThreshold = 0
-	conf.Server.Raft = false
-	conf.Server.StoreAddr = storeAddress
-	store, regions, driver, err := server.NewMock(&conf, clusterID)
+	stores, cluster, driver, err := testutils.NewMockTiKV("", nil)
 	if err != nil {
 		return err
 	}
-	_, err = driver.Bootstrap(context.Background(),
-		&metapb.Store{Id: firstStore, Address: storeAddress, Version: version, GitHash: gitHash},
-		&metapb.Region{
-			Id:          firstRegion,
-			RegionEpoch: &metapb.RegionEpoch{ConfVer: 1, Version: 1},
-			Peers:       []*metapb.Peer{{Id: firstPeer, StoreId: firstStore}},
-		})
-	if err != nil {
-		return err
+	storeIDs, _, _, _ := testutils.BootstrapWithMultiStores(cluster, len(storeAddresses))
+	for i, address := range storeAddresses {
+		cluster.UpdateStoreAddr(storeIDs[i], address)
+		server := newServer()
+		tikvpb.RegisterTikvServer(server, &tikvStore{address: address, stores: stores})
+		if err := listen(server, address); err != nil {
+			return err
+		}
 	}
-
-	pdServer := newServer()
-	pdpb.RegisterPDServer(pdServer, &placementDriver{address: pdAddress, regions: regions, driver: driver, services: map[string]safePoint{}})
-	etcdserverpb.RegisterKVServer(pdServer, &keyValues{pairs: map[string]*mvccpb.KeyValue{}})
-	if err := listen(pdServer, pdAddress); err != nil {
-		return err
-	}
-	storeServer := newServer()
-	tikvpb.RegisterTikvServer(storeServer, &tikvStore{store})
-	if err := listen(storeServer, storeAddress); err != nil {
+	pd := &placementDriver{address: pdAddress, cluster: cluster, driver: driver, services: map[string]safePoint{}}
+	server := newServer()
+	pdpb.RegisterPDServer(server, pd)
+	etcdserverpb.RegisterKVServer(server, &keyValues{pairs: map[string]*mvccpb.KeyValue{}})
+	if err := listen(server, pdAddress); err != nil {
 		return err
 	}
 	fmt.Println("ready")
-	select {}
+	for range time.Tick(leaderLasts) {
+		moveLeaders(cluster)
+	}
+	return nil
+}
+
+// moveLeaders hands every region to the peer after its leader.
+func moveLeaders(cluster *testutils.MockCluster) {
+	for _, region := range cluster.ScanRegions(nil, nil, 0) {
+		peers := region.Meta.Peers
+		for i, peer := range peers {
+			if peer.Id == region.Leader.Id {
+				cluster.ChangeLeader(region.Meta.Id, peers[(i+1)%len(peers)].Id)
+			}
+		}
+	}
 }
 
 func newServer() *grpc.Server {

@@ -8,10 +8,11 @@ import (
 	"sync"
 	"time"
 
+	"github.com/pingcap/kvproto/pkg/metapb"
 	"github.com/pingcap/kvproto/pkg/pdpb"
-	"github.com/pingcap/tidb/pkg/store/mockstore/unistore/tikv"
-	"github.com/pingcap/tidb/pkg/util/codec"
+	"github.com/tikv/client-go/v2/testutils"
 	pd "github.com/tikv/pd/client"
+	"github.com/tikv/pd/client/clients/router"
 	"google.golang.org/grpc/codes"
 	"google.golang.org/grpc/status"
 )
@@ -26,9 +27,10 @@ type safePoint struct {
 type placementDriver struct {
 	pdpb.UnimplementedPDServer
 	address string
-	regions *tikv.MockRegionManager
-	driver  *tikv.MockPD
+	cluster *testutils.MockCluster
+	driver  pd.Client
 
+	// mutex keeps a batch of timestamps in one piece, and guards splits and services.
 	mutex    sync.Mutex
 	services map[string]safePoint
 }
@@ -63,31 +65,50 @@ func (p *placementDriver) Tso(stream pdpb.PD_TsoServer) error {
 		if err := check(request.Header); err != nil {
 			return err
 		}
-		// The last of as many as were asked for.
-		var physical, logical int64
-		for first := int64(0); ; {
-			physical, logical = tikv.GetTS()
-			if first != physical {
-				first = physical
-				continue
-			}
-			if logical >= int64(request.Count) {
-				break
-			}
+		last, err := p.timestamps(stream.Context(), request.Count)
+		if err != nil {
+			return err
 		}
-		answer := &pdpb.TsoResponse{Header: header(), Count: request.Count, Timestamp: &pdpb.Timestamp{Physical: physical, Logical: logical}}
+		answer := &pdpb.TsoResponse{Header: header(), Count: request.Count, Timestamp: last}
 		if err := stream.Send(answer); err != nil {
 			return err
 		}
 	}
 }
 
+// timestamps answers the last of count in a row, all of one millisecond.
+func (p *placementDriver) timestamps(ctx context.Context, count uint32) (*pdpb.Timestamp, error) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
+	last := &pdpb.Timestamp{}
+	for inRow := uint32(0); inRow < count; inRow++ {
+		physical, logical, err := p.driver.GetTS(ctx)
+		if err != nil {
+			return nil, err
+		}
+		if physical != last.Physical {
+			inRow = 0
+		}
+		last.Physical, last.Logical = physical, logical
+	}
+	return last, nil
+}
+
 func (p *placementDriver) IsBootstrapped(_ context.Context, request *pdpb.IsBootstrappedRequest) (*pdpb.IsBootstrappedResponse, error) {
 	return &pdpb.IsBootstrappedResponse{Header: header(), Bootstrapped: true}, check(request.Header)
 }
 
-func (p *placementDriver) GetStore(ctx context.Context, request *pdpb.GetStoreRequest) (*pdpb.GetStoreResponse, error) {
-	for _, store := range p.regions.GetAllStores() {
+// stores tell which build they are, as TiKV's do.
+func (p *placementDriver) stores() []*metapb.Store {
+	stores := p.cluster.GetAllStores()
+	for _, store := range stores {
+		store.Version, store.GitHash = version, gitHash
+	}
+	return stores
+}
+
+func (p *placementDriver) GetStore(_ context.Context, request *pdpb.GetStoreRequest) (*pdpb.GetStoreResponse, error) {
+	for _, store := range p.stores() {
 		if store.Id == request.StoreId {
 			return &pdpb.GetStoreResponse{Header: header(), Store: store, Stats: &pdpb.StoreStats{StoreId: store.Id}}, check(request.Header)
 		}
@@ -96,10 +117,10 @@ func (p *placementDriver) GetStore(ctx context.Context, request *pdpb.GetStoreRe
 }
 
 func (p *placementDriver) GetAllStores(_ context.Context, request *pdpb.GetAllStoresRequest) (*pdpb.GetAllStoresResponse, error) {
-	return &pdpb.GetAllStoresResponse{Header: header(), Stores: p.regions.GetAllStores()}, check(request.Header)
+	return &pdpb.GetAllStoresResponse{Header: header(), Stores: p.stores()}, check(request.Header)
 }
 
-func regionAnswer(region *pd.Region, err error) (*pdpb.GetRegionResponse, error) {
+func regionAnswer(region *router.Region, err error) (*pdpb.GetRegionResponse, error) {
 	if err != nil || region == nil || region.Meta == nil {
 		return &pdpb.GetRegionResponse{Header: header()}, err
 	}
@@ -120,30 +141,23 @@ func (p *placementDriver) GetRegionByID(ctx context.Context, request *pdpb.GetRe
 
 func (p *placementDriver) ScanRegions(_ context.Context, request *pdpb.ScanRegionsRequest) (*pdpb.ScanRegionsResponse, error) {
 	answer := &pdpb.ScanRegionsResponse{Header: header()}
-	for key := request.StartKey; request.Limit <= 0 || len(answer.Regions) < int(request.Limit); {
-		region, leader, _, _ := p.regions.GetRegionByKey(key)
-		answer.Regions = append(answer.Regions, &pdpb.Region{Region: region, Leader: leader})
-		answer.RegionMetas = append(answer.RegionMetas, region)
-		answer.Leaders = append(answer.Leaders, leader)
-		key = region.EndKey
-		if len(key) == 0 || (len(request.EndKey) > 0 && bytes.Compare(key, request.EndKey) >= 0) {
-			break
-		}
+	for _, region := range p.cluster.ScanRegions(request.StartKey, request.EndKey, int(request.Limit)) {
+		answer.Regions = append(answer.Regions, &pdpb.Region{Region: region.Meta, Leader: region.Leader})
+		answer.RegionMetas = append(answer.RegionMetas, region.Meta)
+		answer.Leaders = append(answer.Leaders, region.Leader)
 	}
 	return answer, check(request.Header)
 }
 
 func (p *placementDriver) SplitRegions(_ context.Context, request *pdpb.SplitRegionsRequest) (*pdpb.SplitRegionsResponse, error) {
+	p.mutex.Lock()
+	defer p.mutex.Unlock()
 	answer := &pdpb.SplitRegionsResponse{Header: header(), FinishedPercentage: 100}
 	for _, key := range request.SplitKeys {
-		region, _, _, _ := p.regions.GetRegionByKey(key)
-		if string(region.StartKey) != string(key) {
-			_, raw, err := codec.DecodeBytes(key, nil)
-			if err != nil {
-				return nil, err
-			}
-			p.regions.Split(region.Id, p.regions.AllocID(), raw, p.regions.AllocIDs(len(region.Peers)), 0)
-			region, _, _, _ = p.regions.GetRegionByKey(key)
+		region, _, _, _ := p.cluster.GetRegionByKey(key)
+		if !bytes.Equal(region.StartKey, key) {
+			peers := p.cluster.AllocIDs(len(region.Peers))
+			region = p.cluster.SplitRaw(region.Id, p.cluster.AllocID(), key, peers, peers[0])
 		}
 		answer.RegionsId = append(answer.RegionsId, region.Id)
 	}
@@ -155,7 +169,8 @@ func (p *placementDriver) ScatterRegion(_ context.Context, request *pdpb.Scatter
 }
 
 func (p *placementDriver) GetGCSafePoint(ctx context.Context, request *pdpb.GetGCSafePointRequest) (*pdpb.GetGCSafePointResponse, error) {
-	ts, err := p.driver.GetGCSafePoint(ctx)
+	// It never goes back.
+	ts, err := p.driver.UpdateGCSafePoint(ctx, 0)
 	return &pdpb.GetGCSafePointResponse{Header: header(), SafePoint: ts}, err
 }
 

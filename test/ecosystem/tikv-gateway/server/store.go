@@ -1,93 +1,119 @@
 package main
 
 import (
+	"context"
+	"log"
+	"reflect"
 	"sync"
 
 	"github.com/pingcap/kvproto/pkg/kvrpcpb"
 	"github.com/pingcap/kvproto/pkg/tikvpb"
-	"github.com/pingcap/tidb/pkg/store/mockstore/unistore/tikv"
+	"github.com/tikv/client-go/v2/testutils"
+	"github.com/tikv/client-go/v2/tikvrpc"
 )
 
-// tikvStore answers in its stream of commands what unistore answers only as a call of its own, as TiKV does both.
+// tikvStore carries commands from gRPC to one store of mocktikv, which has no port of its own, and its answers back.
 type tikvStore struct {
-	*tikv.Server
+	tikvpb.UnimplementedTikvServer
+	address string
+	stores  *testutils.MockClient
 }
 
+// command is what mocktikv calls a request of TiKV's stream, and in what the stream wraps its answer.
+type command struct {
+	kind   tikvrpc.CmdType
+	answer any
+}
+
+// body is what the requests of all commands have in common.
+type body interface {
+	GetContext() *kvrpcpb.Context
+}
+
+// commands are known by the name of their field in the stream's requests.
+var commands = map[string]command{
+	"Get":                 {tikvrpc.CmdGet, tikvpb.BatchCommandsResponse_Response_Get{}},
+	"BatchGet":            {tikvrpc.CmdBatchGet, tikvpb.BatchCommandsResponse_Response_BatchGet{}},
+	"Scan":                {tikvrpc.CmdScan, tikvpb.BatchCommandsResponse_Response_Scan{}},
+	"PessimisticLock":     {tikvrpc.CmdPessimisticLock, tikvpb.BatchCommandsResponse_Response_PessimisticLock{}},
+	"PessimisticRollback": {tikvrpc.CmdPessimisticRollback, tikvpb.BatchCommandsResponse_Response_PessimisticRollback{}},
+	"Prewrite":            {tikvrpc.CmdPrewrite, tikvpb.BatchCommandsResponse_Response_Prewrite{}},
+	"Commit":              {tikvrpc.CmdCommit, tikvpb.BatchCommandsResponse_Response_Commit{}},
+	"BatchRollback":       {tikvrpc.CmdBatchRollback, tikvpb.BatchCommandsResponse_Response_BatchRollback{}},
+	"TxnHeartBeat":        {tikvrpc.CmdTxnHeartBeat, tikvpb.BatchCommandsResponse_Response_TxnHeartBeat{}},
+	"CheckTxnStatus":      {tikvrpc.CmdCheckTxnStatus, tikvpb.BatchCommandsResponse_Response_CheckTxnStatus{}},
+	"ScanLock":            {tikvrpc.CmdScanLock, tikvpb.BatchCommandsResponse_Response_ScanLock{}},
+	"ResolveLock":         {tikvrpc.CmdResolveLock, tikvpb.BatchCommandsResponse_Response_ResolveLock{}},
+	"GC":                  {tikvrpc.CmdGC, tikvpb.BatchCommandsResponse_Response_GC{}},
+	"DeleteRange":         {tikvrpc.CmdDeleteRange, tikvpb.BatchCommandsResponse_Response_DeleteRange{}},
+}
+
+// BatchCommands answers each command when it is done, as TiKV does: one that waits holds up no other.
 func (s *tikvStore) BatchCommands(stream tikvpb.Tikv_BatchCommandsServer) error {
-	return s.Server.BatchCommands(&commandStream{Tikv_BatchCommandsServer: stream, store: s.Server})
+	var sending sync.Mutex
+	for {
+		batch, err := stream.Recv()
+		if err != nil {
+			return err
+		}
+		for i, request := range batch.Requests {
+			go func() {
+				answer := s.answer(request)
+				sending.Lock()
+				defer sending.Unlock()
+				// It is lost on a client that has gone.
+				_ = stream.Send(&tikvpb.BatchCommandsResponse{
+					Responses:  []*tikvpb.BatchCommandsResponse_Response{answer},
+					RequestIds: batch.RequestIds[i : i+1],
+				})
+			}()
+		}
+	}
 }
 
-type commandStream struct {
-	tikvpb.Tikv_BatchCommandsServer
-	store   *tikv.Server
-	sending sync.Mutex
+// answer ends the cluster, and so the suite, at a command that mocktikv does not have.
+func (s *tikvStore) answer(request *tikvpb.BatchCommandsRequest_Request) *tikvpb.BatchCommandsResponse_Response {
+	if empty := request.GetEmpty(); empty != nil {
+		return &tikvpb.BatchCommandsResponse_Response{
+			Cmd: &tikvpb.BatchCommandsResponse_Response_Empty{Empty: &tikvpb.BatchCommandsEmptyResponse{TestId: empty.TestId}},
+		}
+	}
+	wrapped := reflect.ValueOf(request.Cmd).Elem()
+	name := wrapped.Type().Field(0).Name
+	known, ok := commands[name]
+	if !ok {
+		log.Fatalf("mocktikv has no command %s", name)
+	}
+	fields := wrapped.Field(0).Interface().(body)
+	if lock := request.GetPessimisticLock(); lock != nil {
+		s.dropMetAssertions(lock)
+	}
+	wrapper := reflect.New(reflect.TypeOf(known.answer))
+	wrapper.Elem().Field(0).Set(reflect.ValueOf(s.send(known.kind, fields)))
+	answer := &tikvpb.BatchCommandsResponse_Response{}
+	reflect.ValueOf(&answer.Cmd).Elem().Set(wrapper)
+	return answer
 }
 
-func (s *commandStream) Send(response *tikvpb.BatchCommandsResponse) error {
-	s.sending.Lock()
-	defer s.sending.Unlock()
-	return s.Tikv_BatchCommandsServer.Send(response)
-}
-
-// Recv hands on what unistore's own stream can answer.
-func (s *commandStream) Recv() (*tikvpb.BatchCommandsRequest, error) {
-	batch, err := s.Tikv_BatchCommandsServer.Recv()
+func (s *tikvStore) send(kind tikvrpc.CmdType, request body) any {
+	response, err := s.stores.SendRequest(context.Background(), s.address, tikvrpc.NewRequest(kind, request, *request.GetContext()), 0)
 	if err != nil {
-		return nil, err
+		log.Fatalf("%s: %v", kind, err)
 	}
-	left := &tikvpb.BatchCommandsRequest{}
-	for i, request := range batch.Requests {
-		id := batch.RequestIds[i]
-		switch command := request.Cmd.(type) {
-		case *tikvpb.BatchCommandsRequest_Request_CheckSecondaryLocks:
-			go s.checkSecondaryLocks(id, command.CheckSecondaryLocks)
-		case *tikvpb.BatchCommandsRequest_Request_PessimisticLock:
-			go s.pessimisticLock(id, command.PessimisticLock)
-		default:
-			left.Requests = append(left.Requests, request)
-			left.RequestIds = append(left.RequestIds, id)
+	return response.Resp
+}
+
+// dropMetAssertions corrects mocktikv, for which a key exists once a transaction has locked it and committed; TiKV looks for a value.
+// One that is written after this look conflicts with the lock.
+func (s *tikvStore) dropMetAssertions(lock *kvrpcpb.PessimisticLockRequest) {
+	for _, mutation := range lock.Mutations {
+		if mutation.Assertion != kvrpcpb.Assertion_NotExist {
+			continue
+		}
+		get := &kvrpcpb.GetRequest{Context: lock.Context, Key: mutation.Key, Version: lock.ForUpdateTs}
+		found := s.send(tikvrpc.CmdGet, get).(*kvrpcpb.GetResponse)
+		if found.RegionError == nil && found.Error == nil && found.Value == nil {
+			mutation.Assertion = kvrpcpb.Assertion_None
 		}
 	}
-	return left, nil
-}
-
-// answer is lost on a client that has gone; it asks again elsewhere.
-func (s *commandStream) answer(id uint64, response *tikvpb.BatchCommandsResponse_Response) {
-	_ = s.Send(&tikvpb.BatchCommandsResponse{
-		Responses:  []*tikvpb.BatchCommandsResponse_Response{response},
-		RequestIds: []uint64{id},
-	})
-}
-
-func (s *commandStream) checkSecondaryLocks(id uint64, request *kvrpcpb.CheckSecondaryLocksRequest) {
-	if reply, err := s.store.KvCheckSecondaryLocks(s.Context(), request); err == nil {
-		s.answer(id, &tikvpb.BatchCommandsResponse_Response{
-			Cmd: &tikvpb.BatchCommandsResponse_Response_CheckSecondaryLocks{CheckSecondaryLocks: reply},
-		})
-	}
-}
-
-func (s *commandStream) pessimisticLock(id uint64, request *kvrpcpb.PessimisticLockRequest) {
-	reply, isAnswered := s.tryPessimisticLock(request)
-	if !isAnswered {
-		// The lock stands; asked in the older mode, unistore tells the value under it.
-		request.WakeUpMode = kvrpcpb.PessimisticLockWakeUpMode_WakeUpModeNormal
-		reply, isAnswered = s.tryPessimisticLock(request)
-	}
-	if isAnswered {
-		s.answer(id, &tikvpb.BatchCommandsResponse_Response{
-			Cmd: &tikvpb.BatchCommandsResponse_Response_PessimisticLock{PessimisticLock: reply},
-		})
-	}
-}
-
-// tryPessimisticLock survives unistore's panic at a request that comes again in the mode that locks in spite of conflicts.
-func (s *commandStream) tryPessimisticLock(request *kvrpcpb.PessimisticLockRequest) (reply *kvrpcpb.PessimisticLockResponse, isAnswered bool) {
-	defer func() {
-		if recover() != nil {
-			isAnswered = false
-		}
-	}()
-	reply, err := s.store.KvPessimisticLock(s.Context(), request)
-	return reply, err == nil
 }
