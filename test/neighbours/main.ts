@@ -5,13 +5,15 @@
  */
 
 import { setTimeout } from 'node:timers/promises';
-import { type Connection, createConnection } from 'mysql2/promise';
+import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
 const ROUNDS = 20;
 const MAX_KILL_MS = 1000;
+/** Enough to be past planning, and a small part of the shortest statement that is killed. */
+const WORK_BEFORE_KILL_MS = 100;
 const SMALL = [
   'SELECT 1',
   'SELECT v FROM neighbour.point WHERE id = 7',
@@ -30,6 +32,15 @@ async function ending(statement: Promise<unknown>): Promise<Ended> {
     return { code: undefined, atMs: performance.now() };
   } catch (error) {
     return { code: (error as { code?: string }).code ?? String(error), atMs: performance.now() };
+  }
+}
+
+/** A KILL that comes before its statement ends nothing. */
+async function untilRunning(asking: Connection, threadId: number, ended: Promise<Ended>): Promise<void> {
+  const sql = `SELECT 1 FROM information_schema.processlist WHERE id = ${threadId} AND command = 'Query'`;
+  for (;;) {
+    const found = await Promise.race([ended, asking.query<RowDataPacket[]>(sql)]);
+    if ('code' in found || found[0].length > 0) return;
   }
 }
 
@@ -85,7 +96,8 @@ class Neighbours {
     const [heavy, other] = [await this.connect(), await this.connect()];
     await heavy.query(`USE neighbour; ${prepare}`);
     const ended = ending(heavy.query(sql));
-    await setTimeout(300);
+    await untilRunning(other, heavy.threadId, ended);
+    await setTimeout(WORK_BEFORE_KILL_MS);
     const killedAtMs = performance.now();
     await other.query(`KILL QUERY ${heavy.threadId}`);
     const { atMs, code } = await ended;
@@ -100,11 +112,11 @@ class Neighbours {
   async killedCommit(): Promise<void> {
     const connection = await this.connect();
     const sum = async (): Promise<string> =>
-      JSON.stringify((await connection.query('SELECT SUM(k) FROM neighbour.big'))[0]);
+      JSON.stringify((await connection.query('SELECT SUM(k) FROM neighbour.huge'))[0]);
     const before = await sum();
-    await this.killed('commit', 'BEGIN; UPDATE big SET k = k + 1', 'COMMIT');
+    await this.killed('commit', 'BEGIN; UPDATE huge SET k = k + 1', 'COMMIT');
     this.#report('a killed commit is undone', (await sum()) === before, before);
-    await connection.query('UPDATE neighbour.big SET k = k WHERE id < 100');
+    await connection.query('UPDATE neighbour.huge SET k = k WHERE id < 100');
     await connection.end();
   }
 
@@ -142,8 +154,8 @@ try {
   await makeTables(setup);
   const rows = 'big b JOIN copies';
   const writes: readonly (readonly [string, string])[] = [
-    ['update', 'UPDATE big SET k = k + 1, c = CONCAT(c, k)'],
-    ['delete', 'DELETE FROM big'],
+    ['update', 'UPDATE huge SET k = k + 1, c = CONCAT(c, k)'],
+    ['delete', 'DELETE FROM huge'],
     ['insert-select', `INSERT INTO big SELECT b.id + 100000 * copies.id, b.k, b.c FROM ${rows}`],
   ];
   const reads: readonly (readonly [string, string])[] = [

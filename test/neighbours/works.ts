@@ -14,7 +14,7 @@ export interface Work {
   readonly isEndless?: boolean;
 }
 
-/** `big`, and `copies`, with which it is read several times. */
+/** `big`; `copies`, with which it is read several times; `huge`, whose change takes seconds on any machine. */
 export async function makeTables(connection: Connection): Promise<void> {
   await connection.query(`CREATE DATABASE neighbour; USE neighbour;
     CREATE TABLE point (id INT PRIMARY KEY, v INT); INSERT INTO point VALUES (7, 1);
@@ -29,6 +29,8 @@ export async function makeTables(connection: Connection): Promise<void> {
     });
     await connection.query('INSERT INTO big VALUES ?', [rows]);
   }
+  await connection.query(`CREATE TABLE huge LIKE big;
+    INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= 8`);
 }
 
 /** So many times the rows of `big`. */
