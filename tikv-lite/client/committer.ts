@@ -100,7 +100,15 @@ export function commitTransaction(
 }
 
 async function commitInPieces(context: ClientContext, committing: Committing): Promise<{ readonly commitTs: Ts }> {
-  const mutations = await manyMutationsOf(committing, context.timers);
+  const giveWay = async (): Promise<void> => {
+    await untilNextTurn(context.timers);
+    committing.checkInterrupted?.();
+  };
+  const mutations = await manyMutationsOf(committing, giveWay).catch(async (error: unknown) => {
+    committing.buffer.release();
+    await context.background.run(() => unlock(context, committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
+    throw error;
+  });
   if (committing.writesNewKeys) return commitNewKeys(context, committing, mutations);
   return new Committer(context, committing, mutations).run();
 }
@@ -489,17 +497,12 @@ class Committer implements Beating {
   }
 
   async #undo(): Promise<void> {
-    const { startTs, locked, isPessimistic } = this.#committing;
+    const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_CLEAN_UP_BACK_OFF_MS);
     await this.#forAllKeys(this.#prewritten, (piece) =>
       forEachRegion(this.#context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs })),
     );
-    if (!isPessimistic || locked === undefined) return;
-    await inPieces(this.#context, [...locked.keys()], (piece) =>
-      forEachRegion(this.#context, piece, backOff, (region, keys) =>
-        region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS }),
-      ),
-    );
+    await unlock(this.#context, this.#committing, backOff);
   }
 
   async #settleLocks(errors: readonly KeyError[]): Promise<void> {
@@ -588,6 +591,17 @@ class Committer implements Beating {
     }
     return batches;
   }
+}
+
+/** Gives up the pessimistic locks of a transaction that is not committed. */
+async function unlock(context: ClientContext, committing: Committing, backOff: BackOff): Promise<void> {
+  const { startTs, locked, isPessimistic } = committing;
+  if (!isPessimistic || locked === undefined) return;
+  await inPieces(context, [...locked.keys()], (piece) =>
+    forEachRegion(context, piece, backOff, (region, keys) =>
+      region.pessimisticRollback({ keys, startTs, forUpdateTs: MAX_TS }),
+    ),
+  );
 }
 
 function holds(region: RegionService, key: Key): boolean {

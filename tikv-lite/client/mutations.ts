@@ -4,7 +4,7 @@
  * are asked for.
  */
 
-import { type Key, type Timers, type Ts, untilNextTurn } from '../../base/index.ts';
+import type { Key, Ts } from '../../base/index.ts';
 import type { Mutation } from '../mvcc/commands/prewrite.ts';
 import type { BufferedWrite, Membuffer } from './membuffer.ts';
 import type { PackedWrites } from './packed-writes.ts';
@@ -50,20 +50,23 @@ export function mutationsOf(writes: Writes): Mutation[] {
   return mutations;
 }
 
+/** Lets others have their turn; throws when the work shall end. */
+type GiveWay = () => Promise<void>;
+
 /** Of a transaction that writes no more. */
-export async function manyMutationsOf(writes: Writes, timers: Timers): Promise<ManyMutations> {
+export async function manyMutationsOf(writes: Writes, giveWay: GiveWay): Promise<ManyMutations> {
   const { packed } = writes.buffer;
-  if (packed === undefined) return new SortedMutations(writes, await sortInTurns(touchedKeys(writes), timers));
+  if (packed === undefined) return new SortedMutations(writes, await sortInTurns(touchedKeys(writes), giveWay));
   let count = 0;
   for (const key of writes.locked?.keys() ?? []) {
     if (!packed.noteLocked(key)) packed.set(key, LOCK_ONLY);
-    if (++count % SORTED_PER_TURN === 0) await untilNextTurn(timers);
+    if (++count % SORTED_PER_TURN === 0) await giveWay();
   }
   const order = new Uint32Array(packed.size);
   count = 0;
   for (const entry of packed.entriesInOrder()) {
     order[count++] = entry;
-    if (count % ORDERED_PER_TURN === 0) await untilNextTurn(timers);
+    if (count % ORDERED_PER_TURN === 0) await giveWay();
   }
   return new PackedMutations(writes, packed, order);
 }
@@ -171,7 +174,7 @@ function* touchedKeys({ buffer, locked }: Writes): Generator<Key> {
 }
 
 /** Distinct keys in ascending order; nobody else waits long for it. */
-export async function sortInTurns(keys: Iterable<Key>, timers: Timers): Promise<readonly Key[]> {
+export async function sortInTurns(keys: Iterable<Key>, giveWay: GiveWay): Promise<readonly Key[]> {
   let runs: Key[][] = [];
   let run: Key[] = [];
   const close = (): void => {
@@ -186,21 +189,21 @@ export async function sortInTurns(keys: Iterable<Key>, timers: Timers): Promise<
     run.push(key);
     if (run.length < SORTED_PER_TURN) continue;
     close();
-    await untilNextTurn(timers);
+    await giveWay();
   }
   close();
   while (runs.length > 1) {
     const merged: Key[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
       const other = runs[i + 1];
-      merged.push(other === undefined ? runs[i]! : await mergeInTurns(runs[i]!, other, timers));
+      merged.push(other === undefined ? runs[i]! : await mergeInTurns(runs[i]!, other, giveWay));
     }
     runs = merged;
   }
   return runs[0]!;
 }
 
-async function mergeInTurns(a: readonly Key[], b: readonly Key[], timers: Timers): Promise<Key[]> {
+async function mergeInTurns(a: readonly Key[], b: readonly Key[], giveWay: GiveWay): Promise<Key[]> {
   const merged: Key[] = [];
   let i = 0;
   let j = 0;
@@ -210,7 +213,7 @@ async function mergeInTurns(a: readonly Key[], b: readonly Key[], timers: Timers
       const takesA = j >= b.length || (i < a.length && a[i]! < b[j]!);
       merged.push(takesA ? a[i++]! : b[j++]!);
     }
-    await untilNextTurn(timers);
+    await giveWay();
   }
   return merged;
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf } from '../../../base/index.ts';
+import { type Key, keyOf, untilNextTurn } from '../../../base/index.ts';
 import { sortInTurns } from '../../../tikv-lite/client/mutations.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
@@ -40,6 +40,24 @@ test('many keys of which the last cannot be written leave nothing behind', async
   await assert.rejects(cluster.world.settle(Promise.resolve(txn.commit())), { kind: 'key-exists' });
   assert.equal(cluster.storage.state.locks, 0);
   assert.equal(await read(cluster, names[0]!), undefined);
+});
+
+test('a commit that is interrupted while its keys are put in order ends in the next turn, and frees its locks', async () => {
+  const cluster = await openCluster({ splits: ['m'] });
+  const { machine, world, storage } = cluster;
+  let isKilled = false;
+  const checkInterrupted = (): void => assert.ok(!isKilled, 'killed');
+  const forUpdateTs = await cluster.now();
+  const txn = storage.begin(forUpdateTs, { mode: 'pessimistic', maxMemoryBytes: 1 << 26, checkInterrupted });
+  await world.settle(Promise.resolve(txn.lockKeys([keyOf('a0'), keyOf('n1')], { forUpdateTs, waitTimeoutMs: 0 })));
+  for (const name of names) txn.put(keyOf(name), bytes(name));
+  isKilled = true;
+  const ended = assert.rejects(Promise.resolve(txn.commit()), /killed/).then(() => 'ended');
+  const later = untilNextTurn(machine.timers).then(() => untilNextTurn(machine.timers));
+  assert.equal(await world.settle(Promise.race([ended, later])), 'ended');
+  await world.settle(storage.close());
+  assert.equal(storage.state.locks, 0);
+  assert.equal(await read(cluster, 'a0'), undefined);
 });
 
 /** The log of the first region fails when the primary is to be committed, which may or may not be applied. */
@@ -87,10 +105,11 @@ for (const isCommitted of [true, false]) {
 
 test('keys are put in order in turns, whatever their order was', async () => {
   const { machine, world } = await openCluster();
+  const giveWay = () => untilNextTurn(machine.timers);
   for (const step of [1, 7919, 9999]) {
     const keys = Array.from({ length: KEYS }, (_, i) => String((i * step) % KEYS).padStart(5, '0') as Key);
-    const sorted = await world.settle(sortInTurns(keys, machine.timers));
+    const sorted = await world.settle(sortInTurns(keys, giveWay));
     assert.deepEqual(sorted, keys.toSorted());
   }
-  assert.deepEqual(await world.settle(sortInTurns([], machine.timers)), []);
+  assert.deepEqual(await world.settle(sortInTurns([], giveWay)), []);
 });
