@@ -39,6 +39,8 @@ export const RAFT_LIMITS = {
 export const MAX_ARRIVED_BYTES = 256 << 20;
 /** Applied writes that LevelDB has not taken yet; beyond it the store's loop waits, and with it everyone who writes. */
 export const MAX_ENGINE_PENDING_BYTES = 64 << 20;
+/** Beyond so many of them commands of many keys wait. */
+export const MAX_ENGINE_PENDING_BYTES_FOR_MANY = 24 << 20;
 /** Vote requests kept for replicas that a split is about to make; beyond it the older half goes, and is asked for again. */
 export const MAX_HELD_MESSAGES = 1024;
 /** Free disk space below which writes are refused with 'disk-full'. */

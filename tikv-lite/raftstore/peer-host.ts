@@ -21,6 +21,8 @@ export interface PeerHost {
   readonly tracer?: Tracer | undefined;
   /** Why the store does not take a proposal of a region with `load` under way; undefined when it does. */
   refusal(entryBytes: number, load: ProposalLoad, command: RegionCommand): Refusal | undefined;
+  /** See `RegionKv.untilRoomForMany`. */
+  untilRoomForMany(): Promise<void> | undefined;
   /** Why the store answers no reads. */
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
   /** The peer has work: it waits in the store's next turn. */

@@ -282,6 +282,10 @@ export class Peer implements RegionAdmin, ReadingReplica, ProposingReplica {
     return Promise.resolve(tracer.span('raft.propose', { attributes }, propose));
   }
 
+  untilRoomForMany(): Promise<void> | undefined {
+    return this.#host.untilRoomForMany();
+  }
+
   destroyRange(range: KeyRange): Promise<void> {
     return this.proposals.destroyRange(range);
   }

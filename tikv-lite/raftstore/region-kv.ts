@@ -59,6 +59,9 @@ export interface RegionKv {
    */
   propose(operations: readonly WriteOperation[], onApplied?: () => void): Promise<void>;
 
+  /** What a command of many keys waits for before it begins, while the engine is behind. Never rejects. */
+  untilRoomForMany?(): Promise<void> | undefined;
+
   /**
    * A request has read `keys` pairs of `bytes` bytes, beginning at the user key, or raw key, `from`: for statistics and
    * splits by load.

@@ -16,6 +16,7 @@ import { ApplyBatch } from './apply-batch.ts';
 import type { GroupPart } from './checkpointer.ts';
 import { CommitNews } from './commit-news.ts';
 import { DiskSpace } from './disk-space.ts';
+import { EngineRoom } from './engine-room.ts';
 import type { FlowControl } from './flow-control.ts';
 import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_TURN } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
@@ -57,6 +58,7 @@ interface Round {
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class StoreLoop {
+  readonly room: EngineRoom;
   readonly #host: LoopHost;
   readonly #space: DiskSpace;
   readonly #commitNews: CommitNews<Peer>;
@@ -83,6 +85,7 @@ export class StoreLoop {
 
   constructor(host: LoopHost) {
     this.#host = host;
+    this.room = new EngineRoom(host.engine, host.env.timers);
     this.#commitNews = new CommitNews(host.env.timers, (peer) => this.wake(peer));
     this.#space = new DiskSpace({
       env: host.env,
@@ -401,6 +404,7 @@ export class StoreLoop {
   }
 
   #engineProgressed(): void {
+    this.room.progressed();
     if (!this.#waitsForEngine || this.#host.engine.pendingBytes > MAX_ENGINE_PENDING_BYTES / 2) return;
     this.#waitsForEngine = false;
     this.#host.flow.engineTakesWrites();

@@ -682,6 +682,10 @@ export class Store implements PeerHost, CheckpointHost {
     return this.flow.refusal(entryBytes, load);
   }
 
+  untilRoomForMany(): Promise<void> | undefined {
+    return this.#loop.room.untilFree();
+  }
+
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined {
     const { state } = this.engine;
     if (state === 'open' || state === 'refusing') return undefined;

@@ -76,6 +76,11 @@ export class LeaderWrites {
 
   /** Runs with the latches of distinct `keys`; `work` gives the ticket back, unless it throws. */
   latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
+    const room = keys.length > MANY_KEYS ? this.#parts.kv.untilRoomForMany?.() : undefined;
+    return room === undefined ? this.#latched(keys, work) : room.then(() => this.#latched(keys, work));
+  }
+
+  #latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
     const { kv, latches } = this.#parts;
     checkKeys(kv, keys);
     const ticket = latches.acquire(keys);
