@@ -100,6 +100,7 @@ export {
   compileExpression,
   compilePredicate,
   isPure,
+  mayTakeLong,
   type Selection,
 } from './expression/compile.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
@@ -189,6 +190,7 @@ export { HeldRows, type HoldingContext } from './operator/held-rows.ts';
 export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePart } from './operator/json-table.ts';
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
+export { Pace, Paced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
 export { drain, inTurn, pull } from './operator/pull.ts';
 export { RecursiveUnion, type RecursiveUnionOptions } from './operator/recursive-union.ts';

@@ -38,6 +38,8 @@ export interface FunctionDefinition {
   readonly pure: boolean;
   /** Must run row by row in order. */
   readonly sequential: boolean;
+  /** Short arguments may keep it busy for milliseconds. */
+  readonly mayTakeLong?: boolean;
   resolve(args: readonly Expression[], options: ResolveOptions): Expression;
   compile(call: CallExpression, args: readonly CompiledNode[]): CompiledNode;
 }

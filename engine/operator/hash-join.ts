@@ -39,6 +39,8 @@ export interface JoinOptions {
   /** Indexes of keys compared with `<=>`. */
   readonly nullSafeKeys?: readonly number[];
   readonly residual?: CompiledPredicate | undefined;
+  /** `residual` may take long for a pair. */
+  readonly isPaced?: boolean;
   /** Type of the extra column of a mark join. */
   readonly markType?: FieldType;
   /** Mark joins: an unknown comparison makes NULL (IN), else 0 (EXISTS). */

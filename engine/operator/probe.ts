@@ -7,6 +7,7 @@ import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherBatch, gatherValues, MAX_BATCH_ROWS, plainVector } from '../vector/row-store.ts';
 import type { JoinOptions } from './hash-join.ts';
 import type { JoinTable } from './join-table.ts';
+import { Pace } from './pace.ts';
 
 /** Matches one left batch against the table, in portions of about MAX_BATCH_ROWS pairs. */
 export class Probe {
@@ -19,6 +20,7 @@ export class Probe {
   /** 1 for left rows that match. */
   readonly matched: Uint8Array;
   readonly #wantsPairs: boolean;
+  readonly #pace: Pace | undefined;
   #row = 0;
   #chain: number;
   /** Left joins: the rows before this one are answered. */
@@ -41,6 +43,7 @@ export class Probe {
     this.#heads = table.probe(batch);
     this.matched = matched;
     this.#wantsPairs = options.kind === 'inner' || options.kind === 'left' || options.kind === 'right';
+    this.#pace = options.isPaced === true ? new Pace(context) : undefined;
     this.#chain = this.#heads[0] ?? -1;
   }
 
@@ -63,7 +66,8 @@ export class Probe {
     const lefts: number[] = [];
     const rights: number[] = [];
     const once = !this.#wantsPairs && this.#options.residual === undefined;
-    while (this.#row < this.#batch.length && lefts.length < MAX_BATCH_ROWS) {
+    const pairs = this.#pace?.nextRows() ?? MAX_BATCH_ROWS;
+    while (this.#row < this.#batch.length && lefts.length < pairs) {
       if (this.#chain < 0 || (!this.#wantsPairs && this.matched[this.#row] === 1)) {
         this.#row++;
         this.#chain = this.#heads[this.#row] ?? -1;

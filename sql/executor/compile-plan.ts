@@ -48,6 +48,7 @@ import { type ExecutionContext, type OperatorFactory, withEvaluation } from './e
 import { Expand } from './expand-operator.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
 import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
+import { callsLong, pacedFor } from './long-calls.ts';
 import { MaxOneRow } from './max-one-row.ts';
 import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
@@ -137,7 +138,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'text-search':
       return compileTextSearch(plan);
     case 'filter': {
-      const child = compilePlan(plan.child);
+      const child = pacedFor(plan, compilePlan(plan.child));
       const predicate = compileConjunction(plan.conditions);
       if (!predicate.sequential) {
         return (context) => new Filter(child(context), predicate, context.evaluation);
@@ -145,7 +146,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new Filter(new RowByRow(child(context)), predicate, context.evaluation);
     }
     case 'project': {
-      const child = compilePlan(plan.child, goal);
+      const child = pacedFor(plan, compilePlan(plan.child, goal));
       const expressions = plan.expressions.map(compileExpression);
       return (context) => new Projection(child(context), expressions, context.evaluation);
     }
@@ -153,11 +154,11 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'loop-join':
       return compileJoin(plan);
     case 'index-join':
-      return compileIndexJoin(plan, compilePlan(plan.left), compilePlan(plan.right));
+      return compileIndexJoin(plan, pacedFor(plan, compilePlan(plan.left)), compilePlan(plan.right));
     case 'apply':
       return compileApply(plan);
     case 'aggregate': {
-      const child = compilePlan(plan.child);
+      const child = pacedFor(plan, compilePlan(plan.child));
       const groupBy = plan.groupBy.map(compileExpression);
       const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
       const { groupOfNothing, isOrdered } = plan;
@@ -167,7 +168,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       return (context) => new HashAggregation(child(context), groupBy, aggregates, context.evaluation, groupOfNothing);
     }
     case 'expand': {
-      const child = compilePlan(plan.child);
+      const child = pacedFor(plan, compilePlan(plan.child));
       const groups = plan.groups.map(compileExpression);
       const output = typesOf(plan);
       return (context) => new Expand(child(context), groups, output, context.evaluation);
@@ -175,7 +176,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
     case 'window':
       return compileWindow(plan, compilePlan(plan.child));
     case 'sort': {
-      const child = compilePlan(plan.child);
+      const child = pacedFor(plan, compilePlan(plan.child));
       const items = sortItems(plan.items);
       return (context) => new Sort(child(context), items, context.evaluation);
     }
@@ -184,7 +185,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const range = compileLimit(plan.count, plan.offset);
       const { found } = plan;
       const column = items[0]?.expression.plainColumn;
-      if (column !== undefined && found !== 'all' && mayLeaveOut(plan.child)) {
+      if (column !== undefined && found !== 'all' && !callsLong(plan) && mayLeaveOut(plan.child)) {
         const scan = compileScan(plan.child, undefined, column);
         return (context) => {
           const bound = new RowBound();
@@ -192,7 +193,7 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
           return new TopN(rows, items, range(context), context.evaluation, foundBy(context, found), bound);
         };
       }
-      const child = compilePlan(plan.child);
+      const child = pacedFor(plan, compilePlan(plan.child));
       return (context) => new TopN(child(context), items, range(context), context.evaluation, foundBy(context, found));
     }
     case 'limit': {
@@ -263,15 +264,15 @@ function foundBy({ statement }: ExecutionContext, found: FoundRowsOf | undefined
 /* ------------------------------------------------------------------ joins */
 
 function compileJoin(plan: PhysicalHashJoin | PhysicalLoopJoin): OperatorFactory {
-  const left = compilePlan(plan.left);
-  const right = compilePlan(plan.right);
+  const left = pacedFor(plan, compilePlan(plan.left));
+  const right = pacedFor(plan, compilePlan(plan.right));
   const options = compileJoinOptions(plan);
   return (context) => new HashJoin(left(context), right(context), options, context.evaluation);
 }
 
 function compileApply(plan: PhysicalApply): OperatorFactory {
-  const left = compilePlan(plan.left);
-  const inner = compilePlan(plan.right);
+  const left = pacedFor(plan, compilePlan(plan.left));
+  const inner = pacedFor(plan, compilePlan(plan.right));
   if (plan.keys !== undefined) {
     const options = compileMarkOptions(plan.keys);
     return (context) => new HashJoin(left(context), inner(context), options, context.evaluation);

@@ -14,6 +14,7 @@ import {
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileJoinOptions } from './join-options.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
+import { callsLong } from './long-calls.ts';
 
 const MAX_TOGETHER = 1024;
 const GROWTH = 4;
@@ -25,6 +26,8 @@ interface CompiledIndexJoin {
   readonly left: OperatorFactory;
   readonly right: OperatorFactory;
   readonly ranges: RangeFunction;
+  /** Left rows to put together at most. */
+  readonly maxTogether: number;
   /** Of the rows that it answers. */
   readonly output: readonly FieldType[];
 }
@@ -37,7 +40,8 @@ export function compileIndexJoin(
   const scan = scanOf(plan.right, plan.number) as PhysicalScan;
   const output = plan.columns.map((column) => column.type);
   const options = compileJoinOptions(plan);
-  const compiled = { plan, options, left, right, ranges: compileRanges(scan), output };
+  const maxTogether = callsLong(plan) ? 1 : MAX_TOGETHER;
+  const compiled = { plan, options, left, right, ranges: compileRanges(scan), maxTogether, output };
   return (context) => new IndexJoin(compiled, context);
 }
 
@@ -98,7 +102,7 @@ class IndexJoin implements Operator {
     const first = this.#isAtEnd ? null : await this.#left.next();
     if (first === null) return null;
     const wanted = this.#wanted;
-    this.#wanted = Math.min(MAX_TOGETHER, GROWTH * Math.max(wanted, first.length));
+    this.#wanted = Math.min(this.#join.maxTogether, GROWTH * Math.max(wanted, first.length));
     if (first.length >= wanted) return first;
     const rows = new RowStore(this.#left.output);
     for (let batch: Batch | null = first; batch !== null; batch = await this.#left.next()) {

@@ -6,6 +6,7 @@ import {
   fieldTypes,
   type JoinKind,
   type JoinOptions,
+  mayTakeLong,
 } from '../../engine/index.ts';
 import type {
   PhysicalApply,
@@ -31,6 +32,7 @@ export function compileJoinOptions(plan: PhysicalHashJoin | PhysicalLoopJoin | P
     rightKeys: keys.rightKeys.map(compileExpression),
     nullSafeKeys: keys.nullSafe.flatMap((nullSafe, i) => (nullSafe ? [i] : [])),
     residual: plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions),
+    isPaced: plan.conditions.some(mayTakeLong),
   };
 }
 

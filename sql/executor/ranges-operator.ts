@@ -60,7 +60,7 @@ export class RangesOperator implements Operator {
     this.#scan = scan;
     this.#context = context;
     this.output = scan.output;
-    this.#batchSize = Math.max(1, Math.min(FIRST_BATCH, scan.predicate === undefined ? wanted : FIRST_BATCH));
+    this.#batchSize = Math.max(1, Math.min(FIRST_BATCH, scan.plan.conditions.length === 0 ? wanted : FIRST_BATCH));
   }
 
   open(): void {

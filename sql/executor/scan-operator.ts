@@ -11,8 +11,12 @@ import {
   type CompiledConjunction,
   compileConjunction,
   type FieldType,
+  Filter,
   indexAppender,
+  mayTakeLong,
   type Operator,
+  Pace,
+  Paced,
   type PackedRows,
   type RowAppender,
   type RowBound,
@@ -43,6 +47,8 @@ export interface CompiledScan {
   readonly append: RowAppender;
   readonly readPacked: PackedReader;
   readonly predicate: CompiledConjunction | undefined;
+  /** The conditions from the first one on that may take long; for the rows that have passed `predicate`. */
+  readonly slowPredicate: CompiledConjunction | undefined;
   readonly output: readonly FieldType[];
   /** The index entries lead to records. */
   readonly lookup: boolean;
@@ -61,7 +67,9 @@ export function compileScan(
 ): (context: ExecutionContext, bound?: RowBound) => Operator {
   if (findsRecords(plan)) return compileFoundRecords(plan, (records) => compileScan(records, goal));
   const lookup = plan.index !== undefined && !plan.covering;
-  const predicate = plan.conditions.length === 0 ? undefined : compileConjunction(plan.conditions);
+  const firstSlow = plan.conditions.findIndex(mayTakeLong);
+  const quick = firstSlow < 0 ? plan.conditions : plan.conditions.slice(0, firstSlow);
+  const predicate = quick.length === 0 ? undefined : compileConjunction(quick);
   const compiled: CompiledScan = {
     plan,
     codec: tableCodec(plan.table),
@@ -72,6 +80,7 @@ export function compileScan(
         : recordAppender(plan.table, plan.offsets),
     readPacked: packedReader(plan, predicate, boundedColumn),
     predicate,
+    slowPredicate: firstSlow < 0 ? undefined : compileConjunction(plan.conditions.slice(firstSlow)),
     output: plan.columns.map((column) => column.type),
     lookup,
     hasWholeKeys: hasWholeKeys(plan),
@@ -79,8 +88,12 @@ export function compileScan(
   const isScattered = hasManyRanges(plan);
   return (context, bound) => {
     const wanted = goal === undefined ? Number.POSITIVE_INFINITY : goal(context);
-    if (isScattered) return new RangesOperator(compiled, context, wanted);
-    return new ScanOperator(compiled, context, wanted, bound);
+    if (!isScattered) return new ScanOperator(compiled, context, wanted, bound);
+    const rows = new RangesOperator(compiled, context, wanted);
+    const { evaluation } = context;
+    return compiled.slowPredicate === undefined
+      ? rows
+      : new Filter(new Paced(rows, evaluation), compiled.slowPredicate, evaluation);
   };
 }
 
@@ -98,6 +111,7 @@ class ScanOperator implements Operator {
   readonly #bound: RowBound | undefined;
   #ranges: readonly KeyRange[] = [];
   #rangeAt = 0;
+  #pace: Pace | undefined;
   #scanner: Scanner | undefined;
   #batchSize: number;
   /** Rows that the plan above will still take; of interest where they are locked. */
@@ -108,7 +122,7 @@ class ScanOperator implements Operator {
     this.#context = context;
     this.#bound = bound;
     this.output = scan.output;
-    const isExact = scan.predicate === undefined && wanted !== Number.POSITIVE_INFINITY;
+    const isExact = scan.plan.conditions.length === 0 && wanted !== Number.POSITIVE_INFINITY;
     this.#batchSize = Math.max(
       1,
       Math.min(MAX_BATCH, isExact ? wanted : Math.min(FIRST_BATCH, wanted * READ_PER_WANTED)),
@@ -154,8 +168,24 @@ class ScanOperator implements Operator {
     const keys = this.#isLocking ? keysOf(passing) : undefined;
     rows.release?.();
     if (batch.length === 0) return chain(evaluation.yieldIfDue?.(), () => this.next());
-    if (keys === undefined) return batch;
-    return chain(this.#lock(batch, keys), (locked) => locked ?? this.next());
+    return chain(this.#finish(batch, keys), (rest) => rest ?? this.next());
+  }
+
+  /** The slow conditions, and the locks where `keys` are given; undefined when no row is left. */
+  #finish(batch: Batch, keys: readonly Key[] | undefined): ValueOrPromise<Batch | undefined> {
+    const { slowPredicate } = this.#scan;
+    if (slowPredicate === undefined) return keys === undefined ? batch : this.#lock(batch, keys);
+    this.#pace ??= new Pace(this.#context.evaluation);
+    return chain(this.#pace.select(slowPredicate, batch), (rows) => {
+      if (rows.length === 0) return undefined;
+      const passing = gather(batch, rows);
+      return keys === undefined
+        ? passing
+        : this.#lock(
+            passing,
+            rows.map((row) => keys[row] as Key),
+          );
+    });
   }
 
   get #isLocking(): boolean {
@@ -224,9 +254,9 @@ class ScanOperator implements Operator {
       if (rows.length === 0) return undefined;
       batch = gather(batch, rows);
     }
-    if (!this.#isLocking) return batch;
+    if (!this.#isLocking) return this.#finish(batch, undefined);
     const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
-    return this.#lock(batch, keys);
+    return this.#finish(batch, keys);
   }
 
   #recordKey(pair: KvPair): Key {

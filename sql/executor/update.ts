@@ -5,7 +5,7 @@
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { type Batch, countWarnings, type Datum, ignoring, SqlError } from '../../engine/index.ts';
+import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../engine/index.ts';
 import type { BoundTarget, BoundUpdate } from '../planner/bind-write.ts';
 import { rowBinder } from '../planner/table-expression.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -45,6 +45,7 @@ export class UpdatePlan {
   /** Several assignments, or several tables: those of the first table are seen by what follows them. */
   readonly #showsChanges: boolean;
   readonly #isNamedTwice: boolean;
+  readonly #isSlow: boolean;
   /** A batch of rows may change before the next one is read, as long as nothing hangs on them. */
   readonly #changesWhileReading: boolean;
 
@@ -61,6 +62,7 @@ export class UpdatePlan {
     });
     const [first, ...others] = bound.targets;
     this.#isNamedTwice = others.some(({ table }) => table.id === first?.table.id);
+    this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
     this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
     const [target] = this.#targets;
     this.#changesWhileReading =
@@ -142,11 +144,11 @@ export class UpdatePlan {
     if (isPromise(changed)) {
       return changed.then((isChanged) => {
         if (isChanged) run.changed++;
-        return run.session.pause();
+        return run.session.pause(this.#isSlow);
       });
     }
     if (changed) run.changed++;
-    return run.session.pause();
+    return run.session.pause(this.#isSlow);
   }
 
   #updateOne(run: UpdateRun, target: Target, input: Row, number: number): ValueOrPromise<boolean> {

@@ -1,9 +1,19 @@
 /** Window plans to the engine's Window operator. */
 
-import { compileExpression, compileWindowFunction, makeWindow, type WindowOptions } from '../../engine/index.ts';
+import {
+  columnExpressions,
+  compileExpression,
+  compileWindowFunction,
+  type Expression,
+  makeWindow,
+  mayTakeLong,
+  Projection,
+  type WindowOptions,
+} from '../../engine/index.ts';
 import type { FrameBound } from '../planner/logical-plan.ts';
 import type { PhysicalWindow } from '../planner/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
+import { paced } from './long-calls.ts';
 
 type CompiledFrame = NonNullable<WindowOptions['frame']>;
 
@@ -12,19 +22,42 @@ function compileBound(bound: FrameBound): CompiledFrame['start'] {
   return bound.kind === 'range' ? { kind: 'range', target: compileExpression(bound.target) } : bound;
 }
 
+/** A window computes its expressions for a whole partition at once: those that may take long become columns before it. */
 export function compileWindow(plan: PhysicalWindow, child: OperatorFactory): OperatorFactory {
+  const width = plan.child.columns.length;
+  const early: Expression[] = [];
+  const quick = (expression: Expression): Expression => {
+    if (!mayTakeLong(expression)) return expression;
+    return { kind: 'column', index: width + early.push(expression) - 1, type: expression.type, name: '' };
+  };
+  const options = optionsOf(plan, quick);
+  if (early.length === 0) return (context) => makeWindow(child(context), options, context.evaluation);
+  const types = plan.columns.map(({ type }) => type);
+  const before = [...columnExpressions(types.slice(0, width)), ...early.map(compileExpression)];
+  const withEarly = [...before.map(({ type }) => type), ...types.slice(width)];
+  const after = columnExpressions(withEarly).toSpliced(width, early.length);
+  const input = paced(child);
+  return (context) => {
+    const { evaluation } = context;
+    const window = makeWindow(new Projection(input(context), before, evaluation), options, evaluation);
+    return new Projection(window, after, evaluation);
+  };
+}
+
+function optionsOf(plan: PhysicalWindow, quick: (expression: Expression) => Expression): WindowOptions {
   const { frame } = plan;
-  const options: WindowOptions = {
-    partitionBy: plan.partitionBy.map(compileExpression),
+  return {
+    partitionBy: plan.partitionBy.map(quick).map(compileExpression),
     orderBy: plan.orderBy.map(({ expression, descending }) => ({
-      expression: compileExpression(expression),
+      expression: compileExpression(quick(expression)),
       descending,
     })),
     frame:
       frame === undefined
         ? undefined
         : { unit: frame.unit, start: compileBound(frame.start), end: compileBound(frame.end) },
-    functions: plan.calls.map(({ descriptor }) => compileWindowFunction(descriptor)),
+    functions: plan.calls.map(({ descriptor }) =>
+      compileWindowFunction({ ...descriptor, args: descriptor.args.map(quick) }),
+    ),
   };
-  return (context) => makeWindow(child(context), options, context.evaluation);
 }

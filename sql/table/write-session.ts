@@ -91,10 +91,10 @@ export class WriteSession {
 
   /**
    * After each row: a promise when others are to have their turn. A statement that was killed ends here, as does one whose
-   * time is up.
+   * time is up. `isSlow`: one row may take long.
    */
-  pause(): Promise<void> | undefined {
-    if (++this.#steps % ROWS_PER_LOOK !== 0) return undefined;
+  pause(isSlow = false): Promise<void> | undefined {
+    if (++this.#steps % ROWS_PER_LOOK !== 0 && !isSlow) return undefined;
     this.evaluation.checkInterrupted();
     return this.evaluation.yieldIfDue?.();
   }

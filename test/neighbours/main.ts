@@ -153,7 +153,11 @@ try {
   const setup = await neighbours.connect();
   await makeTables(setup);
   const rows = 'big b JOIN copies';
+  // Milliseconds for each row, and within the limit of time that one has.
+  const slow = "CONCAT('aaaaaaaaaaaaaaaa!', b.id) REGEXP '^(a+)+$'";
   const writes: readonly (readonly [string, string])[] = [
+    ['slow-locking', `DELETE FROM big b WHERE ${slow}`],
+    ['slow-assigned', `UPDATE big b SET k = ${slow}`],
     ['update', 'UPDATE huge SET k = k + 1, c = CONCAT(c, k)'],
     ['delete', 'DELETE FROM huge'],
     ['insert-select', `INSERT INTO big SELECT b.id + 100000 * copies.id, b.k, b.c FROM ${rows}`],
@@ -164,6 +168,14 @@ try {
     ['sort', `SELECT b.id, copies.id FROM ${rows} ORDER BY b.c, copies.id LIMIT 3`],
     ['group', `SELECT b.c, copies.id, COUNT(*) FROM ${rows} GROUP BY 1, 2 LIMIT 3`],
     ['empty-scan', `SELECT * FROM ${rows} WHERE b.c = 'x' OR copies.id + b.k < 0`],
+    ['slow-condition', `SELECT COUNT(*) FROM big b WHERE ${slow}`],
+    ['slow-ranges', `SELECT * FROM big b WHERE (b.id < 900 OR b.id > 49000) AND ${slow}`],
+    ['slow-column', `SELECT ${slow} FROM big b`],
+    ['slow-sum', `SELECT SUM(${slow}) FROM big b`],
+    ['slow-order', `SELECT b.id FROM big b ORDER BY ${slow} LIMIT 3`],
+    ['slow-window', `SELECT SUM(${slow}) OVER () FROM big b WHERE b.id <= 1000`],
+    ['slow-join', `SELECT * FROM copies LEFT JOIN big b ON b.id = copies.id AND (${slow}) = copies.id`],
+    ['slow-key', `SELECT * FROM big b WHERE (${slow}) IN (SELECT id FROM copies)`],
   ];
   for (const [name, sql] of reads) {
     if (isWanted(name)) await neighbours.killed(name, '', sql);

@@ -85,6 +85,7 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
     maxArgs: spec.maxArgs,
     pure: true,
     sequential: false,
+    mayTakeLong: true,
     resolve: (args, options) => {
       const texts = args.filter((_, i) => i < 2 || (i === 2 && spec.name === 'regexp_replace'));
       refuseMixedBytes(spec.name, texts);

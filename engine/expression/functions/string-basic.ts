@@ -501,12 +501,15 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   trimFunction('rtrim', 'trailing', 2),
   padFunction('lpad'),
   padFunction('rpad'),
-  scalar({
-    name: 'repeat',
-    args: ['text', 'int'],
-    result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
-    evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
-  }),
+  {
+    ...scalar({
+      name: 'repeat',
+      args: ['text', 'int'],
+      result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
+      evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
+    }),
+    mayTakeLong: true,
+  },
   scalar({
     name: 'space',
     args: ['int'],

@@ -1,0 +1,95 @@
+/**
+ * Expressions are evaluated without a pause, a batch at a time, and some functions take milliseconds for one row (`mayTakeLong`).
+ * Whoever computes those takes rows in pieces: one at first, then as many as take about a millisecond.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import type { CompiledPredicate, Selection } from '../expression/compile.ts';
+import type { EvaluationContext } from '../expression/evaluation-context.ts';
+import type { FieldType } from '../types/field-type.ts';
+import type { Batch } from '../vector/batch.ts';
+import { sliceBatch } from '../vector/row-store.ts';
+import type { Operator } from './operator.ts';
+
+/** So many slow rows behind fast ones are computed without a pause. */
+const MAX_PIECE_ROWS = 32;
+const PIECE_MICROS = 1000;
+
+export class Pace {
+  readonly #context: EvaluationContext;
+  #rows = 0;
+  #sinceMicros = 0;
+
+  constructor(context: EvaluationContext) {
+    this.#context = context;
+  }
+
+  /** Of the next piece, by the time since the last one began. */
+  nextRows(): number {
+    const nowMicros = this.#context.currentMicros();
+    const pieces = Math.max(0.5, (nowMicros - this.#sinceMicros) / PIECE_MICROS);
+    this.#sinceMicros = nowMicros;
+    this.#rows = Math.max(1, Math.min(MAX_PIECE_ROWS, Math.floor(this.#rows / pieces)));
+    return this.#rows;
+  }
+
+  /** Between two pieces. Throws when the statement shall end. */
+  pause(): Promise<void> | undefined {
+    this.#context.checkInterrupted();
+    return this.#context.yieldIfDue?.();
+  }
+
+  /** What `predicate.select` answers for the whole batch. */
+  select(predicate: CompiledPredicate, batch: Batch): ValueOrPromise<Selection> {
+    return this.#selectFrom(predicate, batch, 0, []);
+  }
+
+  #selectFrom(predicate: CompiledPredicate, batch: Batch, from: number, passing: number[]): ValueOrPromise<Selection> {
+    for (let start = from; start < batch.length; ) {
+      const end = Math.min(batch.length, start + this.nextRows());
+      for (const row of predicate.select(sliceBatch(batch, start, end), this.#context)) passing.push(start + row);
+      start = end;
+      const pause = this.pause();
+      if (isPromise(pause)) return pause.then(() => this.#selectFrom(predicate, batch, end, passing));
+    }
+    return passing;
+  }
+}
+
+/** The rows of its input in such pieces, for the operator above it. Order is kept. */
+export class Paced implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #input: Operator;
+  readonly #pace: Pace;
+  /** The batch that is answered in pieces, and how far. */
+  #rest: Batch | null = null;
+  #start = 0;
+
+  constructor(input: Operator, context: EvaluationContext) {
+    this.output = input.output;
+    this.#input = input;
+    this.#pace = new Pace(context);
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#rest = null;
+    return this.#input.open();
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    const rest = this.#rest;
+    if (rest !== null) return chain(this.#pace.pause(), () => this.#piece(rest, this.#start));
+    return chain(this.#input.next(), (batch) => batch && this.#piece(batch, 0));
+  }
+
+  #piece(batch: Batch, start: number): Batch {
+    this.#start = Math.min(batch.length, start + this.#pace.nextRows());
+    this.#rest = this.#start < batch.length ? batch : null;
+    return sliceBatch(batch, start, this.#start);
+  }
+
+  close(): ValueOrPromise<void> {
+    this.#rest = null;
+    return this.#input.close();
+  }
+}

@@ -1,0 +1,51 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { compileConjunction, type EvaluationContext, mayTakeLong, Pace, Paced } from '../../../engine/index.ts';
+import { call, column, constant, ints } from './harness.ts';
+
+const numbers = (count: number) => ints(...Array.from({ length: count }, (_, i) => [i]));
+
+/** As much of a context as a pace asks for; time passes when the test says so. */
+function world() {
+  const state = { micros: 1_000_000, turns: 0, isKilled: false };
+  const context = {
+    currentMicros: () => state.micros,
+    checkInterrupted: () => assert.ok(!state.isKilled, 'killed'),
+    yieldIfDue: () => (++state.turns % 2 === 0 ? Promise.resolve() : undefined),
+  } as EvaluationContext;
+  return { state, context };
+}
+
+test('pieces grow while rows are quick, and shrink as soon as they are slow', async () => {
+  const { state, context } = world();
+  const paced = new Paced(numbers(100), context);
+  const pieces: number[] = [];
+  const rows: unknown[] = [];
+  await paced.open();
+  for (let batch = await paced.next(); batch !== null; batch = await paced.next()) {
+    pieces.push(batch.length);
+    rows.push(...batch.columns[0]!.values);
+    if (rows.length > 90) state.micros += 5000 * batch.length;
+  }
+  assert.deepEqual(pieces, [1, 2, 4, 8, 16, 32, 32, 1, 1, 1, 1, 1]);
+  assert.deepEqual(rows, [...Array(100).keys()]);
+});
+
+test('a condition in pieces selects the rows of the whole batch, gives way and can be killed', async () => {
+  const { state, context } = world();
+  const predicate = compileConjunction([call('>', column(0), constant(60))]);
+  const source = numbers(100);
+  await source.open();
+  const batch = (await source.next())!;
+  assert.deepEqual(await new Pace(context).select(predicate, batch), predicate.select(batch, context));
+  assert.equal(state.turns, 8);
+  state.isKilled = true;
+  assert.throws(() => new Pace(context).select(predicate, batch), /killed/);
+});
+
+test('a pattern may take long wherever it stands, unless it is the same for all rows', () => {
+  const parameter = { kind: 'parameter', index: 0, type: column(0).type } as const;
+  assert.equal(mayTakeLong(call('+', call('regexp_like', column(0), parameter), constant(1))), true);
+  assert.equal(mayTakeLong(call('+', call('regexp_like', parameter, parameter), column(0))), false);
+  assert.equal(mayTakeLong(call('+', column(0), constant(1))), false);
+});
