@@ -28,7 +28,8 @@ export function relayOf(
   { plan, run, session, writer }: Execution,
   columns: Pick<Task, 'columnsAt' | 'spread'> = {},
 ): Relay | undefined {
-  const query = packedQuery(plan);
+  // The value of a program's variable is computed as strictly as that of a column; elsewhere it would be a query like any other.
+  const query = run.statementKind === 'update' ? undefined : packedQuery(plan);
   if (query === undefined) return undefined;
   // A limit of the session's cuts batches, which packets are not.
   const rowFormat = run.selectLimit === undefined ? writer.rowFormat : undefined;
