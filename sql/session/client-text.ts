@@ -6,6 +6,7 @@
 
 import { isAscii } from 'node:buffer';
 import { type Charset, findCharset, type SqlMode } from '../../engine/index.ts';
+import type { ParseOptions } from '../../parser/index.ts';
 import { type IsWide, wideCharacters } from './wide-characters.ts';
 
 const BACKSLASH = 0x5c;
@@ -164,4 +165,9 @@ class Converter {
     const text = this.#charset.decode(piece);
     this.#out.push(text === undefined ? piece : Buffer.from(text, 'utf8'));
   }
+}
+
+/** For statements that are run as they are written. */
+export function textOptions({ sqlMode }: Pick<ParseOptions, 'sqlMode'>): ParseOptions {
+  return { sqlMode, acceptsParameters: false };
 }

@@ -2,7 +2,7 @@
  * A session: takes statements from the wire, runs them one after the other, answers through the ResultWriter.
  *
  * Everything stays synchronous while parser, planner and store answer at once; a promise appears only where something
- * really waits. Statements with a plan go through `#runPlan`; all others are `commands/`.
+ * really waits. Statements with a plan go through `planned-statements.ts`; all others are `commands/`.
  */
 
 import {
@@ -25,11 +25,10 @@ import {
   type TypedValue,
 } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
-import { type ParseOptions, parse, StatementText, withoutSecrets } from '../../parser/index.ts';
+import { parse, StatementText, withoutSecrets } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../executor/load-rows.ts';
-import type { ReplaySettings } from '../executor/replay-plan.ts';
 import type { PlanEnvironment } from '../planner/bind-context.ts';
 import type { LoadOptions } from '../planner/bind-insert.ts';
 import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-access.ts';
@@ -48,45 +47,36 @@ import type {
 import { Capability, Status } from '../server/wire/constants.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { ChangeNotes } from '../statement/change-notes.ts';
-import type { EventDecoder, ReplayedRows } from '../statement/event-decoder.ts';
+import type { EventDecoder } from '../statement/event-decoder.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import { commitsBefore } from '../statement/schema-changes.ts';
-import { type ExecutablePlan, type OwnLocks, SchemaMoved } from '../statement/statement-context.ts';
+import type { OwnLocks } from '../statement/statement-context.ts';
 import { RoutedStorage } from '../temporary/routed-storage.ts';
 import { TemporaryTables } from '../temporary/temporary-tables.ts';
 import type { AccountActivity } from './account-activity.ts';
 import type { AccountRestraints } from './account-restraints.ts';
-import { afterDrop } from './after-drop.ts';
 import { CapturingWriter } from './capture.ts';
 import { textWithValues, trimmedText, withText } from './change-notes.ts';
-import { hasByteFrom, toUtf8 } from './client-text.ts';
+import { textOptions, toUtf8 } from './client-text.ts';
 import { createInTransaction, startsTransaction } from './commands/create-in-transaction.ts';
 import { OpenHandlers } from './commands/handler.ts';
 import { runCommand } from './commands/run-command.ts';
-import { hasInto, selectInto } from './commands/select-into.ts';
 import { truncatesSummary } from './commands/truncate-summary.ts';
 import { leaveBranch, refuseInBranch } from './commands/xa.ts';
+import { describePrepared } from './describe-prepared.ts';
 import { dumpLog, registerReplica } from './dump-log.ts';
-import { isPlannedEarly, lookedUpEarly } from './early-look.ts';
+import { isPlannedEarly } from './early-look.ts';
 import { GtidNext, runUnderGtid } from './gtid-next.ts';
 import type { HeldLocks } from './held-locks.ts';
-import { MAX_REPLANS, MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION, TRANSACTION_MEMORY_SHARE } from './limits.ts';
+import { MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION, TRANSACTION_MEMORY_SHARE } from './limits.ts';
 import type { LogReader } from './log-reader.ts';
 import { SessionLog } from './logs/session-log.ts';
-import { namesTime, pastTimestamp } from './past-reads.ts';
-import { type LiteralValues, literalValues, PlanCache } from './plan-cache.ts';
+import { PlanCache } from './plan-cache.ts';
 import { PlanRunner } from './plan-runner.ts';
+import { PlannedStatements } from './planned-statements.ts';
 import type { Branch } from './prepared-branches.ts';
-import {
-  countParameters,
-  keepPlan,
-  knownPlan,
-  type PreparedStatement,
-  PreparedStatements,
-  summaryOf,
-} from './prepared-statements.ts';
+import { countParameters, type PreparedStatement, PreparedStatements, summaryOf } from './prepared-statements.ts';
 import type { Process, ProcessCommand } from './process-list.ts';
-import { findProcedure } from './programs/call-procedure.ts';
 import { SessionPrograms } from './programs/session-programs.ts';
 import { readOnlyServerError, refuseInReadOnlyModes } from './read-only-modes.ts';
 import { DEFAULT_GROUP } from './resources/resource-group.ts';
@@ -97,15 +87,13 @@ import { SessionFunctionsView } from './session-functions.ts';
 import { computedVariables, heldLocksOf } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionState } from './session-state.ts';
-import type { Description, SharedPlans } from './shared-plans.ts';
-import { isDiagnostics, isIgnore, isPlanned, statementKindOf } from './statement-kinds.ts';
+import { isDiagnostics, isPlanned } from './statement-kinds.ts';
 import { type RunningSession, StatementRun } from './statement-run.ts';
 import type { StatementSummary } from './statement-summaries.ts';
 import { StatementWaits } from './statement-waits.ts';
 import { TransactionControl } from './transaction-control.ts';
 import { transactionFailure } from './transaction-errors.ts';
 import { normalizeSqlMode } from './variables/sql-mode.ts';
-import { requireVariable } from './variables/variable-definition.ts';
 import { SessionVariables } from './variables/variable-store.ts';
 
 /** Where a statement's result goes, and whether another one follows in the same packet. */
@@ -114,7 +102,6 @@ export interface Answer {
   readonly more: boolean;
 }
 
-const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 const NO_TEXT = Buffer.alloc(0);
 /** Of a text with many statements, before others get a turn. */
 const STATEMENTS_PER_TURN = 64;
@@ -168,12 +155,9 @@ export class Session implements SqlSession, RunningSession, Process {
   #hasLeft = false;
   #multiStatements = false;
   readonly #runner: PlanRunner;
+  readonly planned: PlannedStatements;
   /** Of open cursors. */
   readonly #heldRows = new Set<HeldRows>();
-  /** Times the running command was planned again because the schema had moved. */
-  #replans = 0;
-  /** Of the running command, where that was looked up before it ran. */
-  #summary: StatementSummary | undefined;
   /** Values of a prepared statement without a plan (SET, DO …), until its expressions take them in their order. */
   unbound: readonly BoundParameter[] = [];
   readonly handlers = new OpenHandlers();
@@ -231,6 +215,7 @@ export class Session implements SqlSession, RunningSession, Process {
     });
     const waiting = { checkKilled: () => this.checkKilled(), record: () => this.state.record() };
     this.#runner = new PlanRunner(this, new StatementWaits(server.env, waiting));
+    this.planned = new PlannedStatements(this, this.#runner, (text, writer) => this.#runStatements(text, writer));
     this.functions = new SessionFunctionsView(server, this.state, identity, this, () => this.#runner.waits);
   }
 
@@ -278,76 +263,12 @@ export class Session implements SqlSession, RunningSession, Process {
     this.#begin('Query', text);
     let done: ValueOrPromise<void>;
     try {
-      const run = (): ValueOrPromise<void> => this.#runCached(text, writer);
+      const run = (): ValueOrPromise<void> => this.planned.runText(text, writer);
       done = isWatching(this.server) ? watched(this, text, run) : run();
     } catch (error) {
       return this.#failed(error);
     }
     return this.#settle(done);
-  }
-
-  /** A single query or DML statement goes through the plan cache, everything else is parsed. */
-  #runCached(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    const { normalizer, plans, planner } = this.server;
-    const { state } = this;
-    const { firstDoubtfulByte } = state.charsets;
-    const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
-    const isApart = this.#readsPast || this.transaction.behindSchema !== undefined || this.isApart;
-    if (isDoubtful || isApart) {
-      return this.#runStatements(text, writer);
-    }
-    const normalized = normalizer.normalize(text, state.sqlMode);
-    if (normalized !== undefined) {
-      this.#summary = this.server.summaries.ofHash(state.database, normalized.hash, text, state.sqlMode);
-    }
-    const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
-    if (normalized === undefined || literals === undefined) return this.#runStatements(text, writer);
-    const answer = { writer, more: false };
-    const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
-    if (known === undefined) return this.#planText(text, literals, answer);
-    this.server.status.queries++;
-    state.startDiagnostics();
-    const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, writer)) : done;
-  }
-
-  /** `again` when the schema moved before the statement had read anything. */
-  #orAgain(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
-    return done.catch((error: unknown) => {
-      if (!(error instanceof SchemaMoved)) throw error;
-      if (++this.#replans > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
-      this.#runner.keepWaits();
-      return again();
-    });
-  }
-
-  /** Plans a normalised statement with its literals as parameters, and keeps the plan. */
-  #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
-    const { normalizer, plans, planner } = this.server;
-    const { state } = this;
-    const parsed = (): Statement => parse(text, { ...this.#textOptions(), literalSlots: normalizer });
-    const { tracer } = this.env;
-    const statement = tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as Statement);
-    if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {
-      return this.#runStatements(text, answer.writer);
-    }
-    const { hash } = normalizer;
-    const key = plans.isWorthKeeping(hash) ? { hash, skeleton: normalizer.skeleton() } : undefined;
-    const { version } = planner.schema();
-    this.server.status.queries++;
-    state.startDiagnostics();
-    const request = { ...this.plans.request(literals.types), parameterValues: literals.values };
-    const plan = this.plans.made(request, () => planner.plan(statement, text, request));
-    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
-      const kind = statementKindOf(statement);
-      const ignore = isIgnore(statement);
-      if (key !== undefined && ready.cacheable && request.fitsKey()) {
-        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore });
-      }
-      const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
-      return isPromise(done) ? this.#orAgain(done, () => this.#runCached(text, answer.writer)) : done;
-    };
-    return isPromise(plan) ? plan.then(run) : run(plan);
   }
 
   prepare(sql: Buffer): ValueOrPromise<PreparedStatementInfo> {
@@ -361,41 +282,12 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = this.parsePrepared(text);
     const isShared = this.server === this.#shared && isPlannedEarly(prepared.statement);
     const shared = isShared ? this.server.plans.prepared.get(text, this.state.planSettings) : undefined;
-    return chain(this.describe(prepared, shared), ({ parameterTypes, columns }) => ({
+    return chain(describePrepared(this, prepared, shared), ({ parameterTypes, columns }) => ({
       statementId: this.prepared.add(prepared, shared),
       parameterTypes,
       columns,
       warnings: this.state.warningCount,
     }));
-  }
-
-  /** Looks up what the statement names. */
-  describe(
-    { statement, source, parameterCount }: PreparedStatement,
-    shared?: SharedPlans,
-  ): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
-    const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
-    const lookedUp = lookedUpEarly(statement);
-    if (statement.kind === 'call') findProcedure(this, statement.procedure);
-    if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
-    const { version } = this.server.planner.schema();
-    if (shared?.description?.schemaVersion === version) {
-      this.access.check(shared.description.needs);
-      return shared.description;
-    }
-    const unknown = new Array<undefined>(parameterCount).fill(undefined);
-    const request = this.plans.request(unknown);
-    const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
-    const plan = this.plans.withLog(() => this.server.planner.plan(lookedUp, source, { ...request, describeMarker }));
-    return chain(plan, (ready) => {
-      const { needs } = ready;
-      this.access.check(needs);
-      const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
-      const description = { schemaVersion: version, parameterTypes: types, columns, needs };
-      const isForAll = ready.cacheable && request.fitsKey() && this.state.warningCount === 0;
-      if (shared !== undefined && isForAll) shared.description = description;
-      return description;
-    });
   }
 
   /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1064 and 1065. */
@@ -409,7 +301,7 @@ export class Session implements SqlSession, RunningSession, Process {
   execute(id: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void> {
     const prepared = this.prepared.get(id);
     this.#begin('Execute', prepared.source);
-    this.#summary = summaryOf(prepared, this.server.summaries, this.state);
+    this.planned.summary = summaryOf(prepared, this.server.summaries, this.state);
     const run = (): ValueOrPromise<void> => this.runPrepared(prepared, parameters, { writer, more: false });
     return this.#whole(() => (isWatching(this.server) ? watched(this, prepared.source, run) : run()));
   }
@@ -581,8 +473,7 @@ export class Session implements SqlSession, RunningSession, Process {
     this.unbound = [];
     this.sinceMs = this.env.clock.monotonicMs();
     if (this.#killed === 'query') this.#killed = undefined;
-    this.#replans = 0;
-    this.#runner.begin();
+    this.planned.begin();
     this.server.status.questions++;
     if (this.server.logs.hearsCommands && (command === 'Query' || command === 'Prepare')) {
       this.log.heard(command, trimmedText(text ?? NO_TEXT));
@@ -608,13 +499,13 @@ export class Session implements SqlSession, RunningSession, Process {
     if (!isOwn && (this.#command === 'Query' || this.#command === 'Execute')) this.#summarize(endedMs, error);
     this.#command = 'Sleep';
     this.#text = undefined;
-    this.#summary = undefined;
+    this.planned.summary = undefined;
     this.sinceMs = endedMs;
   }
 
   #summarize(endedMs: number, error: SqlError | undefined): void {
     const { database, foundRows, rowCount, sqlMode, warningCount } = this.state;
-    const summary = this.#summary ?? this.server.summaries.ofText(database, this.#text ?? NO_TEXT, sqlMode);
+    const summary = this.planned.summary ?? this.server.summaries.ofText(database, this.#text ?? NO_TEXT, sqlMode);
     const hasRows = rowCount < 0 && error === undefined;
     const own = this.#activity.statementsOf(summary.event);
     const tookMs = endedMs - this.sinceMs;
@@ -669,7 +560,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   #runStatements(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
     if (!this.#multiStatements) {
-      return this.runStatement(parse(text, this.#textOptions()), text, { writer, more: false });
+      return this.runStatement(parse(text, textOptions(this.state)), text, { writer, more: false });
     }
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
@@ -678,7 +569,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   /** One statement of several; the answer says that more results follow where more text does. */
   #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
-    const { statement, next } = statements.next(from, this.#textOptions());
+    const { statement, next } = statements.next(from, textOptions(this.state));
     if (statement === undefined) throw sqlErrors.emptyQuery();
     this.log.piece = text.subarray(from, next);
     this.#ownText = () => trimmedText(text.subarray(from, next));
@@ -702,11 +593,6 @@ export class Session implements SqlSession, RunningSession, Process {
       if (count % STATEMENTS_PER_TURN === 0) await untilNextTurn(this.env.timers);
       started = this.#runNext(statements, started.next, text, writer);
     }
-  }
-
-  /** For statements that are run as they are written. */
-  #textOptions(): ParseOptions {
-    return { sqlMode: this.state.sqlMode, acceptsParameters: false };
   }
 
   get changeNotes(): ChangeNotes | undefined {
@@ -736,7 +622,7 @@ export class Session implements SqlSession, RunningSession, Process {
     return chain(this.#clearWay(statement), () => {
       const truncated = truncatesSummary(this, statement, answer);
       if (truncated !== false) return truncated === true ? undefined : truncated;
-      if (isPlanned(statement)) return this.#planAndRun(statement, source, answer);
+      if (isPlanned(statement)) return this.planned.runStatement(statement, source, answer);
       this.#authorize(statement);
       return runCommand(this, statement, source, answer);
     });
@@ -765,48 +651,6 @@ export class Session implements SqlSession, RunningSession, Process {
       }
     }
     if (needs.length > 0) this.access.check(needs);
-  }
-
-  /** Whether statements read another time than the present, as far as the session knows without looking at them. */
-  get #readsPast(): boolean {
-    const { state } = this;
-    return state.snapshotTs !== undefined || state.readStalenessSeconds !== 0 || this.transaction.asOf !== undefined;
-  }
-
-  /** Like `#planAndRun`, as of the time that the statement or the session names. */
-  async #runInPast(
-    statement: Statement,
-    source: Buffer,
-    parameters: readonly BoundParameter[],
-    answer: Answer,
-  ): Promise<void> {
-    const ts = await pastTimestamp(this, statement, source);
-    const types = parameters.map(({ type }) => type);
-    const request = this.plans.request(types);
-    const { planner } = this.server;
-    const plan = await this.plans.made(request, () =>
-      ts === undefined ? planner.plan(statement, source, request) : planner.planAt(statement, source, request, ts),
-    );
-    if (ts !== undefined && plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
-    const values = parameters.map(({ value }) => value);
-    this.transaction.readNextAt(ts);
-    try {
-      await this.#runStatementPlan(plan, values, statement, answer);
-    } finally {
-      this.transaction.readNextAt(undefined);
-    }
-  }
-
-  #planAndRun(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
-    if (this.#readsPast || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
-    const behind = this.transaction.behindSchema;
-    const plan =
-      behind === undefined
-        ? this.plans.plan(statement, source, [])
-        : this.plans.planBehind(statement, source, [], behind);
-    const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
-    const done = isPromise(plan) ? plan.then(run) : run(plan);
-    return isPromise(done) ? this.#orAgain(done, () => this.#planAndRun(statement, source, answer)) : done;
   }
 
   async #temporaryTables(): Promise<TemporaryTables> {
@@ -847,82 +691,13 @@ export class Session implements SqlSession, RunningSession, Process {
     this.#count(statement);
     this.state.startDiagnostics();
     const run = (): ValueOrPromise<void> =>
-      chain(this.#clearWay(statement), () => this.#planPrepared(prepared, parameters, answer));
+      chain(this.#clearWay(statement), () => this.planned.runPrepared(prepared, parameters, answer));
     return this.gtidNext.isGiven ? runUnderGtid(this, statement, answer, run) : run();
-  }
-
-  #planPrepared(
-    prepared: PreparedStatement,
-    parameters: readonly BoundParameter[],
-    answer: Answer,
-  ): ValueOrPromise<void> {
-    // Plans are kept of what reads the present only.
-    if (this.#readsPast || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
-      return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
-    }
-    const done = this.#runPreparedPlan(prepared, parameters, answer);
-    return isPromise(done) ? this.#orAgain(done, () => this.#planPrepared(prepared, parameters, answer)) : done;
-  }
-
-  #runPreparedPlan(
-    prepared: PreparedStatement,
-    parameters: readonly BoundParameter[],
-    answer: Answer,
-  ): ValueOrPromise<void> {
-    const values = parameters.map(({ value }) => value);
-    const { statement, source } = prepared;
-    const behind = this.transaction.behindSchema;
-    // With temporary tables names mean something else.
-    const shared = this.server === this.#shared ? prepared.shared : undefined;
-    const schemaVersion = this.server.planner.schema().version;
-    const settings = this.state.planSettings;
-    const execution = { schemaVersion, settings, parameters, values };
-    const known = behind === undefined ? knownPlan(prepared, shared, execution) : undefined;
-    if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
-    const types = parameters.map(({ type }) => type);
-    const request = { ...this.plans.request(types), parameterValues: values };
-    const plan =
-      behind === undefined
-        ? this.plans.made(request, () => this.server.planner.plan(statement, source, request))
-        : this.plans.planBehind(statement, source, types, behind);
-    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
-      if (behind === undefined && ready.cacheable && request.fitsKey())
-        keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
-      return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
-    };
-    return isPromise(plan) ? plan.then(run) : run(plan);
-  }
-
-  // ---- plans ----------------------------------------------------------------------------------------------------------
-
-  #runStatementPlan(
-    plan: ExecutablePlan,
-    parameters: readonly Datum[],
-    statement: Statement,
-    answer: Answer,
-    isStrict = false,
-  ): ValueOrPromise<void> {
-    if (hasInto(statement)) {
-      const run = (inner: Answer): ValueOrPromise<void> => this.#runner.run(plan, parameters, 'select', false, inner);
-      return selectInto(this, statement, run, answer);
-    }
-    if (statement.kind === 'drop-database' || statement.kind === 'drop-program') {
-      return chain(this.#runner.run(plan, parameters, 'other', false, answer), () => afterDrop(this, statement));
-    }
-    const kind = isStrict ? 'update' : statementKindOf(statement);
-    const done = this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
-    return this.locks.hasTables && commitsBefore(statement) ? chain(done, () => this.locks.follow()) : done;
   }
 
   /** In which their expressions are bound. */
   bindingEnvironment(): PlanEnvironment {
     return this.server.planner.environmentOf(this.plans.request([]));
-  }
-
-  /** Another statement of a procedure. */
-  beginInProcedure(): void {
-    this.#replans = 0;
-    this.#runner.begin();
   }
 
   // ---- for commands ---------------------------------------------------------------------------------------------------
@@ -942,29 +717,12 @@ export class Session implements SqlSession, RunningSession, Process {
   runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void> {
     this.#runner.ignoreTimeLimit();
     const source = Buffer.from(sql);
-    if (this.unbound.length === 0) return this.#planAndRun(parse(source, this.#textOptions()), source, answer);
+    if (this.unbound.length === 0)
+      return this.planned.runStatement(parse(source, textOptions(this.state)), source, answer);
     const prepared = this.parsePrepared(source);
     const parameters = this.unbound.slice(0, prepared.parameterCount);
     this.unbound = this.unbound.slice(prepared.parameterCount);
-    return this.#planPrepared(prepared, parameters, answer);
-  }
-
-  /** One batch of LOAD DATA, as a statement of the open transaction. `ignore`: what it says, or LOCAL implies. */
-  loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
-    const plan = this.server.planner.planLoad(statement, this.plans.request([]), ignore, batch);
-    const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
-  }
-
-  /** Changes out of a binlog, as one statement of the open transaction or of its own. */
-  replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
-    const settings: ReplaySettings = {
-      conversions: new Set(String(this.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
-      isIdempotent: this.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
-    };
-    const plan = this.server.planner.planReplay(this.plans.request([]), events, settings);
-    const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
-    return isPromise(done) ? this.#orAgain(done, () => this.replay(events)) : done;
+    return this.planned.runPrepared(prepared, parameters, answer);
   }
 
   /** All batches of a large file, where its table is empty; false where it is not. See `StatementPlanner.loadAside`. */

@@ -11,7 +11,7 @@ export async function runBinlog(session: Session, { text }: BinlogStatement, ans
   const { decoder } = session;
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   const events = decoder.decode(bytesOf(text));
-  if (events.length > 0) await session.replay(events);
+  if (events.length > 0) await session.planned.replay(events);
   session.ok(answer);
 }
 

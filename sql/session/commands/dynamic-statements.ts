@@ -4,6 +4,7 @@ import { chain, type ValueOrPromise, whateverComes } from '../../../base/index.t
 import { Decimal, sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { DoStatement, ExecuteStatement, PrepareStatement, Statement } from '../../../parser/index.ts';
 import { CapturingWriter } from '../capture.ts';
+import { describePrepared } from '../describe-prepared.ts';
 import type { Answer, Session } from '../session.ts';
 import { isDiagnostics } from '../statement-kinds.ts';
 
@@ -59,7 +60,7 @@ export function runPrepare(session: Session, statement: PrepareStatement, answer
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
   const prepared = session.parsePrepared(Buffer.from(text, 'utf8'));
   if (!isPreparable(prepared.statement)) throw sqlErrors.unsupportedPs();
-  return chain(session.describe(prepared), () => {
+  return chain(describePrepared(session, prepared), () => {
     session.prepared.addNamed(name.name, prepared);
     session.ok(answer, 0, 'Statement prepared');
   });

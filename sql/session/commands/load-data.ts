@@ -241,7 +241,7 @@ class Loader {
   }
 
   readonly #insert: InsertBatch = async (batch) => {
-    await this.#session.loadRows(this.#statement, this.#ignore, batch);
+    await this.#session.planned.loadRows(this.#statement, this.#ignore, batch);
   };
 
   /** Whole rows wait until they make a batch. */

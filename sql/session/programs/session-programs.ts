@@ -60,7 +60,7 @@ export class SessionPrograms {
       session.state.rowCount = -1;
       throw sqlError;
     };
-    session.beginInProcedure();
+    session.planned.begin();
     try {
       const done = session.runPrepared(prepared, parameters, { writer, more: true });
       return isPromise(done) ? done.catch(fail) : done;

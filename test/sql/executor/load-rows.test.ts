@@ -31,7 +31,7 @@ async function load(text: string, ignore: boolean, batches: readonly (readonly F
       sql.session.state.setUserVariable('extra', { value: at, type: fieldTypes.bigint() });
       return rows[at] as Fields;
     };
-    await sql.session.loadRows(statement, ignore, {
+    await sql.session.planned.loadRows(statement, ignore, {
       count: rows.length,
       fieldType: fieldTypes.varchar(99),
       totals,

@@ -85,7 +85,7 @@ test('rows of a file take few requests, too, where hardly any is in the way', as
     totals,
     fields: (at) => [String(at), at === 299 ? '1000' : String(at)],
   };
-  await world.settle(Promise.resolve(session.loadRows(statement, true, batch)));
+  await world.settle(Promise.resolve(session.planned.loadRows(statement, true, batch)));
   const requests = (client.wire.calls.get('pessimisticLock') ?? 0) + (client.wire.calls.get('pessimisticLockAll') ?? 0);
   assert.ok(requests < 150, `${requests} requests`);
   assert.deepEqual([totals.records, totals.skipped], [300, 1]);

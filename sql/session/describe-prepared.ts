@@ -1,0 +1,42 @@
+/** What PREPARE tells of a statement: the types of its parameters, and its columns. */
+
+import { chain, type ValueOrPromise } from '../../base/index.ts';
+import type { FieldType } from '../../engine/index.ts';
+import { hasInto } from './commands/select-into.ts';
+import { lookedUpEarly } from './early-look.ts';
+import type { PreparedStatement } from './prepared-statements.ts';
+import { findProcedure } from './programs/call-procedure.ts';
+import type { Session } from './session.ts';
+import type { Description, SharedPlans } from './shared-plans.ts';
+
+/** Looks up what the statement names. `shared`: where other sessions find the answer, too. */
+export function describePrepared(
+  session: Session,
+  { statement, source, parameterCount }: PreparedStatement,
+  shared?: SharedPlans,
+): ValueOrPromise<Pick<Description, 'parameterTypes' | 'columns'>> {
+  const types = new Array<FieldType | undefined>(parameterCount).fill(undefined);
+  const lookedUp = lookedUpEarly(statement);
+  if (statement.kind === 'call') findProcedure(session, statement.procedure);
+  if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
+  const { version } = session.server.planner.schema();
+  if (shared?.description?.schemaVersion === version) {
+    session.access.check(shared.description.needs);
+    return shared.description;
+  }
+  const unknown = new Array<undefined>(parameterCount).fill(undefined);
+  const request = session.plans.request(unknown);
+  const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
+  const plan = session.plans.withLog(() =>
+    session.server.planner.plan(lookedUp, source, { ...request, describeMarker }),
+  );
+  return chain(plan, (ready) => {
+    const { needs } = ready;
+    session.access.check(needs);
+    const columns = statement.kind === 'query' && !hasInto(statement) ? ready.columns : [];
+    const description = { schemaVersion: version, parameterTypes: types, columns, needs };
+    const isForAll = ready.cacheable && request.fitsKey() && session.state.warningCount === 0;
+    if (shared !== undefined && isForAll) shared.description = description;
+    return description;
+  });
+}

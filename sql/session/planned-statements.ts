@@ -1,0 +1,245 @@
+/**
+ * From a statement to its running plan: one that was kept for its text or for the prepared statement, or one that is made now,
+ * for the time that the session reads. Where the schema moves before the statement has read anything, it is planned again.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { type Datum, sqlErrors } from '../../engine/index.ts';
+import { type LoadData, parse, type Statement } from '../../parser/index.ts';
+import type { LoadBatch } from '../executor/load-rows.ts';
+import type { ReplaySettings } from '../executor/replay-plan.ts';
+import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
+import type { ReplayedRows } from '../statement/event-decoder.ts';
+import { commitsBefore } from '../statement/schema-changes.ts';
+import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
+import { afterDrop } from './after-drop.ts';
+import { CapturingWriter } from './capture.ts';
+import { hasByteFrom, textOptions } from './client-text.ts';
+import { hasInto, selectInto } from './commands/select-into.ts';
+import { MAX_REPLANS } from './limits.ts';
+import { namesTime, pastTimestamp } from './past-reads.ts';
+import { type LiteralValues, literalValues } from './plan-cache.ts';
+import type { PlanRunner } from './plan-runner.ts';
+import { keepPlan, knownPlan, type PreparedStatement } from './prepared-statements.ts';
+import type { Answer, Session } from './session.ts';
+import { isIgnore, isPlanned, statementKindOf } from './statement-kinds.ts';
+import type { StatementSummary } from './statement-summaries.ts';
+import { requireVariable } from './variables/variable-definition.ts';
+
+const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
+
+/** Parses a text, which may hold any statements, and runs them. */
+type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
+
+export class PlannedStatements {
+  /** Of the running command, where that was looked up before it ran. */
+  summary: StatementSummary | undefined;
+  readonly #session: Session;
+  readonly #runner: PlanRunner;
+  readonly #runParsed: RunParsed;
+  /** Times the running command was planned again because the schema had moved. */
+  #replans = 0;
+
+  constructor(session: Session, runner: PlanRunner, runParsed: RunParsed) {
+    this.#session = session;
+    this.#runner = runner;
+    this.#runParsed = runParsed;
+  }
+
+  /** Another command of the client, or another statement of a procedure. */
+  begin(): void {
+    this.#replans = 0;
+    this.#runner.begin();
+  }
+
+  /** A single query or DML statement goes through the plan cache, everything else is parsed. */
+  runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    const { normalizer, plans, planner } = this.#session.server;
+    const { state } = this.#session;
+    const { firstDoubtfulByte } = state.charsets;
+    const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
+    const isApart = this.#readsPast || this.#session.transaction.behindSchema !== undefined || this.#session.isApart;
+    if (isDoubtful || isApart) {
+      return this.#runParsed(text, writer);
+    }
+    const normalized = normalizer.normalize(text, state.sqlMode);
+    if (normalized !== undefined) {
+      this.summary = this.#session.server.summaries.ofHash(state.database, normalized.hash, text, state.sqlMode);
+    }
+    const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
+    if (normalized === undefined || literals === undefined) return this.#runParsed(text, writer);
+    const answer = { writer, more: false };
+    const known = plans.find(normalized, literals, state.planSettings, planner.schema().version);
+    if (known === undefined) return this.#planText(text, literals, answer);
+    this.#session.server.status.queries++;
+    state.startDiagnostics();
+    const done = this.#runner.run(known.plan, literals.values, known.kind, known.ignore, answer);
+    return isPromise(done) ? this.#orAgain(done, () => this.runText(text, writer)) : done;
+  }
+
+  /** Plans a normalised statement with its literals as parameters, and keeps the plan. */
+  #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
+    const { normalizer, plans, planner } = this.#session.server;
+    const { state } = this.#session;
+    const parsed = (): Statement => parse(text, { ...textOptions(state), literalSlots: normalizer });
+    const { tracer } = this.#session.env;
+    const statement = tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as Statement);
+    if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {
+      return this.#runParsed(text, answer.writer);
+    }
+    const { hash } = normalizer;
+    const key = plans.isWorthKeeping(hash) ? { hash, skeleton: normalizer.skeleton() } : undefined;
+    const { version } = planner.schema();
+    this.#session.server.status.queries++;
+    state.startDiagnostics();
+    const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
+    const plan = this.#session.plans.made(request, () => planner.plan(statement, text, request));
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
+      const kind = statementKindOf(statement);
+      const ignore = isIgnore(statement);
+      if (key !== undefined && ready.cacheable && request.fitsKey()) {
+        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore });
+      }
+      const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
+      return isPromise(done) ? this.#orAgain(done, () => this.runText(text, answer.writer)) : done;
+    };
+    return isPromise(plan) ? plan.then(run) : run(plan);
+  }
+
+  runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+    if (this.#readsPast || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
+    const behind = this.#session.transaction.behindSchema;
+    const plan =
+      behind === undefined
+        ? this.#session.plans.plan(statement, source, [])
+        : this.#session.plans.planBehind(statement, source, [], behind);
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
+    const done = isPromise(plan) ? plan.then(run) : run(plan);
+    return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
+  }
+
+  runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    // Plans are kept of what reads the present only.
+    if (this.#readsPast || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
+      return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
+    }
+    const done = this.#runPreparedPlan(prepared, parameters, answer);
+    return isPromise(done) ? this.#orAgain(done, () => this.runPrepared(prepared, parameters, answer)) : done;
+  }
+
+  #runPreparedPlan(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    const values = parameters.map(({ value }) => value);
+    const { statement, source } = prepared;
+    const behind = this.#session.transaction.behindSchema;
+    // With temporary tables names mean something else.
+    const shared = this.#session.temporary === undefined ? prepared.shared : undefined;
+    const schemaVersion = this.#session.server.planner.schema().version;
+    const settings = this.#session.state.planSettings;
+    const execution = { schemaVersion, settings, parameters, values };
+    const known = behind === undefined ? knownPlan(prepared, shared, execution) : undefined;
+    if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
+    const types = parameters.map(({ type }) => type);
+    const request = { ...this.#session.plans.request(types), parameterValues: values };
+    const plan =
+      behind === undefined
+        ? this.#session.plans.made(request, () => this.#session.server.planner.plan(statement, source, request))
+        : this.#session.plans.planBehind(statement, source, types, behind);
+    const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
+      if (behind === undefined && ready.cacheable && request.fitsKey())
+        keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
+      return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
+    };
+    return isPromise(plan) ? plan.then(run) : run(plan);
+  }
+
+  /** One batch of LOAD DATA, as a statement of the open transaction. `ignore`: what it says, or LOCAL implies. */
+  loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
+    const plan = this.#session.server.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
+    const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
+    return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
+  }
+
+  /** Changes out of a binlog, as one statement of the open transaction or of its own. */
+  replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
+    const settings: ReplaySettings = {
+      conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
+      isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
+    };
+    const plan = this.#session.server.planner.planReplay(this.#session.plans.request([]), events, settings);
+    const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
+    return isPromise(done) ? this.#orAgain(done, () => this.replay(events)) : done;
+  }
+
+  /** Whether statements read another time than the present, as far as the session knows without looking at them. */
+  get #readsPast(): boolean {
+    const { state } = this.#session;
+    return (
+      state.snapshotTs !== undefined || state.readStalenessSeconds !== 0 || this.#session.transaction.asOf !== undefined
+    );
+  }
+
+  /** Like `runStatement`, as of the time that the statement or the session names. */
+  async #runInPast(
+    statement: Statement,
+    source: Buffer,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): Promise<void> {
+    const ts = await pastTimestamp(this.#session, statement, source);
+    const types = parameters.map(({ type }) => type);
+    const request = this.#session.plans.request(types);
+    const { planner } = this.#session.server;
+    const plan = await this.#session.plans.made(request, () =>
+      ts === undefined ? planner.plan(statement, source, request) : planner.planAt(statement, source, request, ts),
+    );
+    if (ts !== undefined && plan.isWrite) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    const values = parameters.map(({ value }) => value);
+    this.#session.transaction.readNextAt(ts);
+    try {
+      await this.#runStatementPlan(plan, values, statement, answer);
+    } finally {
+      this.#session.transaction.readNextAt(undefined);
+    }
+  }
+
+  #runStatementPlan(
+    plan: ExecutablePlan,
+    parameters: readonly Datum[],
+    statement: Statement,
+    answer: Answer,
+    isStrict = false,
+  ): ValueOrPromise<void> {
+    if (hasInto(statement)) {
+      const run = (inner: Answer): ValueOrPromise<void> => this.#runner.run(plan, parameters, 'select', false, inner);
+      return selectInto(this.#session, statement, run, answer);
+    }
+    if (statement.kind === 'drop-database' || statement.kind === 'drop-program') {
+      return chain(this.#runner.run(plan, parameters, 'other', false, answer), () =>
+        afterDrop(this.#session, statement),
+      );
+    }
+    const kind = isStrict ? 'update' : statementKindOf(statement);
+    const done = this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    return this.#session.locks.hasTables && commitsBefore(statement)
+      ? chain(done, () => this.#session.locks.follow())
+      : done;
+  }
+
+  /** `again` when the schema moved before the statement had read anything. */
+  #orAgain(done: Promise<void>, again: () => ValueOrPromise<void>): Promise<void> {
+    return done.catch((error: unknown) => {
+      if (!(error instanceof SchemaMoved)) throw error;
+      if (++this.#replans > MAX_REPLANS) throw sqlErrors.informationSchemaChanged();
+      this.#runner.keepWaits();
+      return again();
+    });
+  }
+}
