@@ -57,8 +57,12 @@ export class PassingMap<K, V> {
     return this.#entries.values();
   }
 
-  [Symbol.iterator](): IterableIterator<[K, V]> {
+  entries(): IterableIterator<[K, V]> {
     return this.#entries.entries();
+  }
+
+  [Symbol.iterator](): IterableIterator<[K, V]> {
+    return this.entries();
   }
 }
 

@@ -15,15 +15,15 @@ export function placeEvents(events: Buffer, position: number): number {
     const length = events.readUInt32LE(at + LENGTH_AT);
     end += length;
     events.writeUInt32LE(end % POSITION_WRAP, at + POSITION_AT);
-    events.writeUInt32LE(checksumOf(events, at, at + length), at + length - CHECKSUM_BYTES);
+    signEvent(events, at, at + length);
     at += length;
   }
   return end;
 }
 
 /** Writes the checksum of one event. */
-export function signEvent(event: Buffer): void {
-  event.writeUInt32LE(checksumOf(event), event.length - CHECKSUM_BYTES);
+export function signEvent(events: Buffer, start = 0, end = events.length): void {
+  events.writeUInt32LE(checksumOf(events, start, end), end - CHECKSUM_BYTES);
 }
 
 export function checksumOf(events: Buffer, start = 0, end = events.length): number {

@@ -101,6 +101,7 @@ export class AppliedWrite {
   readonly sizeBytes: number;
   #operations: readonly WriteOperation[] | undefined;
   #changes: readonly FoundChange[] | undefined;
+  #changesOfRows: readonly FoundChange[] | undefined;
   /** Of an entry that commits nothing. */
   readonly prewritten: PrewrittenKeys | undefined;
 
@@ -121,6 +122,7 @@ export class AppliedWrite {
 
   /** At least those that are no entries of indexes. */
   get changesOfRows(): readonly FoundChange[] {
-    return this.#changes ?? committedVersions(this.#operations ?? [], true);
+    this.#changesOfRows ??= this.#changes ?? committedVersions(this.#operations ?? [], true);
+    return this.#changesOfRows;
   }
 }

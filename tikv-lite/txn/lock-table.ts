@@ -153,7 +153,7 @@ export class LockTable implements LockView {
   }
 
   pessimisticEntries(): IterableIterator<readonly [Key, Lock]> {
-    return this.#pessimistic[Symbol.iterator]();
+    return this.#pessimistic.entries();
   }
 
   /** Drops everything outside `range`; answers the pessimistic locks that were there. */
