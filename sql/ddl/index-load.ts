@@ -34,7 +34,7 @@ import { TableWriter } from '../table/table-writer.ts';
 /** Rows that are read together. */
 const PAGE_ROWS = 1024;
 /** Entries that are written together, and how many such pieces are on their way to the log. */
-const PIECE = 512;
+const PIECE = 256;
 const PIECE_BYTES = 256 * 1024;
 const MAX_UNDER_WAY = 4;
 
@@ -188,6 +188,7 @@ class IndexLoader {
     this.#underWay.push(written);
     if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
     await this.#load.reached(this.#rows);
+    await this.#load.evaluation.yieldIfDue?.();
   }
 
   async #ingest({ pairs, handles }: Piece): Promise<void> {
