@@ -8,6 +8,7 @@
  */
 
 import type { TypeName } from '../engine/index.ts';
+import type { PlainRows } from './plain-rows.ts';
 
 /** Byte offsets into the source text. */
 export interface Span {
@@ -844,8 +845,8 @@ export interface Insert extends Span {
 }
 
 export type InsertSource =
-  /** A row may be empty: VALUES (). Items may be `DefaultValue`. */
-  | { readonly kind: 'rows'; readonly rows: readonly (readonly Expression[])[] }
+  /** A row may be empty: VALUES (). Items may be `DefaultValue`. `plain` come first; see `ParseOptions.passesPlainRows`. */
+  | { readonly kind: 'rows'; readonly plain: PlainRows | undefined; readonly rows: readonly (readonly Expression[])[] }
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
 export interface Update extends Span {

@@ -69,7 +69,7 @@ export class DmlParser extends QueryParser {
       const row = assignments.map((assignment) => assignment.value);
       return {
         columns: assignments.map((assignment) => assignment.column),
-        source: { kind: 'rows', rows: [row] },
+        source: { kind: 'rows', plain: undefined, rows: [row] },
       };
     }
     const columns = this.is('(') && !this.isQueryAt(this.index) ? this.#columnList() : undefined;
@@ -87,9 +87,11 @@ export class DmlParser extends QueryParser {
     const isRows = this.is('VALUE') || (this.is('VALUES') && !this.peekIs(1, 'ROW'));
     if (!isRows) return { kind: 'query', query: this.query() };
     this.index++;
-    const rows = [this.#row()];
+    const plain = this.type === TOKEN.plainRows ? this.tokens.plainRows : undefined;
+    if (plain !== undefined) this.index++;
+    const rows = plain === undefined ? [this.#row()] : [];
     while (this.accept(',')) rows.push(this.#row());
-    return { kind: 'rows', rows };
+    return { kind: 'rows', plain, rows };
   }
 
   #row(): Expression[] {

@@ -5,6 +5,9 @@
  */
 
 import { EXTENSION_WORDS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
+import { endOfQuoted } from './literal-text.ts';
+import { PlainRows } from './plain-rows.ts';
+import { codeAt } from './source.ts';
 import { type ParserMode, VERSION_COMMENT_LIMIT } from './sql-mode.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
@@ -50,11 +53,6 @@ addKeywords(RESERVED_WORDS, TOKEN.reserved);
 addKeywords(NONRESERVED_WORDS, TOKEN.word);
 addKeywords(EXTENSION_WORDS, TOKEN.word);
 
-/** 0 behind the end: once V8 has seen `charCodeAt` go there, it calls a function for each character. */
-function codeAt(source: string, at: number): number {
-  return at < source.length ? source.charCodeAt(at) : 0;
-}
-
 function equalsUpperCase(source: string, start: number, word: string): boolean {
   for (let i = 0; i < word.length; i++) {
     let char = source.charCodeAt(start + i);
@@ -67,6 +65,9 @@ function equalsUpperCase(source: string, start: number, word: string): boolean {
 /** Statements whose first word may be followed by a hint comment. */
 const HINTABLE = new Set(['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'WITH']);
 
+/** Behind these an INSERT has no rows of its own any more. */
+const INSTEAD_OF_ROWS = new Set(['SELECT', 'SET', 'TABLE', 'WITH', 'ON']);
+
 const TWO_CHAR_OPERATORS = new Set(['<=', '>=', '<>', '!=', '<<', '>>', '||', '&&', ':=', '->', '@@']);
 const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c) =>
   '()+-*/%^&|~!=<>,.:;{}@[]'.includes(String.fromCharCode(c)) ? String.fromCharCode(c) : '',
@@ -78,6 +79,11 @@ const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c)
  */
 export function tokenize(source: string, from: number, mode: ParserMode, acceptsParameters = true): TokenList {
   return new Lexer(newTokens(source), from, mode, acceptsParameters).run();
+}
+
+/** The same for a text that is run as it is; the plain rows of an INSERT become one token. */
+export function tokenizeToRun(source: string, from: number, mode: ParserMode): TokenList {
+  return new Lexer(newTokens(source), from, mode, false).run(true);
 }
 
 /** Goes on behind the semicolon that ends `tokens`, which becomes one of them: compound statements have several. */
@@ -97,6 +103,7 @@ function newTokens(source: string): TokenList {
     ends: [],
     symbols: [],
     removed: [],
+    plainRows: undefined,
     statementEnd: source.length,
     nextStatement: source.length,
     isInComment: false,
@@ -122,7 +129,8 @@ class Lexer {
     this.#insideVersionComment = tokens.isInComment;
   }
 
-  run(): TokenList {
+  run(seeksRows = false): TokenList {
+    let isBeforeRows = seeksRows;
     const source = this.#source;
     const length = source.length;
     this.#tokens.statementEnd = length;
@@ -139,11 +147,26 @@ class Lexer {
       }
       if (this.#isClientTerminator(start)) break;
       this.#next(start, char);
+      if (isBeforeRows) isBeforeRows = this.#seekRows();
     }
     const end = Math.min(this.#position, length);
     this.#tokens.isInComment = this.#insideVersionComment;
     this.#push(TOKEN.end, end, end, '');
     return this.#tokens;
+  }
+
+  /** After each token, until it answers false. */
+  #seekRows(): boolean {
+    const { symbols } = this.#tokens;
+    if (symbols[0] !== 'INSERT' && symbols[0] !== 'REPLACE') return false;
+    const last = symbols[symbols.length - 1]!;
+    if (last !== 'VALUES' && last !== 'VALUE') return !INSTEAD_OF_ROWS.has(last);
+    const rows = PlainRows.at(this.#source, this.#position, this.#mode);
+    // A table or a column may be called `value`.
+    if (rows === undefined) return last === 'VALUE';
+    this.#tokens.plainRows = rows;
+    this.#push(TOKEN.plainRows, rows.start, rows.end, '');
+    return false;
   }
 
   /** Answers the token's end. */
@@ -175,12 +198,12 @@ class Lexer {
     this.#nameFollows = false;
     switch (char) {
       case 0x27:
-        return this.#quoted(start, start, char, TOKEN.string, !this.#mode.noBackslashEscapes);
+        return this.#quoted(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
       case 0x22:
-        if (this.#mode.ansiQuotes) return this.#quoted(start, start, char, TOKEN.quotedIdentifier, false);
-        return this.#quoted(start, start, char, TOKEN.string, !this.#mode.noBackslashEscapes);
+        if (this.#mode.ansiQuotes) return this.#quoted(start, start, TOKEN.quotedIdentifier, false);
+        return this.#quoted(start, start, TOKEN.string, !this.#mode.noBackslashEscapes);
       case 0x60:
-        return this.#quoted(start, start, char, TOKEN.quotedIdentifier, false);
+        return this.#quoted(start, start, TOKEN.quotedIdentifier, false);
       case 0x3f:
         return this.#parameter(start);
       case 0x2e:
@@ -307,7 +330,7 @@ class Lexer {
       if (lower === 0x78) return this.#quotedDigits(start, HEX_DIGIT, TOKEN.hex);
       if (lower === 0x62) return this.#quotedDigits(start, DIGIT, TOKEN.bit);
       if (lower === 0x6e) {
-        return this.#quoted(start, start + 1, 0x27, TOKEN.nationalString, !this.#mode.noBackslashEscapes);
+        return this.#quoted(start, start + 1, TOKEN.nationalString, !this.#mode.noBackslashEscapes);
       }
     }
     let end = start;
@@ -391,19 +414,9 @@ class Lexer {
   /* ------------------------------------------------------------------ quotes, variables, operators */
 
   /** A quoted text whose opening quote is at `open`; the token begins at `start`. Doubled quotes stand for one. */
-  #quoted(start: number, open: number, quote: number, type: number, escapes: boolean): number {
-    const source = this.#source;
-    const mark = source.charAt(open);
-    let at = open + 1;
-    for (let close = source.indexOf(mark, at); close >= 0; close = source.indexOf(mark, at)) {
-      at = close + 1;
-      let backslashes = 0;
-      if (escapes) while (source.charCodeAt(close - 1 - backslashes) === 0x5c) backslashes++;
-      if (backslashes % 2 === 1) continue;
-      if (codeAt(source, at) !== quote) return this.#push(type, start, at, '');
-      at++;
-    }
-    return this.#push(TOKEN.invalid, start, source.length, '');
+  #quoted(start: number, open: number, type: number, escapes: boolean): number {
+    const end = endOfQuoted(this.#source, open, escapes);
+    return this.#push(end === undefined ? TOKEN.invalid : type, start, end ?? this.#source.length, '');
   }
 
   /** x'…' and b'…'; odd hex digits or other characters make it invalid. */
@@ -437,7 +450,7 @@ class Lexer {
     if (next === 0x40) return this.#systemVariable(start);
     if (next === 0x27 || next === 0x22 || next === 0x60) {
       const escapes = next !== 0x60 && !this.#mode.noBackslashEscapes && !(next === 0x22 && this.#mode.ansiQuotes);
-      return this.#quoted(start, start + 1, next, TOKEN.userVariable, escapes);
+      return this.#quoted(start, start + 1, TOKEN.userVariable, escapes);
     }
     let end = start + 1;
     while (CLASSES[codeAt(source, end)]! & WORD_CHAR || codeAt(source, end) === 0x2e) end++;

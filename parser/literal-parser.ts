@@ -14,10 +14,11 @@ import type {
 } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
 import { MAX_PARAMETERS } from './limits.ts';
-import { digitBytes, integerValue, unquoteString, variableName } from './literal-text.ts';
-import { decodeSource, isWellFormed, sourceBytes } from './source.ts';
+import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
+import { unquoteString, variableName } from './literal-text.ts';
+import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
-import { illegalDouble, tooManyPlaceholders } from './syntax-error.ts';
+import { tooManyPlaceholders } from './syntax-error.ts';
 import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
@@ -111,17 +112,9 @@ export class LiteralParser extends TokenReader {
   }
 
   #number(start: number): Literal {
-    const type = this.type;
-    const end = this.tokens.ends[this.index]!;
-    const text = this.source.slice(start, end);
-    const slot = this.slotAt(start);
+    const literal = numberLiteral(this.source, this.type, this.slotAt(start), start, this.tokens.ends[this.index]!);
     this.index++;
-    if (type === TOKEN.decimal) return { kind: 'decimal', text, slot, start, end };
-    if (type === TOKEN.float && !Number.isFinite(Number(text))) throw illegalDouble(text);
-    if (type === TOKEN.float) return { kind: 'float', value: Number(text), text, slot, start, end };
-    const value = integerValue(text);
-    if (value === undefined) return { kind: 'decimal', text, slot, start, end };
-    return { kind: 'integer', value, text, slot, start, end };
+    return literal;
   }
 
   /** Adjacent strings join; the first decides whether the literal is national. */
@@ -134,17 +127,14 @@ export class LiteralParser extends TokenReader {
       raw += unquoteString(this.source, open, this.tokens.ends[this.index]!, this.mode);
       this.index++;
     } while (this.type === TOKEN.string);
-    const value = decodeSource(raw);
-    const keepBytes = charset !== undefined || !isWellFormed(raw, value);
-    const bytes = keepBytes ? sourceBytes(raw) : undefined;
-    return { kind: 'string', value, national, charset, bytes, slot, start, end: this.end };
+    return stringLiteral(raw, charset, national, slot, start, this.end);
   }
 
   #bytes(start: number, charset: string | undefined): BytesLiteral {
     const notation = this.type === TOKEN.hex ? 'hex' : 'bit';
-    const bytes = digitBytes(this.source.slice(this.start, this.tokens.ends[this.index]!), notation);
+    const text = this.source.slice(this.start, this.tokens.ends[this.index]!);
     this.index++;
-    return { kind: 'bytes', notation, bytes, charset, slot: -1, start, end: this.end };
+    return bytesLiteral(text, notation, charset, start, this.end);
   }
 
   #parameter(start: number): ParameterMarker {

@@ -1,5 +1,6 @@
 /** Values of literal tokens: escapes undone, digits to numbers and bytes. Works on the parser's binary strings. */
 
+import { codeAt } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 
 const BACKSLASH = 0x5c;
@@ -7,6 +8,21 @@ const ZERO = 0x30;
 const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
+
+/** Behind the quote that closes the one at `open`; undefined where none does. */
+export function endOfQuoted(source: string, open: number, escapes: boolean): number | undefined {
+  const mark = source.charAt(open);
+  let at = open + 1;
+  for (let close = source.indexOf(mark, at); close >= 0; close = source.indexOf(mark, at)) {
+    at = close + 1;
+    let backslashes = 0;
+    if (escapes) while (source.charCodeAt(close - 1 - backslashes) === BACKSLASH) backslashes++;
+    if (backslashes % 2 === 1) continue;
+    if (codeAt(source, at) !== source.charCodeAt(open)) return at;
+    at++;
+  }
+  return undefined;
+}
 
 /** The content of '…' or "…" between `start` and `end` (quotes included), still one char per byte. */
 export function unquoteString(source: string, start: number, end: number, mode: ParserMode): string {

@@ -1,7 +1,7 @@
 /** The entrance of the parser. */
 
 import type { Expression } from './ast.ts';
-import { tokenize } from './lexer.ts';
+import { tokenize, tokenizeToRun } from './lexer.ts';
 import type { SlotPositions } from './literal-parser.ts';
 import { sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
@@ -19,6 +19,8 @@ export interface ParseOptions {
   readonly queryParser?: QueryParserFunction | undefined;
   /** False for a text that is run as it is: a `?` in it is a syntax error. */
   readonly acceptsParameters?: boolean | undefined;
+  /** For such a text, too: many rows of literals in an INSERT become trees only when they are asked for. */
+  readonly passesPlainRows?: boolean | undefined;
 }
 
 export type QueryParserFunction = (
@@ -71,7 +73,10 @@ export function parseExpression(text: Uint8Array | string, options: ParseOptions
 
 function parseSource(source: string, from: number, options: ParseOptions): ParsedStatement {
   const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
-  const tokens = tokenize(source, from, mode, options.acceptsParameters);
+  const tokens =
+    options.passesPlainRows === true
+      ? tokenizeToRun(source, from, mode)
+      : tokenize(source, from, mode, options.acceptsParameters);
   if (tokens.types[0] === TOKEN.end) return parseNothing(source, from, tokens.statementEnd);
   const statement = parseTokens(tokens, mode, options);
   const { statementEnd: end, nextStatement: next } = tokens;

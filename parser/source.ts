@@ -31,3 +31,8 @@ export function sourceBytes(source: string): Uint8Array {
 export function isWellFormed(source: string, decoded: string): boolean {
   return !decoded.includes('\ufffd') || Buffer.from(decoded, 'utf8').toString('latin1') === source;
 }
+
+/** 0 behind the end: once V8 has seen `charCodeAt` go there, it calls a function for each character. */
+export function codeAt(source: string, at: number): number {
+  return at < source.length ? source.charCodeAt(at) : 0;
+}

@@ -1,5 +1,6 @@
 /** Token types and the token list of one statement, as parallel arrays. */
 
+import type { PlainRows } from './plain-rows.ts';
 import { decodeSource } from './source.ts';
 
 /** What a token is; `symbol` tells words and operators apart. */
@@ -26,6 +27,8 @@ export const TOKEN = {
   hint: 14,
   /** An unterminated string or comment, or a stray character: nothing accepts it. */
   invalid: 15,
+  /** `TokenList.plainRows`. */
+  plainRows: 16,
 } as const;
 
 export interface TokenList {
@@ -38,6 +41,8 @@ export interface TokenList {
   readonly symbols: string[];
   /** Stretches of source taken out by version comments: start, end, start, end …; empty almost always. */
   readonly removed: number[];
+  /** Rows of an INSERT that were passed over. */
+  plainRows: PlainRows | undefined;
   /** Offset of the terminating `;` or the end of the text, and where the next statement begins. */
   statementEnd: number;
   nextStatement: number;

@@ -253,7 +253,7 @@ export class StatementAdapter extends ExpressionAdapter {
       set.length > 0 ? set.map((assignment) => assignment.column) : isEmpty(node['columns']) ? undefined : listed;
     const source: Insert['source'] =
       set.length > 0
-        ? { kind: 'rows', rows: [set.map((assignment) => assignment.value)] }
+        ? { kind: 'rows', plain: undefined, rows: [set.map((assignment) => assignment.value)] }
         : this.#source(nodeOf(node['values']));
     return {
       kind: 'insert',
@@ -293,7 +293,7 @@ export class StatementAdapter extends ExpressionAdapter {
       only(row, 'value');
       return listOf(row['value']).map((item) => this.expression(item));
     });
-    return { kind: 'rows', rows };
+    return { kind: 'rows', plain: undefined, rows };
   }
 
   #onDuplicate(value: unknown): Assignment[] {

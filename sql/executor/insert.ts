@@ -1,11 +1,11 @@
 /** INSERT and REPLACE: the statement's own rows, or those of a query, go into the table. */
 
 import { chain, defined, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import type { Operator } from '../../engine/index.ts';
+import type { Operator, SqlWarning } from '../../engine/index.ts';
 import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
-import type { BoundInsert } from '../planner/bind-insert.ts';
+import type { BoundInsert, InsertItem } from '../planner/bind-insert.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
@@ -20,7 +20,8 @@ export class InsertPlan {
   readonly #bound: BoundInsert;
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
-  readonly #ownRows: RowFeed;
+  /** Behind the plain ones. */
+  readonly #rows: readonly (readonly AssignedValue[])[];
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
@@ -31,21 +32,18 @@ export class InsertPlan {
   readonly #isBulk: boolean;
 
   constructor(bound: BoundInsert, catalog: Catalog) {
-    const { offsets } = bound;
-    const inserter = new RowInserter(bound, catalog);
-    const rows = bound.rows.map((row) => row.map((item, i) => inserter.item(item, offsets[i] as number)));
     this.#bound = bound;
     this.#catalog = catalog;
-    this.#inserter = inserter;
-    this.#ownRows = { count: rows.length, items: (at) => rows[at] as readonly AssignedValue[], input: () => undefined };
+    this.#inserter = new RowInserter(bound, catalog);
+    this.#rows = bound.rows.map((row) => this.#assigned(row));
     this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
-    this.#sourceItems = bound.sourceItems.map((item, i) => inserter.item(item, offsets[i] as number));
+    this.#sourceItems = this.#assigned(bound.sourceItems);
     const subqueries = compileInitial(bound.initial.initial);
     const ofRows = new Set(bound.onDuplicate.map(({ subquery }) => subquery?.slot));
     this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
     this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
-    this.#isBulk = bound.source !== undefined || bound.rows.length > 1;
+    this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
@@ -58,9 +56,10 @@ export class InsertPlan {
     const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
     const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
     if (this.#rowSubqueries.length > 0) run.evaluateSubquery = this.#subqueriesIn(withEvaluation(context, evaluation));
-    if (this.#ownRows.count > 0) this.#inserter.leaveClaimsToCommit(run, this.#ownRows.count);
+    if (this.#bound.rowCount > 0) this.#inserter.leaveClaimsToCommit(run, this.#bound.rowCount);
     for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
-    if (this.#source === undefined) return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows));
+    if (this.#source === undefined)
+      return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
     const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
     if (this.#insertsWhileReading && this.#inserter.changesOnlyTarget(run.session)) {
       return this.#insert(run, count, () => this.#insertFrom(source, run));
@@ -68,6 +67,21 @@ export class InsertPlan {
     return afterReading(source, evaluation, (held) =>
       this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
     );
+  }
+
+  #assigned(items: readonly InsertItem[]): readonly AssignedValue[] {
+    const { offsets } = this.#bound;
+    return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
+  }
+
+  #ownRows({ session }: InsertRun): RowFeed {
+    const { rowCount, plainRows } = this.#bound;
+    const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
+    const items = (at: number): readonly AssignedValue[] =>
+      plainRows !== undefined && at < plainRows.count
+        ? this.#assigned(plainRows.row(at, warn))
+        : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
+    return { count: rowCount, items, input: () => undefined };
   }
 
   #subqueriesIn(context: ExecutionContext): InsertRun['evaluateSubquery'] {

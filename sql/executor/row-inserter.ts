@@ -106,7 +106,7 @@ export class RowInserter {
       viewChecks: bound.viewChecks,
       partitions: bound.partitions,
     });
-    this.#refusesNull = bound.rows.length === 1;
+    this.#refusesNull = bound.rowCount === 1;
     const refusesNull = this.#refusesNull || bound.source !== undefined;
     this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#assignment(assignment, refusesNull));
     this.#updatedOffsets = new Set(this.#onDuplicate.map(({ offset }) => offset));
@@ -217,9 +217,9 @@ export class RowInserter {
   }
 
   #claimsAhead(session: WriteSession): boolean {
-    const { source, rows, replace } = this.#bound;
+    const { source, rowCount, replace } = this.#bound;
     // The rows of a file that give way to others are many, and hardly ever do.
-    const isFile = source === undefined && rows.length === 0;
+    const isFile = source === undefined && rowCount === 0;
     const mayClaim = isFile ? !replace : !this.#yields;
     return session.transaction.isRemote === true && mayClaim && this.#changer.needsOnlyKeys(session);
   }

@@ -1,6 +1,6 @@
 /** INSERT and REPLACE: which column gets which expression. Expressions see the table's columns by their offsets. */
 
-import { type Expression, type FieldType, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
 import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
@@ -35,6 +35,13 @@ export interface BoundAssignment {
   readonly subquery?: RowSubquery | undefined;
 }
 
+/** The first rows, where they are many and hold only literals. */
+export interface BoundPlainRows {
+  readonly count: number;
+  /** Bound now; `warn` hears what there is to say of its literals. */
+  row(at: number, warn: (warning: SqlWarning) => void): readonly InsertItem[];
+}
+
 export interface BoundInsert {
   readonly database: string;
   readonly table: TableInfo;
@@ -44,6 +51,9 @@ export interface BoundInsert {
   readonly offsets: readonly number[];
   /** The statement says which they are. */
   readonly namesColumns: boolean;
+  /** Of the statement's own, `plainRows` and `rows` together. */
+  readonly rowCount: number;
+  readonly plainRows: BoundPlainRows | undefined;
   readonly rows: readonly (readonly InsertItem[])[];
   /** INSERT … SELECT: its output columns stand for `offsets`. */
   readonly source: PreparedPlan | undefined;
@@ -69,7 +79,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   const { database, table, named } = target;
   context.mention(table, table.name);
   const source = withOwnRows(node.source);
-  const isEmpty = source.kind === 'rows' && !hasColumns(node) && source.rows[0]?.length === 0;
+  const isEmpty = source.kind === 'rows' && !hasColumns(node) && (source.plain?.width ?? source.rows[0]?.length) === 0;
   const offsets = isEmpty ? [] : targetOffsets(node, target);
   needsWritten(context, named, hasColumns(node) ? offsets : []);
   if (target.isView && !node.ignore) checkViewDefaults(environment, target, offsets);
@@ -103,7 +113,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   } as const;
   const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
   checkTargetNotRead(expressions, write, environment);
-  const rows = source.kind === 'rows' ? bindRows(context, source.rows, named, offsets) : [];
+  const ownRows = source.kind === 'rows' ? bindRows(context, source, named, offsets) : NO_ROWS;
   context.reserveUids(2 * table.columns.length + read.columns.length);
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
@@ -121,7 +131,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
     ignore: node.ignore,
     offsets,
     namesColumns: isEmpty || hasColumns(node),
-    rows,
+    ...ownRows,
     source: logical === undefined ? undefined : planned,
     sourceItems,
     sets: [],
@@ -171,7 +181,7 @@ function withOwnRows(source: ast.Insert['source']): ast.Insert['source'] {
   if (source.kind !== 'query') return source;
   const { body, orderBy, limit, with: ctes } = source.query;
   const isPlain = orderBy.length === 0 && limit === undefined && ctes === undefined;
-  return isPlain && body.kind === 'values' ? { kind: 'rows', rows: body.rows } : source;
+  return isPlain && body.kind === 'values' ? { kind: 'rows', plain: undefined, rows: body.rows } : source;
 }
 
 export interface LoadOptions {
@@ -206,7 +216,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     ignore: options.ignore,
     offsets,
     namesColumns: node.columns.length > 0,
-    rows: [],
+    ...NO_ROWS,
     source: undefined,
     // The field of a generated column is read over.
     sourceItems: offsets.map((offset, index) => {
@@ -259,18 +269,36 @@ export function columnOffset(table: TableInfo, reference: ast.ColumnReference): 
   return column.offset;
 }
 
+type OwnRows = Pick<BoundInsert, 'rowCount' | 'plainRows' | 'rows'>;
+
+const NO_ROWS: OwnRows = { rowCount: 0, plainRows: undefined, rows: [] };
+
 function bindRows(
   context: BindContext,
-  rows: readonly (readonly ast.Expression[])[],
+  { plain, rows }: Extract<ast.InsertSource, { kind: 'rows' }>,
   target: WriteTarget,
   offsets: readonly number[],
-): InsertItem[][] {
+): OwnRows {
   const { table } = target;
   const binder = rowBinder(context, tableScope(target, table.name, 0), defaultsOf(context, target));
-  return rows.map((row, i) => {
-    if (row.length !== offsets.length) throw sqlErrors.wrongValueCountOnRow(i + 1);
+  const bindRow = (row: readonly ast.Expression[], at: number): InsertItem[] => {
+    if (row.length !== offsets.length) throw sqlErrors.wrongValueCountOnRow(at + 1);
     return row.map((item, k) => bindItem(binder, item, table, offsets[k] ?? -1));
-  });
+  };
+  const plainRows: BoundPlainRows | undefined = plain && {
+    count: plain.count,
+    row(at, warn) {
+      const { warnings } = context;
+      const known = warnings.length;
+      const items = bindRow(plain.row(at), at);
+      if (warnings.length > known) for (const warning of warnings.splice(known)) warn(warning);
+      return items;
+    },
+  };
+  // They are all alike: what is wrong with one is wrong with the first.
+  plainRows?.row(0, () => undefined);
+  const before = plain?.count ?? 0;
+  return { rowCount: before + rows.length, plainRows, rows: rows.map((row, i) => bindRow(row, before + i)) };
 }
 
 function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, offset: number): InsertItem {

@@ -169,5 +169,5 @@ class Converter {
 
 /** For statements that are run as they are written. */
 export function textOptions({ sqlMode }: Pick<ParseOptions, 'sqlMode'>): ParseOptions {
-  return { sqlMode, acceptsParameters: false };
+  return { sqlMode, acceptsParameters: false, passesPlainRows: true };
 }

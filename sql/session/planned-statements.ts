@@ -14,7 +14,7 @@ import { commitsBefore } from '../statement/schema-changes.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
 import { afterDrop } from './after-drop.ts';
 import { CapturingWriter } from './capture.ts';
-import { hasByteFrom, textOptions } from './client-text.ts';
+import { hasByteFrom } from './client-text.ts';
 import { hasInto, selectInto } from './commands/select-into.ts';
 import { MAX_REPLANS } from './limits.ts';
 import { namesTime, pastTimestamp } from './past-reads.ts';
@@ -81,7 +81,8 @@ export class PlannedStatements {
   #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
     const { normalizer, plans, planner } = this.#session.server;
     const { state } = this.#session;
-    const parsed = (): Statement => parse(text, { ...textOptions(state), literalSlots: normalizer });
+    const parsed = (): Statement =>
+      parse(text, { sqlMode: state.sqlMode, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
     const statement = tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as Statement);
     if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {

@@ -1,0 +1,196 @@
+/**
+ * The rows behind VALUES, as long as they hold nothing but literals: what dumps and bulk loads send by the megabyte. One pass finds
+ * where they begin, and that they are well formed; each becomes a tree when it is asked for. So neither time nor memory is spent on
+ * all of them at once. Whatever is not known here, a comment too, ends them, and the grammar reads on from that row.
+ */
+
+import type { Expression } from './ast.ts';
+import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
+import { endOfQuoted, unquoteString } from './literal-text.ts';
+import { codeAt } from './source.ts';
+import type { ParserMode } from './sql-mode.ts';
+import { TOKEN } from './tokens.ts';
+
+/** Fewer are read as fast by the grammar. */
+const MIN_ROWS = 8;
+/** With an exponent of two digits such a number is still a double. */
+const MAX_FLOAT_CHARACTERS = 100;
+const BINARY = '_binary';
+const WORDS = ['NULL', 'null', 'TRUE', 'true', 'FALSE', 'false'];
+
+const QUOTE = 0x27;
+const OPEN = 0x28;
+const CLOSE = 0x29;
+const PLUS = 0x2b;
+const COMMA = 0x2c;
+const MINUS = 0x2d;
+const DOT = 0x2e;
+const ZERO = 0x30;
+const UNDERSCORE = 0x5f;
+const LETTER_E = 0x65;
+const LETTER_X = 0x78;
+const LOWER_CASE = 0x20;
+const NONE = -1;
+
+export class PlainRows {
+  /** Values in each row. */
+  readonly width: number;
+  /** Of the first row, and behind the last. */
+  readonly start: number;
+  readonly end: number;
+  readonly #reader: RowReader;
+  readonly #starts: readonly number[];
+
+  private constructor(reader: RowReader, starts: readonly number[], width: number, end: number) {
+    this.#reader = reader;
+    this.#starts = starts;
+    this.width = width;
+    this.start = starts[0]!;
+    this.end = end;
+  }
+
+  /** Those from `from` on that are as wide as the first; undefined where they are few. */
+  static at(source: string, from: number, mode: ParserMode): PlainRows | undefined {
+    const reader = new RowReader(source, mode);
+    const starts: number[] = [];
+    let width = 0;
+    let end = from;
+    for (let start = behindBlanks(source, from); ; ) {
+      const found = reader.read(start, undefined);
+      if (found === NONE || (starts.length > 0 && found !== width)) break;
+      width = found;
+      end = reader.end;
+      starts.push(start);
+      const comma = behindBlanks(source, end);
+      if (codeAt(source, comma) !== COMMA) break;
+      start = behindBlanks(source, comma + 1);
+    }
+    return starts.length < MIN_ROWS ? undefined : new PlainRows(reader, starts, width, end);
+  }
+
+  get count(): number {
+    return this.#starts.length;
+  }
+
+  /** The same nodes as the grammar makes. */
+  row(at: number): readonly Expression[] {
+    const values: Expression[] = [];
+    this.#reader.read(this.#starts[at]!, values);
+    return values;
+  }
+}
+
+/** Each method answers where what it reads ends, or NONE; nodes are made only where there is a list to take them. */
+class RowReader {
+  /** Behind the row that was read last. */
+  end = 0;
+  readonly #source: string;
+  readonly #mode: ParserMode;
+
+  constructor(source: string, mode: ParserMode) {
+    this.#source = source;
+    this.#mode = mode;
+  }
+
+  /** Answers the number of values. */
+  read(start: number, into: Expression[] | undefined): number {
+    const source = this.#source;
+    if (codeAt(source, start) !== OPEN) return NONE;
+    for (let at = start, width = 1; ; width++) {
+      const end = this.#value(behindBlanks(source, at + 1), into);
+      if (end === NONE) return NONE;
+      at = behindBlanks(source, end);
+      if (codeAt(source, at) === COMMA) continue;
+      this.end = at + 1;
+      return codeAt(source, at) === CLOSE ? width : NONE;
+    }
+  }
+
+  #value(start: number, into: Expression[] | undefined): number {
+    const source = this.#source;
+    const first = codeAt(source, start);
+    if (first === QUOTE) return this.#string(start, start, undefined, into);
+    const second = codeAt(source, start + 1);
+    if (first === ZERO && second === LETTER_X) return this.#hex(start, false, into);
+    if (isDigit(first)) return this.#number(start, into);
+    if (first === MINUS) return this.#negative(start, into);
+    if ((first | LOWER_CASE) === LETTER_X && second === QUOTE) return this.#hex(start, true, into);
+    if (first !== UNDERSCORE) return this.#word(start, into);
+    if (!source.startsWith(BINARY, start)) return NONE;
+    const open = behindBlanks(source, start + BINARY.length);
+    return codeAt(source, open) === QUOTE ? this.#string(start, open, 'binary', into) : NONE;
+  }
+
+  #string(start: number, open: number, charset: string | undefined, into: Expression[] | undefined): number {
+    const end = endOfQuoted(this.#source, open, !this.#mode.noBackslashEscapes);
+    if (end === undefined) return NONE;
+    into?.push(stringLiteral(unquoteString(this.#source, open, end, this.#mode), charset, false, -1, start, end));
+    return end;
+  }
+
+  #number(start: number, into: Expression[] | undefined): number {
+    const source = this.#source;
+    let type: number = TOKEN.integer;
+    let end = behindDigits(source, start);
+    if (end === start) return NONE;
+    if (codeAt(source, end) === DOT) {
+      type = TOKEN.decimal;
+      end = behindDigits(source, end + 1);
+    }
+    if ((codeAt(source, end) | LOWER_CASE) === LETTER_E) {
+      const sign = codeAt(source, end + 1);
+      const exponent = sign === PLUS || sign === MINUS ? end + 2 : end + 1;
+      type = TOKEN.float;
+      end = behindDigits(source, exponent);
+      if (end === exponent || end > exponent + 2 || end > start + MAX_FLOAT_CHARACTERS) return NONE;
+    }
+    into?.push(numberLiteral(source, type, -1, start, end));
+    return end;
+  }
+
+  #negative(start: number, into: Expression[] | undefined): number {
+    const end = this.#number(start + 1, into);
+    if (end !== NONE) into?.push({ kind: 'unary', operator: '-', operand: into.pop()!, start, end });
+    return end;
+  }
+
+  /** 0x… or x'…'. */
+  #hex(start: number, isQuoted: boolean, into: Expression[] | undefined): number {
+    const source = this.#source;
+    let end = start + 2;
+    while (isHexDigit(codeAt(source, end))) end++;
+    const digits = end - start - 2;
+    if (isQuoted ? digits % 2 === 1 || codeAt(source, end++) !== QUOTE : digits === 0) return NONE;
+    into?.push(bytesLiteral(source.slice(start, end), 'hex', undefined, start, end));
+    return end;
+  }
+
+  #word(start: number, into: Expression[] | undefined): number {
+    const at = WORDS.findIndex((word) => this.#source.startsWith(word, start));
+    if (at < 0) return NONE;
+    const end = start + WORDS[at]!.length;
+    into?.push(at < 2 ? { kind: 'null', start, end } : { kind: 'boolean', value: at < 4, start, end });
+    return end;
+  }
+}
+
+function isDigit(char: number): boolean {
+  return char >= ZERO && char <= 0x39;
+}
+
+function isHexDigit(char: number): boolean {
+  return isDigit(char) || ((char | LOWER_CASE) >= 0x61 && (char | LOWER_CASE) <= 0x66);
+}
+
+function behindDigits(source: string, from: number): number {
+  let at = from;
+  while (isDigit(codeAt(source, at))) at++;
+  return at;
+}
+
+function behindBlanks(source: string, from: number): number {
+  for (let at = from; ; at++) {
+    const char = codeAt(source, at);
+    if (char !== 0x20 && (char < 0x09 || char > 0x0d)) return at;
+  }
+}

@@ -1,0 +1,74 @@
+/** An INSERT whose rows are read one by one does what it does when all are parsed and bound first. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Connection, ResultSetHeader } from 'mysql2/promise';
+import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
+
+let server: SqlServer;
+let connection: Connection;
+
+before(async () => {
+  server = await startSqlServer();
+  connection = await server.connect();
+  await connection.query('CREATE DATABASE plain');
+  await connection.query('USE plain');
+});
+
+after(async () => {
+  assert.deepEqual(server.internalErrors, []);
+  await server.close();
+});
+
+/** Too long for the plan cache. */
+const PADDING = `/* ${'x'.repeat(70_000)} */`;
+const rows = (row: (i: number) => string): string => Array.from({ length: 20 }, (_, i) => `(${row(i + 1)})`).join();
+
+async function outcome(sql: string): Promise<{ told: string; warnings: unknown; table: unknown }> {
+  await connection.query('DROP TABLE IF EXISTS t');
+  await connection.query(`CREATE TABLE t (id INT PRIMARY KEY AUTO_INCREMENT, d DECIMAL(6,2) NOT NULL DEFAULT 7, s VARCHAR(3),
+    b VARBINARY(8), g INT AS (d + 1))`);
+  await connection.query('INSERT INTO t (id) VALUES (100)');
+  const told = await connection.query<ResultSetHeader>(sql + PADDING).then(
+    ([{ affectedRows, insertId, info }]) => `${affectedRows} ${insertId} ${info}`,
+    (error: Error) => error.message,
+  );
+  const [warnings] = await connection.query('SHOW WARNINGS');
+  const [table] = await connection.query('SELECT * FROM t ORDER BY id');
+  return { told, warnings, table };
+}
+
+const CASES: Readonly<Record<string, readonly [beginning: string, rest: string, told: RegExp]>> = {
+  'all kinds of literals, and other rows behind them': [
+    'INSERT INTO t (id, d, s, b)',
+    `${rows((i) => `NULL,-${i}.5,'é${i}',0x4${i % 10}`)},(7,1+1,DEFAULT,_binary'z'),(0,1e1,TRUE,x'41')`,
+    /^22 101 Records: 22/,
+  ],
+  'a text that is too long names its row': ['INSERT INTO t (s)', rows((i) => (i === 13 ? "'long'" : "'a'")), /row 13$/],
+  'IGNORE warns of each': ['INSERT IGNORE INTO t (d, s)', rows((i) => `NULL,'abc${i}'`), /Warnings: \d\d$/],
+  'a key that is taken': ['INSERT INTO t (id)', rows((i) => `${i * 10}`), /^Duplicate entry '100'/],
+  'an upsert': [
+    'INSERT INTO t (id, d)',
+    `${rows((i) => `${i * 10},${i}`)} AS n ON DUPLICATE KEY UPDATE d = n.d`,
+    /Duplicates: 1/,
+  ],
+  'too few values in all rows': ['INSERT INTO t (id, d)', rows(String), /value count at row 1$/],
+  'too few values in the last': ['INSERT INTO t (id, d)', `${rows((i) => `${i},1`)},(21)`, /value count at row 21$/],
+  'a generated column': ['INSERT INTO t (g)', rows(String), /generated column 'g'/],
+};
+
+for (const [name, [beginning, rest, told]] of Object.entries(CASES)) {
+  test(name, async () => {
+    const oneByOne = await outcome(`${beginning} VALUES ${rest}`);
+    assert.match(oneByOne.told, told);
+    assert.deepEqual(oneByOne, await outcome(`${beginning} VALUES /* the grammar reads on */ ${rest}`));
+  });
+}
+
+test('a literal that its character set cannot hold is warned of once', async () => {
+  await connection.query('SET NAMES utf8mb3');
+  const rest = rows((i) => (i === 1 ? "'😀'" : "'a'"));
+  const oneByOne = await outcome(`INSERT INTO t (b) VALUES ${rest}`);
+  assert.match(oneByOne.told, /Warnings: 1$/);
+  assert.deepEqual(oneByOne, await outcome(`INSERT INTO t (b) VALUES /* */ ${rest}`));
+});
