@@ -7,8 +7,6 @@ import { tableCodec } from '../table/table-codec.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
 import { changeSchema, type DefinitionContext } from './definition-context.ts';
 
-const PAGE = 1024;
-
 /** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
 export class RowNumbering {
   /** Undefined: the table had its numbers before, or gets none. */
@@ -64,7 +62,7 @@ async function largestNumber(context: DefinitionContext, table: TableInfo, colum
   const decoder = codec.decoder([column.offset]);
   const { timeZone } = context.statement.evaluation;
   let largest = 0n;
-  await eachPage(scanner, PAGE, (page) => {
+  await eachPage(scanner, context.statement.evaluation, (page) => {
     for (const { key, value } of page) {
       const [number = null] = decoder.decode(codec.handleOf(key), value, timeZone);
       if (number !== null && wholeNumber(number) > largest) largest = wholeNumber(number);

@@ -31,8 +31,6 @@ import { forgetAllocators } from './table-statements.ts';
 
 type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partition' }>;
 
-const PAGE = 1024;
-
 /** Both tables are as they are now, without writers. Throws 1505, 1526, 1732 to 1737 and 1740. */
 export async function exchangePartition(
   context: DefinitionContext,
@@ -153,8 +151,7 @@ async function checkRows(context: DefinitionContext, table: TableInfo, at: numbe
   const codec = tableCodec(other);
   const decoder = codec.rowDecoder();
   const scanner = scanRecords(storage.snapshot(await storage.currentTs()), other, {});
-  await eachPage(scanner, PAGE, (page) => {
-    context.statement.evaluation.checkInterrupted();
+  await eachPage(scanner, context.statement.evaluation, (page) => {
     for (const { key, value } of page) {
       const row = decoder.decode(codec.handleOf(key), value, timeZone);
       const leaf = place.leafOf(row, timeZone);

@@ -17,7 +17,6 @@ import { eachPage, scanRecords } from '../table/table-scan.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { findIndex, foreignKeyChecks } from './reference-check.ts';
 
-const PAGE = 512;
 /** Parents that were found and need no second look. */
 const MAX_KNOWN = 10_000;
 
@@ -41,7 +40,7 @@ export async function checkExistingRows(
   const scanner = scanRecords(reader, table, {});
   const { timeZone } = context.statement.evaluation;
   let rows = 0;
-  await eachPage(scanner, PAGE, async (page) => {
+  await eachPage(scanner, context.statement.evaluation, async (page) => {
     rows += page.length;
     for (const { key, value } of page) {
       const row = decoder.decode(codec.handleOf(key), value, timeZone);

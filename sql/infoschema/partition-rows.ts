@@ -15,7 +15,6 @@ import type { VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 /** Up to here the rows of each partition are counted; those of larger tables are taken to be spread evenly. */
 const COUNTED_ROWS = 20_000;
-const PAGE = 1024;
 
 /** `whole`: the row of the table itself, with sizes. */
 export async function partitionRows(
@@ -64,7 +63,7 @@ export async function partitionRows(
 async function countRows({ statement }: VirtualContext, id: TableInfo['id']): Promise<number> {
   const reader = await statement.transaction.consistentReader();
   let rows = 0;
-  await eachPage(reader.scan(recordRange(id), {}), PAGE, (page) => {
+  await eachPage(reader.scan(recordRange(id), {}), statement.evaluation, (page) => {
     rows += page.length;
   });
   return rows;

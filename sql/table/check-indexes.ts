@@ -52,7 +52,7 @@ interface Checked {
 }
 
 const BUCKETS = 4096;
-const PAGE_ROWS = 256;
+const PAGE_ROWS = 1024;
 const MAX_FAULTS = 10;
 
 /** The sums of what was added and taken away, in buckets by a hash. */

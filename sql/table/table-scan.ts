@@ -1,7 +1,7 @@
 /** All records of a table, those of its partitions one after the other. */
 
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
-import { recordRanges, type TableInfo } from '../../engine/index.ts';
+import { type EvaluationContext, recordRanges, type TableInfo } from '../../engine/index.ts';
 import type { Reader, Scanner } from '../../tikv-lite/index.ts';
 
 type ScanOptions = Parameters<Reader['scan']>[1];
@@ -13,14 +13,21 @@ export function scanRecords(reader: Pick<Reader, 'scan'>, table: TableInfo, opti
     : new RangesScanner(reader, recordRanges(table), options);
 }
 
-/** Hands out pages until there are no more, and closes the scanner. */
+/** Too many for the store's cache of hot ranges, which a whole table would only empty. */
+const PAGE_PAIRS = 1024;
+
+/** Hands out pages until there are no more, with turns for others between them, and closes the scanner. */
 export async function eachPage(
   scanner: Scanner,
-  pairs: number,
+  evaluation: Pick<EvaluationContext, 'checkInterrupted' | 'yieldIfDue'>,
   visit: (page: readonly KvPair[]) => ValueOrPromise<void>,
 ): Promise<void> {
   try {
-    for (let page = await scanner.next(pairs); page.length > 0; page = await scanner.next(pairs)) await visit(page);
+    for (let page = await scanner.next(PAGE_PAIRS); page.length > 0; page = await scanner.next(PAGE_PAIRS)) {
+      await visit(page);
+      evaluation.checkInterrupted();
+      await evaluation.yieldIfDue?.();
+    }
   } finally {
     scanner.close();
   }
