@@ -100,7 +100,6 @@ export {
   compileExpression,
   compilePredicate,
   isPure,
-  mayTakeLong,
   type Selection,
 } from './expression/compile.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
@@ -146,6 +145,7 @@ export { mergePatch } from './expression/json/change-json.ts';
 export { compareJson } from './expression/json/compare-json.ts';
 export { parseJsonPath } from './expression/json/json-path.ts';
 export { parseJsonText, tryParseJson } from './expression/json/parse-json.ts';
+export { mayTakeLong } from './expression/long-calls.ts';
 export { printExpression } from './expression/print.ts';
 export { findFunction, functionNames } from './expression/registry.ts';
 export { resolveFunction } from './expression/resolve.ts';

@@ -71,16 +71,6 @@ export function isPure(expression: Expression): boolean {
   return findFunction(expression.name)?.pure === true && expression.args.every(isPure);
 }
 
-/** Whether a whole batch may be too much to compute without a pause. */
-export function mayTakeLong(expression: Expression): boolean {
-  if (expression.kind !== 'call') return false;
-  return findFunction(expression.name)?.mayTakeLong === true ? readsRow(expression) : expression.args.some(mayTakeLong);
-}
-
-function readsRow(expression: Expression): boolean {
-  return expression.kind === 'call' ? expression.args.some(readsRow) : expression.kind === 'column';
-}
-
 export function compileExpression(expression: Expression): CompiledExpression {
   return present(compileNode(expression));
 }

@@ -1,6 +1,6 @@
 /**
  * Expressions are evaluated without a pause, a batch at a time, and some functions take milliseconds for one row (`mayTakeLong`).
- * Whoever computes those takes rows in pieces: one at first, then as many as take about a millisecond.
+ * Whoever computes those takes rows in pieces: one at first, then as many as take a few milliseconds.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -13,7 +13,8 @@ import type { Operator } from './operator.ts';
 
 /** So many slow rows behind fast ones are computed without a pause. */
 const MAX_PIECE_ROWS = 32;
-const PIECE_MICROS = 1000;
+/** Long enough for what each piece costs by itself in a wide expression. */
+const PIECE_MICROS = 3000;
 
 export class Pace {
   readonly #context: EvaluationContext;

@@ -22,6 +22,7 @@ import {
   takeCodePoints,
   unitIndex,
 } from '../text/code-points.ts';
+import { indexOfCharacters } from '../text/find-characters.ts';
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric, isTextual } from './type-groups.ts';
@@ -213,11 +214,7 @@ function locate(text: string, needle: string, start: number, collation: Collatio
     return found < 0 ? 0 : codePointLength(text.slice(0, found)) + 1;
   }
   const characters = hasSurrogates(text) ? [...text] : text;
-  const wanted = [...needle];
-  for (let at = start - 1; at + wanted.length <= characters.length; at++) {
-    if (wanted.every((character, i) => sameCharacter(collation, characters[at + i]!, character))) return at + 1;
-  }
-  return 0;
+  return indexOfCharacters(characters, [...needle], start - 1, (a, b) => sameCharacter(collation, a, b)) + 1;
 }
 
 function sameCharacter(collation: Collation, left: string, right: string): boolean {
@@ -501,15 +498,12 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   trimFunction('rtrim', 'trailing', 2),
   padFunction('lpad'),
   padFunction('rpad'),
-  {
-    ...scalar({
-      name: 'repeat',
-      args: ['text', 'int'],
-      result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
-      evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
-    }),
-    mayTakeLong: true,
-  },
+  scalar({
+    name: 'repeat',
+    args: ['text', 'int'],
+    result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
+    evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
+  }),
   scalar({
     name: 'space',
     args: ['int'],

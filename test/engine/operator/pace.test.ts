@@ -1,6 +1,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { compileConjunction, type EvaluationContext, mayTakeLong, Pace, Paced } from '../../../engine/index.ts';
+import {
+  compileConjunction,
+  type EvaluationContext,
+  fieldTypes,
+  mayTakeLong,
+  Pace,
+  Paced,
+} from '../../../engine/index.ts';
 import { call, column, constant, ints } from './harness.ts';
 
 const numbers = (count: number) => ints(...Array.from({ length: count }, (_, i) => [i]));
@@ -25,7 +32,7 @@ test('pieces grow while rows are quick, and shrink as soon as they are slow', as
   for (let batch = await paced.next(); batch !== null; batch = await paced.next()) {
     pieces.push(batch.length);
     rows.push(...batch.columns[0]!.values);
-    if (rows.length > 90) state.micros += 5000 * batch.length;
+    if (rows.length > 90) state.micros += 15_000 * batch.length;
   }
   assert.deepEqual(pieces, [1, 2, 4, 8, 16, 32, 32, 1, 1, 1, 1, 1]);
   assert.deepEqual(rows, [...Array(100).keys()]);
@@ -48,4 +55,13 @@ test('a pattern may take long wherever it stands, unless it is the same for all 
   assert.equal(mayTakeLong(call('+', call('regexp_like', column(0), parameter), constant(1))), true);
   assert.equal(mayTakeLong(call('+', call('regexp_like', parameter, parameter), column(0))), false);
   assert.equal(mayTakeLong(call('+', column(0), constant(1))), false);
+});
+
+test('so may a function of a long value that was computed, and an expression of thousands of calls', () => {
+  const text = column(0, fieldTypes.longtext());
+  assert.equal(mayTakeLong(call('md5', call('space', column(0)))), true);
+  assert.equal(mayTakeLong(call('md5', text)), false);
+  const equalities = (count: number) => Array.from({ length: count }, (_, i) => call('=', column(0), constant(i)));
+  assert.equal(mayTakeLong(call('coalesce', ...equalities(2000))), true);
+  assert.equal(mayTakeLong(call('coalesce', ...equalities(100))), false);
 });

@@ -1,0 +1,34 @@
+/** Which expressions may take so long for one row that a whole batch is too much to compute without a pause. */
+
+import type { Expression } from './expression.ts';
+import { findFunction } from './registry.ts';
+
+/** Calls of an expression that is slow by its width. */
+const MANY_CALLS = 1500;
+/** Characters of a value that is slow to go through. */
+const LONG_VALUE = 16_383;
+
+/** What is the same for all rows is computed once, and does not count. */
+export function mayTakeLong(expression: Expression): boolean {
+  let calls = 0;
+  let isSlow = false;
+  const readsRow = (part: Expression): boolean => {
+    if (part.kind !== 'call') return part.kind === 'column';
+    let reads = false;
+    for (const arg of part.args) reads = readsRow(arg) || reads;
+    if (reads)
+      isSlow ||= ++calls > MANY_CALLS || findFunction(part.name)?.mayTakeLong === true || part.args.some(isLong);
+    return reads;
+  };
+  readsRow(expression);
+  return isSlow;
+}
+
+/** Not so the values of a column, of which a batch holds only so many bytes. */
+function isLong(expression: Expression): boolean {
+  if (expression.kind === 'column') return false;
+  if (expression.kind === 'call' && expression.name === 'cast') return expression.args.some(isLong);
+  const { type } = expression;
+  if (type.class === 'json') return true;
+  return (type.class === 'string' || type.class === 'bytes') && (type.length < 0 || type.length >= LONG_VALUE);
+}
