@@ -79,9 +79,11 @@ function nullsAfter(operand: CompiledNode, batch: Batch, context: EvaluationCont
   return nulls(batch.length);
 }
 
-function unionOfColumns(args: readonly CompiledNode[]): number[] {
+function unionOfColumns(args: readonly CompiledNode[]): readonly number[] {
+  const reading = args.filter((arg) => arg.columns.length > 0);
+  if (reading.length <= 1) return reading[0]?.columns ?? [];
   const all = new Set<number>();
-  for (const arg of args) for (const column of arg.columns) all.add(column);
+  for (const arg of reading) for (const column of arg.columns) all.add(column);
   return [...all].sort((left, right) => left - right);
 }
 
@@ -104,11 +106,16 @@ function frame(traits: NodeTraits, args: readonly CompiledNode[]) {
   };
 }
 
+/** Without a spread, which would take longer than all else that is done for a node. */
+function nodeOf(shape: ReturnType<typeof frame>, row: RowFunction, values: BatchFunction): CompiledNode {
+  const { type, constant, sequential, quiet, columns } = shape;
+  return { type, constant, sequential, quiet, columns, row, values };
+}
+
 /** Evaluates `row` once per row of the batch, or once in all when the node is constant. */
 export function liftRows(traits: NodeTraits, args: readonly CompiledNode[], row: RowFunction): CompiledNode {
   const shape = frame(traits, args);
-  if (shape.constant) return { ...shape, row, values: spread(row) };
-  return { ...shape, row, values: rowByRow(shape.columns, row) };
+  return nodeOf(shape, row, shape.constant ? spread(row) : rowByRow(shape.columns, row));
 }
 
 /** The batch form of a row function that reads `columns`. */
@@ -141,9 +148,9 @@ function withLoop(
   loop: BatchFunction,
 ): CompiledNode {
   const shape = frame(traits, args);
-  if (shape.constant) return { ...shape, row, values: spread(row) };
+  if (shape.constant) return nodeOf(shape, row, spread(row));
   const isRowByRow = shape.sequential || args.some(mayBeLong);
-  return { ...shape, row, values: isRowByRow ? rowByRow(shape.columns, row) : loop };
+  return nodeOf(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
 }
 
 /** Characters or bytes of a computed value from which on a batch of them is too much to hold. */

@@ -37,8 +37,9 @@ const WITHOUT_CALLS: ReadonlySet<string> = new Set([
 function callsEndless(part: unknown): boolean {
   if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return false;
   if (Array.isArray(part)) return part.some(callsEndless);
-  const node = part as { readonly kind?: unknown; readonly name?: unknown };
-  if (node.kind === 'call' && node.name === ENDLESS) return true;
+  const node = part as { readonly kind?: unknown; readonly name?: unknown; readonly args?: unknown };
+  if (node.kind === 'constant') return false;
+  if (node.kind === 'call') return node.name === ENDLESS || callsEndless(node.args);
   return Object.entries(part).some(([name, value]) => !WITHOUT_CALLS.has(name) && callsEndless(value));
 }
 

@@ -18,6 +18,8 @@ function forgetful(known: PlanValues): PlanValues {
   return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
 }
 
+/** Of a longer list each of these stands for its neighbours. */
+const MAX_WEIGHED_VALUES = 1000;
 const SMALL_TABLE = 1_000;
 /** Columns with that many different values per row get more of them as the table grows. */
 const GROWING_SHARE = 0.1;
@@ -214,7 +216,9 @@ class CollectedColumn implements ColumnFigures {
 
   #rowsIn(values: readonly Expression[]): number {
     let rows = 0;
-    for (const value of values) rows += this.#rowsEqual(value);
+    const step = Math.ceil(values.length / MAX_WEIGHED_VALUES);
+    for (let i = 0; i < values.length; i += step)
+      rows += this.#rowsEqual(values[i]!) * Math.min(step, values.length - i);
     return Math.min(this.#rows - this.nullRows, rows);
   }
 
