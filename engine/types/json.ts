@@ -73,16 +73,24 @@ export function isJsonObject(node: JsonNode): node is JsonObject {
   return node instanceof Map;
 }
 
+/** The order of their UTF-8, which is that of their code points. */
+export function compareJsonTexts(left: string, right: string): number {
+  const shorter = Math.min(left.length, right.length);
+  for (let i = 0; i < shorter; i++) {
+    if (left.charCodeAt(i) !== right.charCodeAt(i)) return left.codePointAt(i)! - right.codePointAt(i)!;
+  }
+  return left.length - right.length;
+}
+
 /** Orders the keys of one object as MySQL stores them: shorter UTF-8 first, then by bytes. */
 export function compareJsonKeys(left: string, right: string): number {
-  const a = Buffer.byteLength(left);
-  const b = Buffer.byteLength(right);
-  if (a !== b) return a - b;
-  return left === right ? 0 : Buffer.compare(Buffer.from(left), Buffer.from(right));
+  return Buffer.byteLength(left) - Buffer.byteLength(right) || compareJsonTexts(left, right);
 }
 
 /** An object from members in any order; a later member replaces an earlier one of the same key. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
   const unique = new Map(members);
-  return new Map([...unique].sort(([left], [right]) => compareJsonKeys(left, right)));
+  const keys = Array.from(unique.keys(), (key) => ({ key, bytes: Buffer.byteLength(key) }));
+  keys.sort((left, right) => left.bytes - right.bytes || compareJsonTexts(left.key, right.key));
+  return new Map(keys.map(({ key }) => [key, unique.get(key) as JsonNode]));
 }

@@ -261,6 +261,7 @@ function toBytes(from: FieldType): Converter {
   if (from.class === 'string') return (_context, value) => from.charset.encode(value as string);
   const text = textFunction(from);
   if (from.class === 'enum' || from.class === 'set') return (_context, value) => from.charset.encode(text(value));
+  if (from.class === 'json') return (_context, value) => Buffer.from(text(value), 'utf8');
   return (_context, value) => bytesOfBinaryString(text(value));
 }
 
@@ -273,7 +274,10 @@ export function castDefinition(name: string, convert: (call: CallExpression) => 
     pure: true,
     sequential: false,
     resolve: (args) => args[0]!,
-    compile: (call, args) => lift1({ type: call.type, pure: true }, args[0]!, convert(call)),
+    compile: (call, args) => {
+      const converted = convert(call);
+      return lift1({ type: call.type, pure: true, quiet: converted === identity }, args[0]!, converted);
+    },
   };
 }
 

@@ -25,11 +25,10 @@ import {
   timeNumber,
 } from '../cast/operand-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
-import { type Comparator, comparatorOf } from '../compare.ts';
-import { type CompiledNode, kernel2, lift2, liftRows, NO_ROW } from '../compiled-node.ts';
+import { comparatorOf } from '../compare.ts';
+import { type CompiledNode, kernel2, lift2, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { CallExpression, ConstantExpression, Expression } from '../expression.ts';
-import { groupKeyOf } from '../group-key.ts';
 import {
   bigintType,
   binaryCollation,
@@ -40,6 +39,7 @@ import {
   withNullable,
 } from '../result-types.ts';
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
+import { compileIn } from './in-list.ts';
 import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 
 export const COMPARISONS = ['=', '<=>', '<>', '<', '<=', '>', '>='] as const;
@@ -384,10 +384,7 @@ const between: FunctionDefinition = {
   },
 };
 
-/** For fewer a set of the list is not worth making. */
-const FEW_ROWS = 8;
-
-/** `first IN (others …)`. Lists of constants of one class become a hash set at first use, those of parameters one for each batch. */
+/** `first IN (others …)`. */
 const inList: FunctionDefinition = {
   name: 'in',
   minArgs: 2,
@@ -408,77 +405,8 @@ const inList: FunctionDefinition = {
       );
     return call('in', listComparable(args, ' IN ', options));
   },
-  compile: (node, args) => compileIn(node, args),
+  compile: compileIn,
 };
-
-function compileIn(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
-  const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
-  const { type } = node.args[0]!;
-  const traits = { type: node.type, pure: true, quiet: true };
-  if (items.length > 4 && node.args.slice(1).every((arg) => arg.kind === 'constant')) {
-    return compileInSet(
-      node,
-      value,
-      node.args.slice(1).map((arg) => (arg.kind === 'constant' ? arg.value : null)),
-    );
-  }
-  const compare: Comparator = comparatorOf(type);
-  const compiled = liftRows(traits, args, (row, context) => {
-    const x = value.row(row, context);
-    if (x === null) return null;
-    let sawNull = false;
-    for (const item of items) {
-      const y = item.row(row, context);
-      if (y === null) sawNull = true;
-      else if (compare(x, y) === 0) return 1;
-    }
-    return sawNull ? null : 0;
-  });
-  const isFixed = items.length > 4 && !compiled.constant && items.every((item) => item.constant && item.quiet);
-  if (!isFixed) return compiled;
-  const key = groupKeyOf(type);
-  return {
-    ...compiled,
-    values: (batch, context) => {
-      if (batch.length < FEW_ROWS) return compiled.values(batch, context);
-      const list = items.map((item) => item.row(NO_ROW, context));
-      const { members, otherwise } = membersOf(list, key);
-      return value.values(batch, context).map((x) => (x === null ? null : members.has(key(x)) ? 1 : otherwise));
-    },
-  };
-}
-
-/** `otherwise`: what IN answers for a value that is not among them. */
-function membersOf(list: readonly Datum[], key: ReturnType<typeof groupKeyOf>) {
-  const members = new Set(list.filter((item) => item !== null).map(key));
-  return { members, otherwise: list.includes(null) ? null : 0 };
-}
-
-function compileInSet(node: CallExpression, value: CompiledNode, constants: readonly Datum[]): CompiledNode {
-  const key = groupKeyOf(node.args[0]!.type);
-  const { members, otherwise } = membersOf(constants, key);
-  const { row } = value;
-  return kernel2(
-    { type: node.type, pure: true, quiet: true },
-    value,
-    value,
-    (input, context) => {
-      const x = row(input, context);
-      return x === null ? null : members.has(key(x)) ? 1 : otherwise;
-    },
-    {
-      both: (xs, _ys, result) => {
-        for (let i = 0; i < result.length; i++) {
-          const x = xs[i]!;
-          result[i] = x === null ? null : members.has(key(x)) ? 1 : otherwise;
-        }
-      },
-      left: (_xs, constant, result) => {
-        result.fill(members.has(key(constant)) ? 1 : otherwise);
-      },
-    },
-  );
-}
 
 /** `(a, b) op (c, d)` by columns; `<` and its kin compare lexicographically. Operand counts must be equal. */
 export function compareRows(

@@ -5,7 +5,14 @@
 
 import type { DateTime } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
-import { isJsonArray, isJsonObject, type JsonNode, type JsonObject, type JsonTemporal } from '../../types/json.ts';
+import {
+  compareJsonTexts,
+  isJsonArray,
+  isJsonObject,
+  type JsonNode,
+  type JsonObject,
+  type JsonTemporal,
+} from '../../types/json.ts';
 import { compareBytes } from '../compare-bytes.ts';
 
 const RANK = {
@@ -60,7 +67,7 @@ export function compareJson(left: JsonNode, right: JsonNode): number {
     case RANK.number:
       return compareJsonNumbers(left as bigint, right as bigint);
     case RANK.string:
-      return compareBytes(Buffer.from(left as string), Buffer.from(right as string));
+      return compareJsonTexts(left as string, right as string);
     case RANK.boolean:
       return Number(left) - Number(right);
     case RANK.array:
@@ -105,7 +112,7 @@ function compareObjects(left: JsonObject, right: JsonObject): number {
   let i = 0;
   for (const [key, value] of left) {
     const [otherKey, otherValue] = others[i++]!;
-    if (key !== otherKey) return compareBytes(Buffer.from(key), Buffer.from(otherKey));
+    if (key !== otherKey) return compareJsonTexts(key, otherKey);
     const order = compareJson(value, otherValue);
     if (order !== 0) return order;
   }

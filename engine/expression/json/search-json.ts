@@ -4,11 +4,32 @@ import { isJsonArray, isJsonObject, type JsonNode, type JsonObject } from '../..
 import { compareJson } from './compare-json.ts';
 import { memberLocation } from './json-path.ts';
 
+/** To look for more of them, an array is put in order first. */
+const FEW_CELLS = 32;
+
+/** Whether one of the cells equals a value. */
+function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
+  const sorted = cells.toSorted(compareJson);
+  return (value) => {
+    for (let low = 0, high = sorted.length; low < high; ) {
+      const middle = (low + high) >>> 1;
+      const order = compareJson(sorted[middle] as JsonNode, value);
+      if (order === 0) return true;
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    return false;
+  };
+}
+
 /** JSON_CONTAINS: every part of the candidate is found in the target. */
 export function containsJson(target: JsonNode, candidate: JsonNode): boolean {
   if (isJsonArray(target)) {
     const wanted = isJsonArray(candidate) ? candidate : [candidate];
-    return wanted.every((part) => target.some((cell) => containsJson(cell, part)));
+    if (wanted.length <= FEW_CELLS) return wanted.every((part) => target.some((cell) => containsJson(cell, part)));
+    const isCell = finderIn(target);
+    const nested = target.filter((cell) => isJsonArray(cell) || isJsonObject(cell));
+    return wanted.every((part) => isCell(part) || nested.some((cell) => containsJson(cell, part)));
   }
   if (isJsonObject(target)) return isJsonObject(candidate) && containsMembers(target, candidate);
   return compareJson(target, candidate) === 0;
@@ -26,7 +47,9 @@ function containsMembers(target: JsonObject, candidate: JsonObject): boolean {
 export function overlapsJson(left: JsonNode, right: JsonNode): boolean {
   if (isJsonArray(left) || isJsonArray(right)) {
     const others = isJsonArray(right) ? right : [right];
-    return (isJsonArray(left) ? left : [left]).some((cell) => others.some((other) => compareJson(cell, other) === 0));
+    const cells = isJsonArray(left) ? left : [left];
+    if (cells.length > FEW_CELLS) return cells.some(finderIn(others));
+    return cells.some((cell) => others.some((other) => compareJson(cell, other) === 0));
   }
   if (isJsonObject(left) && isJsonObject(right)) {
     for (const [key, value] of left) {

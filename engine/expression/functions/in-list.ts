@@ -1,0 +1,109 @@
+/** IN over values of one class: a set where the list is the same for all rows, else one comparison after the other. */
+
+import type { Datum } from '../../types/datum.ts';
+import { comparatorOf } from '../compare.ts';
+import { type CompiledNode, kernel2, liftRows, NO_ROW } from '../compiled-node.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
+import type { CallExpression, Expression } from '../expression.ts';
+import { groupKeyOf } from '../group-key.ts';
+
+/** For fewer a set is not worth making, nor for fewer rows at a time, unless the list is long. */
+const FEW_ITEMS = 4;
+const FEW_ROWS = 8;
+const MANY_ITEMS = 64;
+
+/** What IN answers for a value. */
+type Membership = (value: Datum) => Datum;
+
+export function compileIn(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
+  const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
+  const written = node.args.slice(1);
+  if (items.length > FEW_ITEMS && written.every((item) => item.kind === 'constant')) {
+    return inConstants(
+      node,
+      value,
+      membership(
+        node,
+        written.map((item) => item.value),
+      ),
+    );
+  }
+  const compared = oneByOne(node, args);
+  if (items.length <= FEW_ITEMS || compared.constant || !items.every((item) => item.constant)) return compared;
+  const membershipIn = onceInExecution(node, items);
+  const isLong = items.length >= MANY_ITEMS;
+  return {
+    ...compared,
+    row: isLong ? (row, context) => membershipIn(context)(value.row(row, context)) : compared.row,
+    values: (batch, context) =>
+      isLong || batch.length >= FEW_ROWS
+        ? value.values(batch, context).map(membershipIn(context))
+        : compared.values(batch, context),
+  };
+}
+
+function oneByOne(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
+  const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
+  const compare = comparatorOf(node.args[0]!.type);
+  return liftRows({ type: node.type, pure: true, quiet: true }, args, (row, context) => {
+    const x = value.row(row, context);
+    if (x === null) return null;
+    let sawNull = false;
+    for (const item of items) {
+      const y = item.row(row, context);
+      if (y === null) sawNull = true;
+      else if (compare(x, y) === 0) return 1;
+    }
+    return sawNull ? null : 0;
+  });
+}
+
+function membership(node: CallExpression, list: readonly Datum[]): Membership {
+  const key = groupKeyOf(node.args[0]!.type);
+  const members = new Set(list.filter((item) => item !== null).map(key));
+  const otherwise = list.includes(null) ? null : 0;
+  return (value) => (value === null ? null : members.has(key(value)) ? 1 : otherwise);
+}
+
+/** And again whenever a parameter has changed, as those do that stand for the row of an outer query. */
+function onceInExecution(
+  node: CallExpression,
+  items: readonly CompiledNode[],
+): (context: EvaluationContext) => Membership {
+  const slots = node.args.slice(1).flatMap(parametersOf);
+  const made = new WeakMap<EvaluationContext, { readonly given: readonly unknown[]; readonly test: Membership }>();
+  return (context) => {
+    const { parameters } = context;
+    const known = made.get(context);
+    if (known?.given.every((given, i) => given === parameters[slots[i]!]) === true) return known.test;
+    const test = membership(
+      node,
+      items.map((item) => item.row(NO_ROW, context)),
+    );
+    made.set(context, { given: slots.map((slot) => parameters[slot]), test });
+    return test;
+  };
+}
+
+function parametersOf(expression: Expression): readonly number[] {
+  if (expression.kind === 'call') return expression.args.flatMap(parametersOf);
+  return expression.kind === 'parameter' ? [expression.index] : [];
+}
+
+function inConstants(node: CallExpression, value: CompiledNode, test: Membership): CompiledNode {
+  const { row } = value;
+  return kernel2(
+    { type: node.type, pure: true, quiet: true },
+    value,
+    value,
+    (input, context) => test(row(input, context)),
+    {
+      both: (xs, _ys, result) => {
+        for (let i = 0; i < result.length; i++) result[i] = test(xs[i]!);
+      },
+      left: (_xs, constant, result) => {
+        result.fill(test(constant));
+      },
+    },
+  );
+}
