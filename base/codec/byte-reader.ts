@@ -31,6 +31,11 @@ export class ByteReader {
     return this;
   }
 
+  moveTo(position: number): this {
+    this.#position = position;
+    return this;
+  }
+
   /** The next byte without moving on; undefined at the end. */
   peek(): number | undefined {
     return this.#bytes[this.#position];

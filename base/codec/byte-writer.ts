@@ -53,6 +53,11 @@ export class ByteWriter {
     return this;
   }
 
+  /** Into room that was written before, for what was not known then. */
+  setU32le(at: number, value: number): void {
+    this.#view.setUint32(at, value, true);
+  }
+
   u32be(value: number): this {
     this.#reserve(4);
     this.#view.setUint32(this.#length, value);

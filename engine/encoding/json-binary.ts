@@ -38,16 +38,20 @@ const KEY_ENTRY = 6;
 const VALUE_ENTRY = 5;
 const NANOS_PER_MICRO = 1000;
 
-export function encodeJson(value: Json): Buffer {
-  const payload = encodePayload(value.root);
-  const bytes = Buffer.allocUnsafe(payload.length + 1);
-  bytes[0] = typeCode(value.root);
-  bytes.set(payload, 1);
-  return bytes;
+/** Kept for the next value while it is small: a buffer of its own costs more than a document's encoding. */
+const MAX_KEPT_BYTES = 1 << 20;
+let kept = new ByteWriter();
+
+export function encodeJson({ root }: Json): Buffer {
+  const writer = kept;
+  writer.clear();
+  writePayload(writer.u8(typeCode(root)), root);
+  if (writer.length > MAX_KEPT_BYTES) kept = new ByteWriter();
+  return writer.toBytes();
 }
 
 export function decodeJson(bytes: Uint8Array): Json {
-  return new Json(decodePayload(new ByteReader(bytes, 1), bytes[0] ?? 0, bytes, 1));
+  return new Json(decodePayload(new ByteReader(bytes, 1), bytes[0] ?? 0));
 }
 
 function typeCode(node: JsonNode): number {
@@ -72,18 +76,19 @@ function typeCode(node: JsonNode): number {
   }
 }
 
-function encodePayload(node: JsonNode): Uint8Array {
-  if (node === null) return Uint8Array.of(LITERAL_NULL);
-  if (typeof node === 'boolean') return Uint8Array.of(node ? LITERAL_TRUE : LITERAL_FALSE);
-  if (isJsonArray(node)) return encodeContainer(undefined, node);
-  if (isJsonObject(node)) return encodeContainer([...node.keys()], [...node.values()]);
-  const writer = new ByteWriter(16);
-  if (typeof node === 'bigint') writer.u64le(BigInt.asUintN(64, node));
+function literalOf(node: null | boolean): number {
+  return node === null ? LITERAL_NULL : node ? LITERAL_TRUE : LITERAL_FALSE;
+}
+
+function writePayload(writer: ByteWriter, node: JsonNode): void {
+  if (node === null || typeof node === 'boolean') writer.u8(literalOf(node));
+  else if (typeof node === 'bigint') writer.u64le(BigInt.asUintN(64, node));
   else if (typeof node === 'number') writer.f64le(node);
   else if (typeof node === 'string') writer.uvarint(Buffer.byteLength(node)).utf8(node);
+  else if (isJsonArray(node)) writeContainer(writer, [], node);
+  else if (isJsonObject(node)) writeContainer(writer, [...node.keys()], [...node.values()]);
   else if (node instanceof Decimal) writeDecimal(writer, node);
   else writeLeaf(writer, node);
-  return writer.toBytes();
 }
 
 function writeDecimal(writer: ByteWriter, value: Decimal): void {
@@ -100,30 +105,29 @@ function writeLeaf(writer: ByteWriter, node: JsonTemporal | JsonOpaque): void {
   } else writer.u64le(node.value.toPacked());
 }
 
-function encodeContainer(keys: readonly string[] | undefined, values: readonly JsonNode[]): Uint8Array {
-  const keyBytes = keys?.map((key) => Buffer.from(key));
-  const writer = new ByteWriter();
-  const body = new ByteWriter();
-  const bodyStart = CONTAINER_HEADER + values.length * (VALUE_ENTRY + (keyBytes === undefined ? 0 : KEY_ENTRY));
-  for (const key of keyBytes ?? []) {
-    writer.u32le(bodyStart + body.length).u16le(key.length);
-    body.bytes(key);
+/** The entries first; each gets its offset when what it points to is written. */
+function writeContainer(writer: ByteWriter, keys: readonly string[], values: readonly JsonNode[]): void {
+  const start = writer.length;
+  const keyEntries = start + CONTAINER_HEADER;
+  const valueEntries = keyEntries + keys.length * KEY_ENTRY;
+  writer.u32le(values.length).u32le(0);
+  for (const key of keys) writer.u32le(0).u16le(Buffer.byteLength(key));
+  for (const value of values) writer.u8(typeCode(value)).u32le(0);
+  for (let i = 0; i < keys.length; i++) {
+    writer.setU32le(keyEntries + i * KEY_ENTRY, writer.length - start);
+    writer.utf8(keys[i]!);
   }
-  for (const value of values) {
-    const code = typeCode(value);
-    const payload = encodePayload(value);
-    writer.u8(code);
-    if (code === LITERAL) writer.u8(payload[0] ?? 0).bytes(Uint8Array.of(0, 0, 0));
-    else {
-      writer.u32le(bodyStart + body.length);
-      body.bytes(payload);
-    }
+  for (let i = 0; i < values.length; i++) {
+    const value = values[i] as JsonNode;
+    const isLiteral = value === null || typeof value === 'boolean';
+    writer.setU32le(valueEntries + i * VALUE_ENTRY + 1, isLiteral ? literalOf(value) : writer.length - start);
+    if (!isLiteral) writePayload(writer, value);
   }
-  const head = new ByteWriter().u32le(values.length).u32le(bodyStart + body.length);
-  return head.bytes(writer.toBytes()).bytes(body.toBytes()).toBytes();
+  writer.setU32le(start + 4, writer.length - start);
 }
 
-function decodePayload(reader: ByteReader, code: number, bytes: Uint8Array, start: number): JsonNode {
+/** The reader stands at its beginning, and anywhere afterwards. */
+function decodePayload(reader: ByteReader, code: number): JsonNode {
   switch (code) {
     case LITERAL:
       return decodeLiteral(reader.u8());
@@ -147,9 +151,9 @@ function decodePayload(reader: ByteReader, code: number, bytes: Uint8Array, star
     case TIME:
       return { kind: 'time', value: Number(BigInt.asIntN(64, reader.u64le())) / NANOS_PER_MICRO };
     case ARRAY:
-      return decodeContainer(bytes, start, false) as JsonNode[];
+      return decodeArray(reader);
     case OBJECT:
-      return new Map(decodeContainer(bytes, start, true) as [string, JsonNode][]);
+      return decodeObject(reader);
     default:
       throw new AssertionError(`unknown JSON type code ${code}`);
   }
@@ -170,22 +174,30 @@ function decodeOpaque(reader: ByteReader): JsonNode {
   return new Decimal(canonicalInt(BigInt(value.coefficient)), value.scale);
 }
 
-function decodeContainer(bytes: Uint8Array, start: number, keyed: boolean): (JsonNode | [string, JsonNode])[] {
-  const count = new ByteReader(bytes, start).u32le();
-  const keyEntries = new ByteReader(bytes, start + CONTAINER_HEADER);
-  const valueEntries = new ByteReader(bytes, start + CONTAINER_HEADER + (keyed ? count * KEY_ENTRY : 0));
-  const members: (JsonNode | [string, JsonNode])[] = [];
+function decodeArray(reader: ByteReader): JsonNode {
+  const start = reader.position;
+  const count = reader.u32le();
+  const cells: JsonNode[] = [];
+  for (let i = 0; i < count; i++) cells.push(decodeEntry(reader, start, start + CONTAINER_HEADER + i * VALUE_ENTRY));
+  return cells;
+}
+
+function decodeObject(reader: ByteReader): JsonNode {
+  const start = reader.position;
+  const count = reader.u32le();
+  const valueEntries = start + CONTAINER_HEADER + count * KEY_ENTRY;
+  const members = new Map<string, JsonNode>();
   for (let i = 0; i < count; i++) {
-    const code = valueEntries.u8();
-    const offset = valueEntries.u32le();
-    const at = start + offset;
-    const value =
-      code === LITERAL ? decodeLiteral(offset & 255) : decodePayload(new ByteReader(bytes, at), code, bytes, at);
-    if (!keyed) members.push(value);
-    else {
-      const keyAt = start + keyEntries.u32le();
-      members.push([new ByteReader(bytes, keyAt).utf8(keyEntries.u16le()), value]);
-    }
+    const offset = reader.moveTo(start + CONTAINER_HEADER + i * KEY_ENTRY).u32le();
+    const length = reader.u16le();
+    members.set(reader.moveTo(start + offset).utf8(length), decodeEntry(reader, start, valueEntries + i * VALUE_ENTRY));
   }
   return members;
+}
+
+/** The value of an entry of the container at `start`. */
+function decodeEntry(reader: ByteReader, start: number, entry: number): JsonNode {
+  const code = reader.moveTo(entry).u8();
+  const offset = reader.u32le();
+  return code === LITERAL ? decodeLiteral(offset & 255) : decodePayload(reader.moveTo(start + offset), code);
 }
