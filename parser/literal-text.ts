@@ -8,6 +8,7 @@ const ZERO = 0x30;
 const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
+const LONG_TEXT = 256;
 
 /** Behind the quote that closes the one at `open`; undefined where none does. */
 export function endOfQuoted(source: string, open: number, escapes: boolean): number | undefined {
@@ -30,6 +31,7 @@ export function unquoteString(source: string, start: number, end: number, mode: 
   const content = source.slice(start + 1, end - 1);
   const escapes = !mode.noBackslashEscapes && content.includes('\\');
   if (!escapes) return undouble(content, quote);
+  if (content.length > LONG_TEXT) return withoutEscapes(content, quote);
   let text = '';
   let from = 0;
   for (let i = 0; i < content.length; i++) {
@@ -43,6 +45,22 @@ export function unquoteString(source: string, start: number, end: number, mode: 
     }
   }
   return text + content.slice(from);
+}
+
+/** In place: a blob may have millions of them, and a string of as many pieces takes seconds. */
+function withoutEscapes(content: string, quote: number): string {
+  const bytes = Buffer.from(content, 'latin1');
+  let length = 0;
+  for (let i = 0; i < bytes.length; i++) {
+    if (bytes[i] === BACKSLASH) {
+      const meant = escaped(content.charAt(++i));
+      for (let k = 0; k < meant.length; k++) bytes[length++] = meant.charCodeAt(k);
+    } else {
+      if (bytes[i] === quote) i++;
+      bytes[length++] = bytes[i]!;
+    }
+  }
+  return bytes.toString('latin1', 0, length);
 }
 
 /** `\%` and `\_` keep their backslash, which LIKE needs; unknown escapes lose it. */
