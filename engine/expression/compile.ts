@@ -14,6 +14,7 @@ import {
 } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
+import { compileKeyedOr } from './keyed-or.ts';
 import { findFunction } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
 
@@ -57,6 +58,8 @@ function compileNode(expression: Expression): CompiledNode {
     case 'parameter':
       return parameterNode(expression.type, expression.index);
     case 'call': {
+      const keyed = expression.name === 'or' ? compileKeyedOr(expression, compileNode) : undefined;
+      if (keyed !== undefined) return keyed;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
       return definition.compile(expression, expression.args.map(compileNode));
     }

@@ -3,22 +3,24 @@
 import type { Expression } from './expression.ts';
 import { findFunction } from './registry.ts';
 
-/** Calls of an expression that is slow by its width. */
-const MANY_CALLS = 1500;
+/** Of all calls in an expression that is slow by its width. */
+const MANY_OPERANDS = 1000;
 /** Characters of a value that is slow to go through. */
 const LONG_VALUE = 16_383;
 
 /** What is the same for all rows is computed once, and does not count. */
 export function mayTakeLong(expression: Expression): boolean {
-  let calls = 0;
+  let operands = 0;
   let isSlow = false;
   const readsRow = (part: Expression): boolean => {
     if (part.kind !== 'call') return part.kind === 'column';
     let reads = false;
     for (const arg of part.args) reads = readsRow(arg) || reads;
-    if (reads)
-      isSlow ||= ++calls > MANY_CALLS || findFunction(part.name)?.mayTakeLong === true || part.args.some(isLong);
-    return reads;
+    if (!reads) return false;
+    // The list of IN is a set.
+    operands += part.name === 'in' ? 1 : part.args.length;
+    isSlow ||= operands > MANY_OPERANDS || findFunction(part.name)?.mayTakeLong === true || part.args.some(isLong);
+    return true;
   };
   readsRow(expression);
   return isSlow;

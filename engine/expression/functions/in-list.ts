@@ -3,9 +3,9 @@
 import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, kernel2, liftRows, NO_ROW } from '../compiled-node.ts';
-import type { EvaluationContext } from '../evaluation-context.ts';
-import type { CallExpression, Expression } from '../expression.ts';
+import type { CallExpression } from '../expression.ts';
 import { groupKeyOf } from '../group-key.ts';
+import { onceInExecution } from '../once-in-execution.ts';
 
 /** For fewer a set is not worth making, nor for fewer rows at a time, unless the list is long. */
 const FEW_ITEMS = 4;
@@ -30,7 +30,12 @@ export function compileIn(node: CallExpression, args: readonly CompiledNode[]): 
   }
   const compared = oneByOne(node, args);
   if (items.length <= FEW_ITEMS || compared.constant || !items.every((item) => item.constant)) return compared;
-  const membershipIn = onceInExecution(node, items);
+  const membershipIn = onceInExecution(written, (context) =>
+    membership(
+      node,
+      items.map((item) => item.row(NO_ROW, context)),
+    ),
+  );
   const isLong = items.length >= MANY_ITEMS;
   return {
     ...compared,
@@ -63,31 +68,6 @@ function membership(node: CallExpression, list: readonly Datum[]): Membership {
   const members = new Set(list.filter((item) => item !== null).map(key));
   const otherwise = list.includes(null) ? null : 0;
   return (value) => (value === null ? null : members.has(key(value)) ? 1 : otherwise);
-}
-
-/** And again whenever a parameter has changed, as those do that stand for the row of an outer query. */
-function onceInExecution(
-  node: CallExpression,
-  items: readonly CompiledNode[],
-): (context: EvaluationContext) => Membership {
-  const slots = node.args.slice(1).flatMap(parametersOf);
-  const made = new WeakMap<EvaluationContext, { readonly given: readonly unknown[]; readonly test: Membership }>();
-  return (context) => {
-    const { parameters } = context;
-    const known = made.get(context);
-    if (known?.given.every((given, i) => given === parameters[slots[i]!]) === true) return known.test;
-    const test = membership(
-      node,
-      items.map((item) => item.row(NO_ROW, context)),
-    );
-    made.set(context, { given: slots.map((slot) => parameters[slot]), test });
-    return test;
-  };
-}
-
-function parametersOf(expression: Expression): readonly number[] {
-  if (expression.kind === 'call') return expression.args.flatMap(parametersOf);
-  return expression.kind === 'parameter' ? [expression.index] : [];
 }
 
 function inConstants(node: CallExpression, value: CompiledNode, test: Membership): CompiledNode {
