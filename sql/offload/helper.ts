@@ -74,8 +74,8 @@ interface Waiting {
 class TimedRun extends StatementRun {
   readonly #micros: number;
 
-  constructor(session: RunningSession, { parameters, statementMicros }: Task) {
-    super(session, parameters, 'select', false, 0);
+  constructor(session: RunningSession, { parameters, statementMicros, isStrict }: Task) {
+    super(session, parameters, isStrict === true ? 'update' : 'select', false, 0);
     this.#micros = statementMicros;
   }
 

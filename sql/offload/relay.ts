@@ -28,8 +28,7 @@ export function relayOf(
   { plan, run, session, writer }: Execution,
   columns: Pick<Task, 'columnsAt' | 'spread'> = {},
 ): Relay | undefined {
-  // The value of a program's variable is computed as strictly as that of a column; elsewhere it would be a query like any other.
-  const query = run.statementKind === 'update' ? undefined : packedQuery(plan);
+  const query = packedQuery(plan);
   if (query === undefined) return undefined;
   // A limit of the session's cuts batches, which packets are not.
   const rowFormat = run.selectLimit === undefined ? writer.rowFormat : undefined;
@@ -37,6 +36,7 @@ export function relayOf(
     parameters: run.parameters,
     rowFormat,
     statementMicros: run.statementMicros,
+    isStrict: run.statementKind === 'update',
     session: imageOf(session),
     ...columns,
   };

@@ -23,6 +23,8 @@ export interface Task {
   readonly rowFormat: RowFormat | undefined;
   /** NOW(). */
   readonly statementMicros: number;
+  /** Errors of the data end it, as they do where a program gives a variable its value. */
+  readonly isStrict?: boolean | undefined;
   readonly session: SessionImage;
   /** Tables marked as columnar are read from their copies, as of this timestamp; absent: from the rows. */
   readonly columnsAt?: Ts | undefined;
