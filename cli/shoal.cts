@@ -10,6 +10,9 @@
 // few hot paths; there it would compile all that a split or an election runs through, on the cores that readers need.
 if (!['store', 'pd'].includes(process.argv[2] ?? '')) {
   process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
+  // Most of them are short, and call the next: compiled in one piece they take a tenth less.
+  process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size=800');
+  process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size-cumulative=2500');
 }
 
 // Where little is allocated V8 lets its heap grow by a tenth only, and then marks all of it again and again, which shows in
