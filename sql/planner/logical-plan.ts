@@ -73,6 +73,8 @@ export interface DataSource {
   readonly partitions?: readonly number[] | undefined;
   /** Read from the table's columnar copy, which has no keys and no order. */
   readonly isColumnar?: boolean | undefined;
+  /** Uids of the columns that nothing but `conditions` needs. */
+  readonly onlyTested?: ReadonlySet<number> | undefined;
 }
 
 export interface IndexHints {

@@ -4,6 +4,7 @@ import type { Expression } from '../../engine/index.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
 import { buildAppliedJoin } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
+import { columnUids } from './expressions.ts';
 import { determinedKeys } from './functional-dependency.ts';
 import { mapRanges } from './key-ranges.ts';
 import type {
@@ -185,7 +186,8 @@ function buildPath(
   order?: readonly SortItem[],
 ): PhysicalPlan {
   const given = context.given?.get(plan);
-  const { columns, database, alias, table, offsets, lock } = plan;
+  const { database, alias, table, lock } = plan;
+  const { columns, offsets } = given === undefined ? columnsToRead(plan, path) : plan;
   const values = new Resolver([], given?.outer ?? context.outer);
   const rows = new Resolver(columns, context.outer);
   const estimatedRows = Math.round(path.estimatedRows);
@@ -219,6 +221,17 @@ function buildPath(
   if (search === undefined || lock !== undefined || given !== undefined) return scan;
   const items = [{ expression: rows.expression(search.match), descending: true }];
   return { kind: 'sort', columns, estimatedRows, child: scan, items };
+}
+
+/** Without those whose conditions are all part of the ranges. */
+function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'columns' | 'offsets'> {
+  const { columns, offsets, onlyTested, lock } = plan;
+  const isPlain = !path.isPoint && path.search === undefined && path.array === undefined && path.merged === undefined;
+  if (onlyTested === undefined || lock !== undefined || !isPlain) return plan;
+  const tested = new Set<number>();
+  for (const condition of path.residual) columnUids(condition, tested);
+  const isRead = columns.map(({ uid }) => !onlyTested.has(uid) || tested.has(uid));
+  return { columns: columns.filter((_, i) => isRead[i]), offsets: offsets.filter((_, i) => isRead[i]) };
 }
 
 /* ------------------------------------------------------------------ order */

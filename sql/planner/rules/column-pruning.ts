@@ -22,7 +22,10 @@ function kept(columns: readonly PlanColumn[], needed: ReadonlySet<number>): Plan
 
 function prune(plan: LogicalPlan, needed: ReadonlySet<number>): LogicalPlan {
   switch (plan.kind) {
-    case 'data-source':
+    case 'data-source': {
+      const source = pruneSource(plan, withUids(needed, expressionsOf(plan)));
+      return { ...source, onlyTested: uidsOf(source.columns.filter(({ uid }) => !needed.has(uid))) };
+    }
     case 'virtual-source':
       return pruneSource(plan, withUids(needed, expressionsOf(plan)));
     case 'values':
