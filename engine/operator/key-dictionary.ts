@@ -5,6 +5,7 @@ import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { datumBytes } from '../vector/row-store.ts';
+import { newInt32s } from '../vector/small-arrays.ts';
 import { NumberTable } from './number-table.ts';
 
 /** Heap bytes of an entry in a Map, roughly. */
@@ -52,7 +53,7 @@ export class KeyDictionary {
 
   /** The number of each value. A new one gets the next, or −1 when the dictionary is not to grow. */
   numbersOf(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
-    const numbers = new Int32Array(length);
+    const numbers = newInt32s(length);
     for (let i = this.#numberByHeads(values, numbers, canGrow); i < length; i++) {
       const value = values[i]!;
       if (this.#isText && value !== null) numbers[i] = this.#numberOfText(value as string, canGrow);

@@ -12,6 +12,7 @@ import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
+import { newFloat64s, newUint32s } from '../vector/small-arrays.ts';
 
 export interface KeyColumn {
   /** Its place in the rows. */
@@ -81,7 +82,7 @@ export class KeyOrder {
   /** Heads are comparable where `from` was the same: the length of a prefix that all texts share. */
   heads(batch: Batch, from: number): Float64Array {
     const { column, type, descending } = this.#keys[0]!;
-    const heads = new Float64Array(batch.length);
+    const heads = newFloat64s(batch.length);
     this.#fill(heads, batch.columns[column]!.values, type, from);
     if (descending) for (let i = 0; i < heads.length; i++) heads[i] = 0 - heads[i]!;
     return heads;
@@ -115,7 +116,7 @@ export class KeyOrder {
     const range = rangeOf(heads);
     const packed = packHeads(heads, range);
     packed.sort();
-    const order = new Uint32Array(packed.length);
+    const order = newUint32s(packed.length);
     for (let i = 0; i < order.length; i++) order[i] = packed[i]! - levelOf(packed[i]!) * MAX_SORTED_ROWS;
     if (this.#isExact && range.isWhole) return order;
     let start = 0;
@@ -177,7 +178,7 @@ function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float
   // Infinite where the heads are all equal or next to it: then rows are told apart one by one.
   const stretch = levels / range;
   const factor = isWhole ? 1 : Number.isFinite(stretch) ? stretch : 0;
-  const packed = new Float64Array(heads.length);
+  const packed = newFloat64s(heads.length);
   for (let i = 0; i < heads.length; i++) {
     const head = heads[i]!;
     let level = 0;

@@ -1,5 +1,7 @@
 /** Numbers to numbers: a hash table over typed arrays with open addresses, for keys by the million. Keys are never NaN. */
 
+import { newFloat64s, newInt32s } from '../vector/small-arrays.ts';
+
 const EMPTY = -1;
 const FIRST_CAPACITY = 64;
 
@@ -61,8 +63,8 @@ export class NumberTable {
     const keys = this.#keys;
     const values = this.#values;
     const capacity = Math.max(FIRST_CAPACITY, 2 * keys.length);
-    this.#keys = new Float64Array(capacity);
-    this.#values = new Int32Array(capacity).fill(EMPTY);
+    this.#keys = newFloat64s(capacity);
+    this.#values = newInt32s(capacity).fill(EMPTY);
     this.#shift = 32 - Math.log2(capacity);
     for (let i = 0; i < keys.length; i++) if (values[i] !== EMPTY) this.#put(keys[i]!, values[i]!);
   }
