@@ -85,7 +85,7 @@ export class MetadataLocks {
   readonly #version: () => number;
   readonly #departures = new Set<Departure>();
   readonly #tables = new Map<number, TableLock>();
-  readonly #held = new WeakMap<object, Set<number>>();
+  readonly #held = new PassingMap<object, number[]>();
   #lockedForWriting = 0;
 
   constructor({ clock, timers, version }: MetadataLocksOptions) {
@@ -136,7 +136,7 @@ export class MetadataLocks {
 
   /** Whether `owner` holds a shared lock on the table: it has written it, or was about to. */
   holds(owner: object, tableId: number): boolean {
-    return this.#held.get(owner)?.has(tableId) === true;
+    return this.#held.get(owner)?.includes(tableId) === true;
   }
 
   /** Hands the shared locks of `owner` on to one that has none. */
@@ -322,8 +322,8 @@ export class MetadataLocks {
   #grant(tableId: number, lock: TableLock, owner: object): void {
     lock.holders.set(owner, this.#version());
     const tables = this.#held.get(owner);
-    if (tables === undefined) this.#held.set(owner, new Set([tableId]));
-    else tables.add(tableId);
+    if (tables === undefined) this.#held.set(owner, [tableId]);
+    else tables.push(tableId);
   }
 
   /** Lets the next one go on after something was given up. */
@@ -336,7 +336,7 @@ export class MetadataLocks {
       return;
     }
     if (lock.locks.size > 0) return;
-    for (const resume of lock.heldBack.splice(0)) resume();
+    if (lock.heldBack.length > 0) for (const resume of lock.heldBack.splice(0)) resume();
     if (lock.holders.size === 0 && lock.waiting.length === 0 && lock.heldBack.length === 0)
       this.#tables.delete(tableId);
   }

@@ -51,6 +51,8 @@ class Execution implements ExecutionContext {
   readonly parameters: Datum[];
   readonly reader: Reader;
   readonly locks: LockContext | undefined;
+  /** Has the maps, if this is a part of it. */
+  readonly #whole: ExecutionContext | undefined;
   #spools: Map<CteDefinition, Spool> | undefined;
   #working: Map<CteDefinition, () => Operator> | undefined;
   #givenRanges: Map<number, readonly KeyRange[]> | undefined;
@@ -60,35 +62,35 @@ class Execution implements ExecutionContext {
     evaluation: EvaluationContext,
     reader: Reader,
     locks: LockContext | undefined,
+    whole?: ExecutionContext,
   ) {
     this.statement = statement;
     this.evaluation = evaluation;
-    this.parameters = evaluation.parameters as Datum[];
+    this.parameters = whole?.parameters ?? (evaluation.parameters as Datum[]);
+    this.#whole = whole;
     this.reader = reader;
     this.locks = locks;
   }
 
   get spools(): Map<CteDefinition, Spool> {
-    this.#spools ??= new Map();
+    this.#spools ??= this.#whole?.spools ?? new Map();
     return this.#spools;
   }
 
   get givenRanges(): Map<number, readonly KeyRange[]> {
-    this.#givenRanges ??= new Map();
+    this.#givenRanges ??= this.#whole?.givenRanges ?? new Map();
     return this.#givenRanges;
   }
 
   get working(): Map<CteDefinition, () => Operator> {
-    this.#working ??= new Map();
+    this.#working ??= this.#whole?.working ?? new Map();
     return this.#working;
   }
 }
 
 /** The same execution for a part of its plan that is evaluated in another context. */
 export function withEvaluation(context: ExecutionContext, evaluation: EvaluationContext): ExecutionContext {
-  const { statement, parameters, reader, locks } = context;
-  const { spools, givenRanges, working } = context;
-  return { statement, evaluation, parameters, reader, locks, spools, givenRanges, working };
+  return new Execution(context.statement, evaluation, context.reader, context.locks, context);
 }
 
 /** What a statement does with the rows that it reads. FOR SHARE locks them in a read-only transaction, too. */
