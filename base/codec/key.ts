@@ -1,6 +1,7 @@
 /** Conversions between keys (binary strings) and bytes, and the usual neighbours of a key. */
 
 import type { Key, KeyRange } from '../ids.ts';
+import { writeBinary } from './bytes.ts';
 
 export function keyFromBytes(bytes: Uint8Array): Key {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1') as Key;
@@ -18,7 +19,7 @@ const lent = new Array<Buffer | undefined>(LONGEST_LENT_KEY + 1).fill(undefined)
 export function lentKeyBytes(key: Key): Buffer {
   if (key.length > LONGEST_LENT_KEY) return keyToBytes(key);
   const bytes = (lent[key.length] ??= Buffer.allocUnsafeSlow(key.length));
-  bytes.write(key, 0, key.length, 'latin1');
+  writeBinary(bytes, 0, key);
   return bytes;
 }
 

@@ -3,7 +3,7 @@
  * background: nobody waits for a sync, and for a write only while too much is waiting.
  */
 
-import { type Disk, DiskError, type DiskFile, type Logger, pause, type Timers } from '../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
 import { FLAGS_AT } from './kept-files.ts';
 import { logName } from './log-names.ts';
 
@@ -82,7 +82,7 @@ export class LogTail {
     chunk.length += events.length;
     this.#position += events.length;
     this.#waitingBytes += events.length;
-    return chunk.bytes.subarray(from, chunk.length);
+    return partOf(chunk.bytes, from, chunk.length);
   }
 
   /** A promise while too much is on its way to the disk. */

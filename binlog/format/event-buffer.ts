@@ -3,12 +3,14 @@
  * behind each, and its checksum. `placeEvents` fills these in. Numbers are little-endian unless they say otherwise.
  */
 
+import { partOf } from '../../base/index.ts';
 import { CHECKSUM_BYTES, type EventType, HEADER_BYTES } from './event-types.ts';
 
 const INITIAL_BYTES = 4096;
 const TWO_32 = 2 ** 32;
 /** Texts up to this length are written character by character while they are ASCII: a call of `write` costs more. */
 const SHORT_TEXT = 24;
+const wide = new DataView(new ArrayBuffer(8));
 
 export class EventBuffer {
   #bytes: Buffer;
@@ -31,13 +33,13 @@ export class EventBuffer {
 
   /** A view that the next write may invalidate. */
   get view(): Buffer {
-    return this.#bytes.subarray(0, this.#length);
+    return partOf(this.#bytes, 0, this.#length);
   }
 
   /** A copy of what was written from `from` on, which is the caller's. */
   copy(from = 0, to = this.#length): Buffer {
     const copy = Buffer.allocUnsafe(to - from);
-    this.#bytes.copy(copy, 0, from, to);
+    copy.set(partOf(this.#bytes, from, to));
     return copy;
   }
 
@@ -139,9 +141,8 @@ export class EventBuffer {
   /** A safe integer, negative ones as their two's complement, or a bigint. */
   u64(value: number | bigint): this {
     if (typeof value === 'number') return this.u32((value % TWO_32) | 0).u32(Math.floor(value / TWO_32) | 0);
-    const at = this.#take(8);
-    this.#bytes.writeBigUInt64LE(BigInt.asUintN(64, value), at);
-    return this;
+    wide.setBigUint64(0, value, true);
+    return this.u32(wide.getInt32(0, true)).u32(wide.getInt32(4, true));
   }
 
   /** The low `size` bytes of a whole number up to 2^53, little-endian. */

@@ -1,6 +1,7 @@
 /** What an event knows only in its place: the position behind it, and the checksum over all of it. */
 
 import { crc32 } from 'node:zlib';
+import { partOf } from '../../base/index.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, POSITION_WRAP } from './event-types.ts';
 
 const TYPE_AT = 4;
@@ -27,7 +28,7 @@ export function signEvent(events: Buffer, start = 0, end = events.length): void 
 }
 
 export function checksumOf(events: Buffer, start = 0, end = events.length): number {
-  const covered = events.subarray(start, end - CHECKSUM_BYTES);
+  const covered = partOf(events, start, end - CHECKSUM_BYTES);
   const isInUse = covered[TYPE_AT] === EVENT.formatDescription && (covered[FLAGS_AT]! & EVENT_FLAG.inUse) !== 0;
   if (!isInUse) return crc32(covered);
   const closed = Buffer.from(covered);

@@ -3,7 +3,7 @@
  * as nearly the same bytes, so they are copied without making a value of them; the others go the long way, by column.
  */
 
-import type { Key } from '../../base/index.ts';
+import { type Key, partOf } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -308,7 +308,7 @@ function writeText(out: Buffer, at: number, row: Uint8Array, start: number, end:
   for (let i = 0, rest = length; i < lengthBytes; i++, rest >>>= 8) out[at + i] = rest;
   const to = at + lengthBytes;
   if (length <= SHORT_TEXT) for (let i = 0; i < length; i++) out[to + i] = row[start + i]!;
-  else out.set(row.subarray(start, end), to);
+  else out.set(partOf(row, start, end), to);
   return to + length;
 }
 

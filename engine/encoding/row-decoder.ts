@@ -5,7 +5,7 @@
  * column's origin default (the row is older than the column).
  */
 
-import { AssertionError, assert, type Key } from '../../base/index.ts';
+import { AssertionError, assert, type Key, readUtf8 } from '../../base/index.ts';
 import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, TableInfo } from '../schema/schema.ts';
 import { DateTime } from '../types/date-time.ts';
@@ -380,7 +380,7 @@ function readText(bytes: Buffer, start: number, end: number): string {
     }
     if (i === end) return text;
   }
-  return bytes.toString('utf8', start, end);
+  return readUtf8(bytes, start, end);
 }
 
 function readReal(bytes: Buffer, start: number): number {

@@ -1,6 +1,6 @@
 /** Writes rows in format v2 straight from values. One encoder per set of columns, shared by all sessions. */
 
-import { AssertionError } from '../../base/index.ts';
+import { AssertionError, bufferOver, writeUtf8 } from '../../base/index.ts';
 import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
@@ -43,14 +43,16 @@ const MAX_SCALAR_BYTES = 64;
 
 /** The row under construction: one for the whole process, since encoding never waits. */
 let scratch = Buffer.allocUnsafeSlow(INITIAL_SCRATCH_BYTES);
-let view = new DataView(scratch.buffer);
+let memory = scratch.buffer;
+let view = new DataView(memory);
 
 function reserve(needed: number): void {
   if (needed <= scratch.length) return;
   const grown = Buffer.allocUnsafeSlow(Math.max(needed, scratch.length * 2));
   grown.set(scratch);
   scratch = grown;
-  view = new DataView(grown.buffer);
+  memory = grown.buffer;
+  view = new DataView(memory);
 }
 
 export class RowEncoder {
@@ -107,7 +109,7 @@ export class RowEncoder {
     view.setUint16(2, notNulls, true);
     view.setUint16(4, nulls, true);
     const row = Buffer.allocUnsafe(end);
-    scratch.copy(row, 0, 0, end);
+    row.set(bufferOver(memory, 0, end));
     return row;
   }
 }
@@ -214,7 +216,7 @@ function writeText(text: string, at: number): number {
     if (i === length) return at + length;
   }
   reserve(at + length * 3);
-  return at + scratch.write(text, at, 'utf8');
+  return at + writeUtf8(scratch, at, text);
 }
 
 function writeBytes(bytes: Uint8Array, at: number): number {

@@ -5,6 +5,7 @@
 
 import { writeSync } from 'node:fs';
 import type { Socket } from 'node:net';
+import { partOf } from '../../base/index.ts';
 
 interface Handle {
   /** −1 on Windows. */
@@ -31,7 +32,7 @@ export function readDirectly(socket: Socket, onData: (chunk: Buffer) => void): v
   if (handle?.useUserBuffer === undefined || buffer === undefined || callback === undefined) return;
   const onRead = (length: number): void => {
     const chunk = Buffer.allocUnsafe(length);
-    received.copy(chunk, 0, 0, length);
+    chunk.set(partOf(received, 0, length));
     onData(chunk);
   };
   Object.assign(socket, { [buffer]: received, [callback]: onRead });

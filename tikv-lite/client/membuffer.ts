@@ -30,6 +30,7 @@ interface Undo {
 
 /** Bytes of a buffered write beside its key and value, roughly. */
 const ENTRY_BYTES = 64;
+const FEW_WRITES = 16;
 /** From so many writes, or bytes, on they are packed. */
 const LARGE_WRITES = 4096;
 /** Keys that a transaction expects to be new, and that one phase commits: there is little to look up for them. */
@@ -218,7 +219,7 @@ export class Membuffer {
   /** All writes in key order, while there are few. */
   forEach(visit: (key: Key, write: BufferedWrite) => void): void {
     if (this.#tree !== undefined) this.#tree.forEachPair(visit);
-    else for (const key of inOrder(this.#writes.keys())) visit(key, this.#writes.get(key) as BufferedWrite);
+    else for (const key of inOrder(this.#writes)) visit(key, this.#writes.get(key) as BufferedWrite);
   }
 
   /** The writes of a range as they are now; later ones do not show. */
@@ -257,7 +258,9 @@ export class Membuffer {
 }
 
 /** Rows mostly come in order, with their entries of indexes between them: only these are compared with each other. */
-function inOrder(keys: Iterable<Key>): readonly Key[] {
+function inOrder(writes: ReadonlyMap<Key, unknown>): readonly Key[] {
+  const keys = writes.keys();
+  if (writes.size <= FEW_WRITES) return fewInOrder(keys);
   const rising: Key[] = [];
   const others: Key[] = [];
   let last = '' as Key;
@@ -266,6 +269,17 @@ function inOrder(keys: Iterable<Key>): readonly Key[] {
     else rising.push((last = key));
   }
   return others.length === 0 ? rising : others.concat(rising).sort();
+}
+
+/** `sort` takes longer to begin. */
+function fewInOrder(keys: Iterable<Key>): readonly Key[] {
+  const sorted: Key[] = [];
+  for (const key of keys) {
+    let at = sorted.length;
+    for (; at > 0 && sorted[at - 1]! > key; at--) sorted[at] = sorted[at - 1]!;
+    sorted[at] = key;
+  }
+  return sorted;
 }
 
 function* ascending(tree: KeyTree<BufferedWrite>, range: KeyRange): Generator<readonly [Key, BufferedWrite]> {

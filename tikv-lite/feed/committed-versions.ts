@@ -108,7 +108,7 @@ export class AppliedWrite {
   constructor(entry: Uint8Array, operations: readonly WriteOperation[], prewritten?: PrewrittenKeys) {
     this.#operations = prewritten === undefined ? operations : [];
     this.prewritten = prewritten;
-    this.sizeBytes = entry.byteLength + OPERATION_OVERHEAD * operations.length;
+    this.sizeBytes = entry.length + OPERATION_OVERHEAD * operations.length;
   }
 
   /** Made when the first of them takes it, the same for all. */

@@ -65,7 +65,7 @@ export class RecentWrites {
     }
     if (!hasCommits) return false;
     this.#entries.push(entry);
-    this.#entriesBytes += entry.byteLength + ENTRY_OVERHEAD;
+    this.#entriesBytes += entry.length + ENTRY_OVERHEAD;
     if (this.#entriesBytes >= Math.min(BLOCK_BYTES, this.#maxBytes / 4)) this.#closeBlock();
     return true;
   }

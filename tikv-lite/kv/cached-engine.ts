@@ -8,9 +8,8 @@ import { packedPairs } from './files/packed-pairs.ts';
 import type { PackedPage } from './files/read-page.ts';
 import { rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
-import { mergePage } from './merge-scan.ts';
+import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { NewKeys } from './new-keys.ts';
-import { type PendingPair, TOMBSTONE } from './pending-writes.ts';
 import { type PastOfKeys, RangeCache, UNKNOWN } from './range-cache.ts';
 import { Stretches } from './stretches.ts';
 
@@ -106,9 +105,13 @@ export class CachedEngine implements KvEngine {
 
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
-    if (this.#newKeys?.isAbsent(key) === true) return undefined;
-    // That there is nothing costs the engine less than finding the gap among many others.
-    const cached = isOneOfMany ? this.#cache.held(key) : this.#cache.lookup(key);
+    // A single key is mostly in the cache, one of many mostly new.
+    let cached: ReturnType<RangeCache['held']> = isOneOfMany ? UNKNOWN : this.#cache.held(key);
+    if (cached === UNKNOWN) {
+      if (this.#newKeys?.isAbsent(key) === true) return undefined;
+      // That there is nothing costs the engine less than finding the gap among many others.
+      cached = isOneOfMany ? this.#cache.held(key) : this.#cache.lookup(key);
+    }
     if (cached !== UNKNOWN) {
       this.#hits++;
       return cached;

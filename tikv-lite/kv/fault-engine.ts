@@ -5,8 +5,8 @@
 
 import { chain, DiskError, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
-import { mergePage } from './merge-scan.ts';
-import { PendingWrites, TOMBSTONE } from './pending-writes.ts';
+import { mergePage, TOMBSTONE } from './merge-scan.ts';
+import { PendingWrites } from './pending-writes.ts';
 
 export class FaultEngine implements KvEngine {
   readonly #inner: KvEngine;

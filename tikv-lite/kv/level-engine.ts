@@ -32,8 +32,7 @@ import { EnginePair } from './engine-pair.ts';
 import { LevelFiles } from './files/level-files.ts';
 import { type PackedPage, readPage } from './files/read-page.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
-import { mergePage } from './merge-scan.ts';
-import { type PendingPair, TOMBSTONE } from './pending-writes.ts';
+import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { TableChecks } from './table-checks.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
 
@@ -52,6 +51,8 @@ export interface LevelEngineOptions {
 }
 
 type Database = ClassicLevel<Buffer, Buffer>;
+/** `_put` is what `put` calls when it has copied its options and encoded nothing, which takes a third of its time. It does not count. */
+type Batch = ReturnType<Database['batch']> & { _put(key: Buffer, value: Buffer): void };
 type Snapshot = ReturnType<Database['snapshot']>;
 
 const WRITE_BUFFER_BYTES = 64 << 20;
@@ -440,13 +441,14 @@ export class LevelEngine implements KvEngine {
 
   /** A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
   async #writeBatch({ writes, sync }: Generation): Promise<void> {
-    const batch = this.#database.batch();
+    const batch = this.#database.batch() as Batch;
     let sizeBytes = 0;
     for (const [key, value] of writes.entries()) {
       if (value === TOMBSTONE) {
         batch.del(lentKeyBytes(key));
         this.#deletions.note(key);
-      } else batch.put(lentKeyBytes(key), asBuffer(value));
+      } else if (batch.length === 0) batch.put(lentKeyBytes(key), asBuffer(value));
+      else batch._put(lentKeyBytes(key), asBuffer(value));
       sizeBytes += BYTES_PER_OPERATION + key.length + value.length;
       if (sizeBytes < BATCHED_PER_TURN) continue;
       sizeBytes = 0;

@@ -1,7 +1,15 @@
 /** Merging a page of the disk part with what overlays say about the same range. */
 
-import type { KvPair } from '../../base/index.ts';
-import { type PendingPair, TOMBSTONE } from './pending-writes.ts';
+import type { Key, KvPair } from '../../base/index.ts';
+
+/** Stands for "deleted" in overlays; recognised by identity. */
+export const TOMBSTONE: Uint8Array = new Uint8Array(0);
+
+export interface PendingPair {
+  readonly key: Key;
+  /** TOMBSTONE when deleted. */
+  readonly value: Uint8Array;
+}
 
 /** Both in scan order; where both know a key, `newer` wins. */
 export function mergePending(
@@ -57,4 +65,11 @@ export function mergePage(
     } else break;
   }
   return page;
+}
+
+/** Where the pair lies with which there are `count` that are no deletions; −1 when there are fewer. */
+export function livePair(pairs: readonly PendingPair[], count: number): number {
+  if (pairs.length < count) return -1;
+  let live = 0;
+  return pairs.findIndex(({ value }) => value !== TOMBSTONE && ++live === count);
 }

@@ -1,28 +1,27 @@
 /**
  * The overlay: writes that were accepted but did not reach the disk part yet, one value per key. Point lookups are one
  * hash probe. Ordered views are made when a scan asks: from scratch while there are few keys, through a tree kept from
- * the first such scan on when there are many, and some of them may lie in its range.
+ * the first such scan on when there are many, and some of them may lie in its range. Many writes in key order need neither
+ * (`rising-writes.ts`).
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { KeySpans } from './key-spans.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { WriteOperation } from './kv-engine.ts';
-
-/** Stands for "deleted" in overlays; recognised by identity. */
-export const TOMBSTONE: Uint8Array = new Uint8Array(0);
-
-export interface PendingPair {
-  readonly key: Key;
-  /** TOMBSTONE when deleted. */
-  readonly value: Uint8Array;
-}
+import { livePair, mergePending, type PendingPair, TOMBSTONE } from './merge-scan.ts';
+import { RisingWrites, risingCount } from './rising-writes.ts';
 
 const OVERHEAD_BYTES_PER_KEY = 64;
 const SMALL_KEY_COUNT = 512;
+const MIN_RISING = 128;
+/** Each is compared with rising keys that come later. */
+const MAX_BESIDE_RISING = 16;
 
 export class PendingWrites {
   readonly #values = new Map<Key, Uint8Array>();
+  /** Older than what `#values` has under the same keys. */
+  #rising: RisingWrites | undefined;
   #tree: KeyTree<Uint8Array> | undefined;
   /** From the first scan of many keys on. */
   #spans: KeySpans | undefined;
@@ -34,38 +33,62 @@ export class PendingWrites {
 
   /** TOMBSTONE when deleted, undefined when this overlay says nothing about the key. */
   get(key: Key): Uint8Array | undefined {
-    return this.#values.get(key);
+    const value = this.#values.size === 0 ? undefined : this.#values.get(key);
+    if (value !== undefined || this.#rising === undefined) return value;
+    const operation = this.#rising.get(key);
+    return operation && pendingValue(operation);
   }
 
   add(operations: readonly WriteOperation[]): void {
-    for (const operation of operations) {
-      this.#set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
+    for (let i = this.#addRising(operations); i < operations.length; i++) {
+      this.#set(operations[i]!.key, pendingValue(operations[i]!));
     }
+  }
+
+  /** Answers how many of the first operations it took. */
+  #addRising(operations: readonly WriteOperation[]): number {
+    if (operations.length < MIN_RISING || this.#values.size > MAX_BESIDE_RISING) return 0;
+    const first = operations[0]!.key;
+    if (this.#rising !== undefined && first <= this.#rising.lastKey) return 0;
+    const count = risingCount(operations);
+    if (count < MIN_RISING) return 0;
+    for (const key of this.#values.keys()) if (key >= first && key <= operations[count - 1]!.key) return 0;
+    const taken = operations.slice(0, count);
+    for (const operation of taken) this.#sizeBytes += sizeOf(operation.key, pendingValue(operation));
+    if (this.#rising === undefined) this.#rising = new RisingWrites(taken);
+    else for (const operation of taken) this.#rising.operations.push(operation);
+    return count;
   }
 
   /** Takes over older writes; keys that this overlay knows stay as they are. */
   addOlder(older: PendingWrites): void {
-    for (const [key, value] of older.#values) {
-      if (!this.#values.has(key)) this.#set(key, value);
-    }
+    for (const [key, value] of older.#values) if (this.get(key) === undefined) this.#set(key, value);
+    for (const operation of older.#rising?.operations ?? [])
+      if (this.get(operation.key) === undefined) this.#set(operation.key, pendingValue(operation));
   }
 
   addNewer(newer: PendingWrites): void {
-    for (const [key, value] of newer.#values) this.#set(key, value);
+    for (const [key, value] of newer.entries()) this.#set(key, value);
   }
 
   removeRange(range: KeyRange): void {
-    for (const key of [...this.#values.keys()]) {
-      if (!rangeContains(range, key)) continue;
-      this.#sizeBytes -= sizeOf(key, this.#values.get(key) ?? TOMBSTONE);
-      this.#values.delete(key);
-    }
+    const kept = [...this.entries()].filter(([key]) => !rangeContains(range, key));
+    this.#values.clear();
+    this.#rising = undefined;
     this.#tree = undefined;
     this.#spans = undefined;
+    this.#sizeBytes = 0;
+    for (const [key, value] of kept) this.#set(key, value);
   }
 
+  /** Of a key that comes twice the second value holds. */
   entries(): IterableIterator<[Key, Uint8Array]> {
-    return this.#values.entries();
+    return this.#rising === undefined ? this.#values.entries() : this.#allEntries(this.#rising);
+  }
+
+  *#allEntries({ operations }: RisingWrites): IterableIterator<[Key, Uint8Array]> {
+    for (const operation of operations) yield [operation.key, pendingValue(operation)];
+    yield* this.#values;
   }
 
   copy(): PendingWrites {
@@ -79,6 +102,16 @@ export class PendingWrites {
    * a merged page of that many pairs needs no more.
    */
   collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
+    const newer = this.#collectValues(range, putLimit, reverse);
+    if (this.#rising === undefined) return newer;
+    const rising = this.#rising.collect(range, putLimit + newer.length, reverse);
+    const older = rising.map((operation) => ({ key: operation.key, value: pendingValue(operation) }));
+    const merged = mergePending(newer, older, reverse);
+    const last = livePair(merged, putLimit);
+    return last < 0 ? merged : merged.slice(0, last + 1);
+  }
+
+  #collectValues(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
     if (this.#tree !== undefined) return this.#collectFromTree(range, putLimit, reverse);
     if (this.#values.size > SMALL_KEY_COUNT) {
       this.#spans ??= new KeySpans(this.#values.keys());
@@ -112,13 +145,17 @@ export class PendingWrites {
 
   #set(key: Key, value: Uint8Array): void {
     const before = this.#values.get(key);
-    this.#sizeBytes += before === undefined ? sizeOf(key, value) : value.byteLength - before.byteLength;
+    this.#sizeBytes += before === undefined ? sizeOf(key, value) : value.length - before.length;
     this.#values.set(key, value);
     if (this.#tree !== undefined) this.#tree.set(key, value);
     else this.#spans?.add(key);
   }
 }
 
+function pendingValue(operation: WriteOperation): Uint8Array {
+  return operation.kind === 'put' ? operation.value : TOMBSTONE;
+}
+
 function sizeOf(key: Key, value: Uint8Array): number {
-  return key.length + value.byteLength + OVERHEAD_BYTES_PER_KEY;
+  return key.length + value.length + OVERHEAD_BYTES_PER_KEY;
 }

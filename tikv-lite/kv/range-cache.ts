@@ -66,7 +66,7 @@ const PROBATION_SHARE = 0.1;
 const LONGEST_SHARE = 1 / 32;
 
 function sizeOf(key: Key, content: Content): number {
-  return OVERHEAD_BYTES + key.length + (content instanceof EnginePair ? content.value.byteLength : 0);
+  return OVERHEAD_BYTES + key.length + (content instanceof EnginePair ? content.value.length : 0);
 }
 
 /** Pairs of which the cache still knows what lay there before them. */
@@ -255,8 +255,7 @@ export class RangeCache {
     const pair = newPair(operation);
     if (this.#past === undefined || before === UNKNOWN) return pair;
     if (before !== undefined) {
-      if (before.value.byteLength > LONGEST_REMEMBERED_BYTES || !this.#past.follows(pair.value, before.value))
-        return pair;
+      if (before.value.length > LONGEST_REMEMBERED_BYTES || !this.#past.follows(pair.value, before.value)) return pair;
     }
     pair.previous = before ?? null;
     const forgotten = this.#remembered[this.#oldestRemembered];
@@ -410,7 +409,7 @@ export class RangeCache {
 
   /** A long value would displace everything else: it stays unknown. */
   #kept(content: Content): Content {
-    const isLong = content instanceof EnginePair && content.value.byteLength > this.#quotaBytes * LONGEST_SHARE;
+    const isLong = content instanceof EnginePair && content.value.length > this.#quotaBytes * LONGEST_SHARE;
     return isLong ? UNKNOWN : content;
   }
 
@@ -499,15 +498,15 @@ function packed(pairs: readonly KvPair[]): readonly EnginePair[] {
     let sizeBytes = 0;
     let to = from;
     while (to < pairs.length && (to === from || sizeBytes < SHARED_BUFFER_BYTES)) {
-      sizeBytes += (pairs[to++] as KvPair).value.byteLength;
+      sizeBytes += (pairs[to++] as KvPair).value.length;
     }
     const shared = Buffer.allocUnsafeSlow(sizeBytes);
     let at = 0;
     for (; from < to; from++) {
       const { key, value } = pairs[from] as KvPair;
       shared.set(value, at);
-      kept.push(new EnginePair(key, shared.subarray(at, at + value.byteLength)));
-      at += value.byteLength;
+      kept.push(new EnginePair(key, shared.subarray(at, at + value.length)));
+      at += value.length;
     }
   }
   return kept;
@@ -521,8 +520,8 @@ function newPair(operation: PutOperation): EnginePair {
 
 /** A long-lived view into a slab would keep all of it in memory. */
 function ownPair({ key, value }: Pick<KvPair, 'key' | 'value'>): EnginePair {
-  if (value.buffer.byteLength === value.byteLength) return new EnginePair(key, value);
-  const copy = Buffer.allocUnsafeSlow(value.byteLength);
+  if (value.buffer.byteLength === value.length) return new EnginePair(key, value);
+  const copy = Buffer.allocUnsafeSlow(value.length);
   copy.set(value);
   return new EnginePair(key, copy);
 }

@@ -1,22 +1,33 @@
-/** Room for records that are written together: neighbours share a buffer, which costs each of them less than its own would. */
+/**
+ * Room for records: those that are written one after the other share a buffer. One of its own costs a record a microsecond, and
+ * the collector as much again.
+ */
+
+import { bufferOver } from '../../base/index.ts';
 
 /** Few enough that a record which outlives the others does not hold much. */
 export const SHARED_BUFFER_BYTES = 4096;
-const LONGEST_SHARE = 1024;
 
 export class RecordSpace {
-  #buffer: Buffer | undefined;
+  readonly #sharedBytes: number;
+  #memory: ArrayBufferLike | undefined;
   #used = 0;
 
+  constructor(sharedBytes = SHARED_BUFFER_BYTES) {
+    this.#sharedBytes = sharedBytes;
+  }
+
   /** Its contents are whatever was there. */
-  take(length: number): Uint8Array {
-    if (length > LONGEST_SHARE) return Buffer.allocUnsafeSlow(length);
-    if (this.#buffer === undefined || this.#used + length > SHARED_BUFFER_BYTES) {
-      this.#buffer = Buffer.allocUnsafeSlow(SHARED_BUFFER_BYTES);
+  take(length: number): Buffer {
+    if (length > this.#sharedBytes / 4) return Buffer.allocUnsafeSlow(length);
+    if (this.#memory === undefined || this.#used + length > this.#sharedBytes) {
+      this.#memory = Buffer.allocUnsafeSlow(this.#sharedBytes).buffer;
       this.#used = 0;
     }
-    const from = this.#used;
     this.#used += length;
-    return this.#buffer.subarray(from, this.#used);
+    return bufferOver(this.#memory, this.#used - length, length);
   }
 }
+
+/** Of records that have nothing to do with each other, and go at different times: they share less. */
+export const strangersSpace = new RecordSpace(SHARED_BUFFER_BYTES / 2);

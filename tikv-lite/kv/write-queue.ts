@@ -5,11 +5,14 @@
 
 import { defined, type Key, type KeyRange, nextKey } from '../../base/index.ts';
 import type { WriteOperation } from './kv-engine.ts';
-import { mergePending } from './merge-scan.ts';
-import { type PendingPair, PendingWrites, TOMBSTONE } from './pending-writes.ts';
+import { livePair, mergePending, type PendingPair } from './merge-scan.ts';
+import { PendingWrites } from './pending-writes.ts';
 
 /** A batch is closed beyond this: making one blocks the event loop for some 10 ms per MB. */
 const MAX_GENERATION_BYTES = 1 << 20;
+
+/** So many writes at once may be in key order, which is of use to a generation that has no others. */
+const OWN_GENERATION = 1024;
 
 /** One batch of merged writes, and those who wait for it. */
 export class Generation {
@@ -61,7 +64,7 @@ export class WriteQueue {
 
   add(operations: readonly WriteOperation[], sync: boolean): Generation {
     let newest = this.newest;
-    const isClosed = this.#isFlying && this.#generations.length === 1;
+    const isClosed = (this.#isFlying && this.#generations.length === 1) || operations.length >= OWN_GENERATION;
     if (newest === undefined || isClosed || newest.writes.sizeBytes >= MAX_GENERATION_BYTES) {
       newest = new Generation(new PendingWrites());
       this.#generations.push(newest);
@@ -171,11 +174,4 @@ function collectFrom(
     rest = reverse ? { ...range, start: key } : { ...range, end: nextKey(key) };
   }
   return merged;
-}
-
-/** Where the pair lies with which there are `count` that are no deletions; −1 when there are fewer. */
-function livePair(pairs: readonly PendingPair[], count: number): number {
-  if (pairs.length < count) return -1;
-  let live = 0;
-  return pairs.findIndex(({ value }) => value !== TOMBSTONE && ++live === count);
 }

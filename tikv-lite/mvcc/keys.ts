@@ -35,8 +35,15 @@ export function lockKey(key: Key): Key {
   return (LOCK_FAMILY + key) as Key;
 }
 
+/** Who writes a key has just read it. V8 copies and hashes a string that is put together, so it gets the same one. */
+const last = { key: '' as Key, dataKey: DATA_FAMILY as Key };
+
 export function dataKey(key: Key): Key {
-  return (DATA_FAMILY + key) as Key;
+  if (key !== last.key) {
+    last.key = key;
+    last.dataKey = (DATA_FAMILY + key) as Key;
+  }
+  return last.dataKey;
 }
 
 export function statusKey(key: Key, startTs: Ts): Key {

@@ -9,7 +9,7 @@
  */
 
 import { assert, defined, type Key, NO_TS, type Ts } from '../../base/index.ts';
-import type { RecordSpace } from '../kv/record-space.ts';
+import { strangersSpace } from '../kv/record-space.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 
 /** 'lock' keeps others away and leaves a record, but changes no data. */
@@ -69,10 +69,10 @@ export function hasRecord(lock: Lock): boolean {
 }
 
 /** `space`: of records that are written together. */
-export function encodeLock(lock: Lock, space?: RecordSpace): Uint8Array {
+export function encodeLock(lock: Lock, space = strangersSpace): Uint8Array {
   assert(hasRecord(lock), 'a pessimistic lock in memory has no record');
   const { value, secondaries, order } = lock;
-  const bytes = (space?.take(encodedSize(lock)) ?? Buffer.allocUnsafeSlow(encodedSize(lock))) as Buffer;
+  const bytes = space.take(encodedSize(lock));
   bytes[0] = KINDS.indexOf(lock.kind);
   bytes[1] = (secondaries === undefined ? 0 : ASYNC_COMMIT) | (order === undefined ? 0 : HAS_ORDER);
   if (lock.lockedWithConflict === true) bytes[1] |= LOCKED_WITH_CONFLICT;

@@ -8,8 +8,8 @@
  * made for keys that have nothing else), so that one lookup answers "was anything committed or rolled back after ts".
  */
 
-import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
-import type { RecordSpace } from '../kv/record-space.ts';
+import { assert, type Key, NO_TS, partOf, type Ts } from '../../base/index.ts';
+import { strangersSpace } from '../kv/record-space.ts';
 import { HISTORY_FAMILY } from './keys.ts';
 import { descendingTsAt, isTsAbove, readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 
@@ -50,14 +50,14 @@ export interface Version {
 }
 
 /** `space`: of records that are written together. */
-export function encodeVersion(version: Version, space?: RecordSpace): Uint8Array {
+export function encodeVersion(version: Version, space = strangersSpace): Uint8Array {
   const { status, order, value = NO_VALUE } = version;
-  let flags = VERSION_KINDS.indexOf(version.kind);
+  let flags = version.kind === 'put' ? KIND_PUT : VERSION_KINDS.indexOf(version.kind);
   let at = HEADER;
   if (status !== undefined) flags |= HAS_STATUS | (STATUS_KINDS.indexOf(status.kind) << STATUS_SHIFT);
   if (order !== undefined) flags |= HAS_ORDER;
   const length = valueOffset(flags) + value.length;
-  const bytes = space === undefined ? new Uint8Array(length) : space.take(length);
+  const bytes = space.take(length);
   bytes[0] = flags;
   writeTs(bytes, COMMIT_AT, version.commitTs);
   writeTs(bytes, START_AT, version.startTs);
@@ -117,8 +117,7 @@ export function isCommittedAfter(record: Uint8Array, high: number, low: number):
 
 /** The value as a view into the record, ready for decoders: shared bytes that nobody may change. */
 export function valueBytesOf(record: Uint8Array): Buffer {
-  const at = valueOffset(record[0]!);
-  return Buffer.from(record.buffer as ArrayBuffer, record.byteOffset + at, record.length - at);
+  return partOf(record, valueOffset(record[0]!), record.length);
 }
 
 /** Whether two versions are of the same transaction. */
@@ -184,7 +183,7 @@ export interface TransactionStatus {
 }
 
 export function encodeStatus(status: TransactionStatus): Uint8Array {
-  const bytes = new Uint8Array(9);
+  const bytes = strangersSpace.take(9);
   bytes[0] = STATUS_KINDS.indexOf(status.kind);
   writeTs(bytes, 1, status.commitTs);
   return bytes;

@@ -1,6 +1,6 @@
 /** A growing byte buffer for the store's own on-disk formats: LEB128 numbers, latin1 keys, raw bytes. */
 
-import { assert, type Key } from '../../base/index.ts';
+import { assert, type Key, partOf } from '../../base/index.ts';
 
 const MAX_NUMBER_LENGTH = 8;
 
@@ -27,13 +27,13 @@ export class ByteWriter {
 
   /** The bytes so far; valid until the next write or `reset`. */
   get bytes(): Buffer {
-    return this.#buffer.subarray(0, this.#length);
+    return partOf(this.#buffer, 0, this.#length);
   }
 
   /** Forgets the contents, and the memory too when it grew beyond `keepBytes`. */
   reset(keepBytes: number): void {
     this.#length = 0;
-    if (this.#buffer.byteLength > keepBytes) this.#buffer = Buffer.allocUnsafeSlow(keepBytes);
+    if (this.#buffer.length > keepBytes) this.#buffer = Buffer.allocUnsafeSlow(keepBytes);
   }
 
   /** Forgets everything from offset `length` on. */
@@ -76,16 +76,16 @@ export class ByteWriter {
 
   /** Length and contents. */
   sized(bytes: Uint8Array): void {
-    this.varint(bytes.byteLength);
-    this.#reserve(bytes.byteLength);
+    this.varint(bytes.length);
+    this.#reserve(bytes.length);
     this.#buffer.set(bytes, this.#length);
-    this.#length += bytes.byteLength;
+    this.#length += bytes.length;
   }
 
   #reserve(count: number): void {
     const needed = this.#length + count;
-    if (needed <= this.#buffer.byteLength) return;
-    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.byteLength * 2));
+    if (needed <= this.#buffer.length) return;
+    const grown = Buffer.allocUnsafeSlow(Math.max(needed, this.#buffer.length * 2));
     this.#buffer.copy(grown, 0, 0, this.#length);
     this.#buffer = grown;
   }
@@ -102,7 +102,7 @@ export class ByteReader {
   }
 
   get isAtEnd(): boolean {
-    return this.#at >= this.#buffer.byteLength;
+    return this.#at >= this.#buffer.length;
   }
 
   u8(): number {
@@ -139,7 +139,7 @@ export class ByteReader {
   #advance(count: number): number {
     const start = this.#at;
     this.#at += count;
-    assert(this.#at <= this.#buffer.byteLength, 'read past the end of a record');
+    assert(this.#at <= this.#buffer.length, 'read past the end of a record');
     return start;
   }
 }

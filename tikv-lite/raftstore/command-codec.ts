@@ -6,7 +6,7 @@
  * is the leader's no-op.
  */
 
-import type { Key, KeyRange } from '../../base/index.ts';
+import { type Key, type KeyRange, writeBinary } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import {
@@ -28,8 +28,6 @@ const KIND_WRITE = 1;
 const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
 const OPERATION_PUT = 1;
-/** From here on the native copy wins over the loop. */
-const NATIVE_COPY_LENGTH = 18;
 
 function putVarint(buffer: Buffer, at: number, value: number): number {
   let offset = at;
@@ -43,19 +41,14 @@ function putVarint(buffer: Buffer, at: number, value: number): number {
 }
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
-  const { length } = key;
-  const start = putVarint(buffer, at, length);
-  if (length >= NATIVE_COPY_LENGTH) return start + buffer.write(key, start, length, 'latin1');
-  for (let i = 0; i < length; i++) buffer[start + i] = key.charCodeAt(i);
-  return start + length;
+  const start = putVarint(buffer, at, key.length);
+  return start + writeBinary(buffer, start, key);
 }
 
 function putBytes(buffer: Buffer, at: number, bytes: Uint8Array): number {
-  const { byteLength } = bytes;
-  const start = putVarint(buffer, at, byteLength);
-  if (byteLength >= NATIVE_COPY_LENGTH) buffer.set(bytes, start);
-  else for (let i = 0; i < byteLength; i++) buffer[start + i] = bytes[i] as number;
-  return start + byteLength;
+  const start = putVarint(buffer, at, bytes.length);
+  buffer.set(bytes, start);
+  return start + bytes.length;
 }
 
 function sizedLength(length: number): number {
@@ -66,7 +59,7 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   let size = 2 + varintLength(epochVersion) + varintLength(operations.length);
   for (const operation of operations) {
     size += 1 + sizedLength(operation.key.length);
-    if (operation.kind === 'put') size += sizedLength(operation.value.byteLength);
+    if (operation.kind === 'put') size += sizedLength(operation.value.length);
   }
   const buffer = Buffer.allocUnsafe(size);
   buffer[0] = FORMAT_VERSION;

@@ -193,7 +193,7 @@ export class FlowControl {
   takesEntries({ type, entries }: Pick<Message, 'type' | 'entries'>): boolean {
     if (type !== 'MsgApp' || entries.length === 0) return true;
     let bytes = 0;
-    for (const { data } of entries) bytes += data.byteLength;
+    for (const { data } of entries) bytes += data.length;
     const sum = this.arrivedBytes;
     if (sum > 0 && sum + bytes > MAX_ARRIVED_BYTES) return false;
     this.#arrivedSince += bytes;

@@ -38,13 +38,13 @@ export class ProposalQueue {
 
   push(proposal: Proposal): void {
     this.#items.push(proposal);
-    this.#sum.add(proposal.data.byteLength);
+    this.#sum.add(proposal.data.length);
   }
 
   shift(): Proposal | undefined {
     const proposal = this.#items[this.#head];
     if (proposal === undefined) return undefined;
-    this.#sum.remove(proposal.data.byteLength);
+    this.#sum.remove(proposal.data.length);
     this.#head++;
     if (this.#head === this.#items.length) {
       this.#items = [];

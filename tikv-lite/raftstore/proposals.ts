@@ -91,7 +91,7 @@ export class Proposals<R extends ProposingReplica> {
 
   /** What the next of them takes in the log. */
   get nextBytes(): number {
-    return this.#waiting.first?.data.byteLength ?? 0;
+    return this.#waiting.first?.data.length ?? 0;
   }
 
   get areUnanswered(): boolean {
@@ -127,7 +127,7 @@ export class Proposals<R extends ProposingReplica> {
 
   #enqueue(data: Uint8Array, command: RegionCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
-    const refusal = this.#host.refusal(data.byteLength, this.#underWay, command);
+    const refusal = this.#host.refusal(data.length, this.#underWay, command);
     if (refusal !== undefined) return Promise.reject(replica.refuse(refusal.kind, refusal.message, refusal.details));
     if (replica.isRemoved) return Promise.reject(replica.refuse('region-not-found', 'the replica was removed'));
     replica.stir();
@@ -142,7 +142,7 @@ export class Proposals<R extends ProposingReplica> {
   /** Hands those that wait to raft for as long as `admits` has room for the next. */
   admit(admits: (entryBytes: number) => boolean): void {
     for (let next = this.#waiting.first; next !== undefined; next = this.#waiting.first) {
-      if (this.#node.isLeader && !admits(next.data.byteLength)) break;
+      if (this.#node.isLeader && !admits(next.data.length)) break;
       this.#waiting.shift();
       const refusal = this.#hand(next);
       if (refusal !== undefined) {

@@ -63,7 +63,7 @@ export class FlowMeter {
   noteWritten(operations: readonly WriteOperation[]): void {
     let bytes = 0;
     for (const operation of operations) {
-      bytes += operation.key.length + (operation.kind === 'put' ? operation.value.byteLength : 0);
+      bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
     }
     this.#flow.writeRequests++;
     this.#flow.keysWritten += operations.length;

@@ -354,7 +354,7 @@ export class StoreLoop {
   /** Answers first; what the answered ones propose next, in this turn of the event loop, still joins the next group. */
   #written(rounds: readonly Round[]): void {
     for (const { ready } of rounds) {
-      for (const { data } of ready.entries) this.#unwrittenBytes -= writeLength(data.byteLength);
+      for (const { data } of ready.entries) this.#unwrittenBytes -= writeLength(data.length);
     }
     this.#unwrittenBytes = Math.max(0, this.#unwrittenBytes);
     if (!this.#engineTakesWrites()) {

@@ -6,6 +6,7 @@
  * `ensure`; both may change with every call that grows the buffer.
  */
 
+import { writeUtf8 } from '../../../base/index.ts';
 import {
   MAX_FRAME_PAYLOAD,
   POOLED_BUFFER_BYTES,
@@ -258,7 +259,7 @@ export class PacketBuffer {
     this.ensure(length * 3 + 9);
     // Mostly there are as many bytes as characters, so that the text goes where it belongs before it is counted.
     const start = this.position + lenencBytesOf(length);
-    const bytes = this.buffer.write(text, start, 'utf8');
+    const bytes = writeUtf8(this.buffer, start, text);
     const wanted = this.position + lenencBytesOf(bytes);
     if (wanted !== start) this.buffer.copyWithin(wanted, start, start + bytes);
     this.lenencInt(bytes);

@@ -1,7 +1,7 @@
 /** One page out of everything that knows something of a range: of each key the newest word counts. */
 
 import { type Key, type KeyRange, keyToBytes } from '../../../base/index.ts';
-import type { PendingPair } from '../pending-writes.ts';
+import type { PendingPair } from '../merge-scan.ts';
 import { compareKeys, type KeyPlace } from './entries.ts';
 import type { LevelView } from './level-files.ts';
 import { PackedPairs } from './packed-pairs.ts';

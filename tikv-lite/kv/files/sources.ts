@@ -4,7 +4,7 @@
  */
 
 import { bytesOfPairs } from '../../../base/index.ts';
-import { type PendingPair, TOMBSTONE } from '../pending-writes.ts';
+import { type PendingPair, TOMBSTONE } from '../merge-scan.ts';
 import { type Entries, findEntry, findNext, type KeyPlace, PLACES } from './entries.ts';
 import type { PackedPairs } from './packed-pairs.ts';
 import type { Segment } from './segment.ts';

@@ -63,7 +63,7 @@ export function itemLength(item: LogItem): number {
 }
 
 export function entryLength(entry: Entry): number {
-  return writeLength(entry.data.byteLength);
+  return writeLength(entry.data.length);
 }
 
 /** At most what an entry with so much data takes in the log, alone in a record. */

@@ -326,11 +326,11 @@ export class RaftLog {
 
   async #flush(): Promise<void> {
     const { bytes } = this.#writer;
-    if (bytes.byteLength === 0) return;
+    if (bytes.length === 0) return;
     const segment = this.#current;
     await segment.file.writeDurably(segment.writeOffset, [bytes]);
-    segment.writeOffset += bytes.byteLength;
-    this.#writtenBytes += bytes.byteLength;
+    segment.writeOffset += bytes.length;
+    this.#writtenBytes += bytes.length;
     this.#writer.reset(KEEP_BUFFER_BYTES);
   }
 

@@ -16,7 +16,7 @@ interface TermRun {
 const ENTRY_OVERHEAD_BYTES = 160;
 
 function memoryOf({ data }: Entry): number {
-  return data.byteLength + ENTRY_OVERHEAD_BYTES;
+  return data.length + ENTRY_OVERHEAD_BYTES;
 }
 
 export class RegionLog {

@@ -1,0 +1,41 @@
+/**
+ * Texts into and out of buffers, and views, for code that does it for every row. `write`, `toString` and `subarray` look at their
+ * arguments first, which takes a third of their time or more; here these are known to be right.
+ */
+
+interface Coders {
+  utf8Slice(this: Uint8Array, start: number, end: number): string;
+  utf8Write(this: Uint8Array, text: string, at: number): number;
+  latin1Write(this: Uint8Array, text: string, at: number): number;
+}
+
+/** What `toString` and `write` call. */
+const { utf8Slice, utf8Write, latin1Write } = Buffer.prototype as Coders;
+
+type BufferView = new (memory: ArrayBufferLike, start: number, length: number) => Buffer;
+
+/** What `subarray` calls. */
+const View = Reflect.get(Buffer, Symbol.species) as BufferView;
+
+export function bufferOver(memory: ArrayBufferLike, start: number, length: number): Buffer {
+  return new View(memory, start, length);
+}
+
+/** The same bytes, no copy of them; `start ≤ end ≤ bytes.length`. */
+export function partOf(bytes: Uint8Array, start: number, end: number): Buffer {
+  return new View(bytes.buffer, bytes.byteOffset + start, end - start);
+}
+
+export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
+  return utf8Slice.call(bytes, start, end);
+}
+
+/** Answers the number of bytes; there is room for three per character. */
+export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
+  return utf8Write.call(bytes, text, at);
+}
+
+/** One byte per character, for which there is room. */
+export function writeBinary(bytes: Uint8Array, at: number, text: string): number {
+  return latin1Write.call(bytes, text, at);
+}

@@ -1,0 +1,62 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import type { Key } from '../../../base/index.ts';
+import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import { TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
+import { PendingWrites } from '../../../tikv-lite/kv/pending-writes.ts';
+
+const KEYS = 1500;
+const keyAt = (n: number): Key => String(n).padStart(4, '0') as Key;
+const place = fc.nat(KEYS);
+
+/** Keys in order, few or many, then some anywhere. */
+const write = fc.record({
+  first: place,
+  count: fc.constantFrom(0, 3, 128, 300),
+  stride: fc.integer({ min: 1, max: 2 }),
+  deletesEvery: fc.constantFrom(2, 7, 1000),
+  strays: fc.array(place, { maxLength: 4 }),
+});
+
+test('writes in key order and others over them are read as one map of the newest', () => {
+  const reads = fc.array(fc.tuple(place, place, fc.integer({ min: 1, max: 200 }), fc.boolean()), { maxLength: 6 });
+  fc.assert(
+    fc.property(fc.array(write, { maxLength: 5 }), reads, place, (writes, scans, removedFrom) => {
+      const pending = new PendingWrites();
+      const model = new Map<Key, Uint8Array>();
+      for (const [round, { first, count, stride, deletesEvery, strays }] of writes.entries()) {
+        const places = [...Array.from({ length: count }, (_, i) => first + i * stride), ...strays];
+        const operations = places.map(
+          (n, i): WriteOperation =>
+            (i + 1) % deletesEvery === 0
+              ? { kind: 'delete', key: keyAt(n) }
+              : { kind: 'put', key: keyAt(n), value: Uint8Array.of(round, i) },
+        );
+        pending.add(operations);
+        for (const operation of operations)
+          model.set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
+      }
+      const check = (overlay: PendingWrites): void => {
+        assert.deepEqual(new Map(overlay.entries()), model);
+        for (let n = 0; n < KEYS; n++) assert.equal(overlay.get(keyAt(n)), model.get(keyAt(n)));
+        for (const [from, to, limit, reverse] of scans) {
+          const range = { start: keyAt(Math.min(from, to)), end: keyAt(Math.max(from, to)) };
+          const keys = [...model.keys()].filter((key) => key >= range.start && key < range.end).sort();
+          const wanted = (reverse ? keys.reverse() : keys).map((key) => ({ key, value: model.get(key) }));
+          const found = overlay.collect(range, limit, reverse);
+          assert.deepEqual(found, wanted.slice(0, found.length));
+          const live = found.filter(({ value }) => value !== TOMBSTONE).length;
+          assert.ok(found.length === wanted.length || live >= limit);
+        }
+      };
+      check(pending);
+      check(pending.copy());
+      const removed = { start: keyAt(removedFrom), end: keyAt(removedFrom + 100) };
+      pending.removeRange(removed);
+      for (const key of model.keys()) if (key >= removed.start && key < removed.end) model.delete(key);
+      check(pending);
+    }),
+    { numRuns: 200 },
+  );
+});
