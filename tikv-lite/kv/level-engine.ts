@@ -401,11 +401,11 @@ export class LevelEngine implements KvEngine {
     await newest.done;
   }
 
-  /** Small unsynced writes wait a moment for company. */
+  /** Small unsynced writes wait a moment for company, as long as it can join them. */
   #pumpSoon(): void {
     const { waiting } = this.#queue;
     if (waiting === undefined) return;
-    if (waiting.sync || waiting.writes.sizeBytes >= LINGER_MAX_BYTES) {
+    if (waiting.sync || waiting !== this.#queue.newest || waiting.writes.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();
       return;
     }
