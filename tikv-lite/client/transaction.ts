@@ -479,6 +479,7 @@ export class ClientTransaction implements Transaction {
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: true,
+      isSentOnce: !this.#context.router.isRemote,
     };
   }
 

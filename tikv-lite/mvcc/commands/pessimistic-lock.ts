@@ -25,6 +25,8 @@ export interface PessimisticLockRequest {
   readonly lockOnlyIfExists?: boolean;
   /** Takes the lock on the newest version instead of failing with a write conflict (wake-up mode ForceLock). */
   readonly allowLockWithConflict?: boolean;
+  /** No copy of it can arrive after its transaction has ended; within one process only. */
+  readonly isSentOnce?: boolean;
 }
 
 export type PessimisticLockResult =
@@ -103,8 +105,8 @@ function acquire(reader: MvccReader, request: PessimisticLockRequest): Pessimist
     const newestTs = newestTsOf(newest);
     const status = newestStatusOf(newest);
     if (newestTs > forUpdateTs) {
-      const own = reader.transactionRecord(key, startTs);
-      if (own.kind === 'committed')
+      const own = request.isSentOnce === true ? undefined : reader.transactionRecord(key, startTs);
+      if (own?.kind === 'committed')
         return { kind: 'failed', error: { kind: 'committed', key, commitTs: own.commitTs } };
       conflictStartTs = status?.ts === newestTs ? status.ts : startTsOf(newest);
       if (request.allowLockWithConflict !== true)
