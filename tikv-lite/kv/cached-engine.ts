@@ -11,6 +11,7 @@ import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions 
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { NewKeys } from './new-keys.ts';
 import { type PastOfKeys, RangeCache, UNKNOWN } from './range-cache.ts';
+import { RecentRecords } from './recent-records.ts';
 import { Stretches } from './stretches.ts';
 
 export interface CachedEngineOptions {
@@ -57,6 +58,7 @@ export class CachedEngine implements KvEngine {
   readonly #bulkWrites: number;
   readonly #past: PastOfKeys | undefined;
   readonly #fills = new Set<Fill>();
+  readonly #recent = new RecentRecords();
   #newKeys: NewKeys | undefined;
   #hits = 0;
   #misses = 0;
@@ -110,7 +112,7 @@ export class CachedEngine implements KvEngine {
     if (cached === UNKNOWN) {
       if (this.#newKeys?.isAbsent(key) === true) return undefined;
       // That there is nothing costs the engine less than finding the gap among many others.
-      cached = isOneOfMany ? this.#cache.held(key) : this.#cache.lookup(key);
+      cached = isOneOfMany ? (this.#recent.get(key) ?? this.#cache.held(key)) : this.#cache.lookup(key);
     }
     if (cached !== UNKNOWN) {
       this.#hits++;
@@ -200,6 +202,8 @@ export class CachedEngine implements KvEngine {
       if (cached.length >= this.#bulkWrites && !this.#hasRoomFor(cached.length))
         this.#cache.applyMany(cached.sort(byKey));
       else for (const operation of cached) this.#cache.apply(operation);
+      if (cached.length >= this.#bulkWrites) this.#recent.clear();
+      else for (const operation of cached) this.#recent.written(operation);
       if (this.#past !== undefined && cached.length < operations.length) this.#forgetPast(operations, this.#past);
       if (this.#fills.size > 0) this.#markDirty(operations);
       this.stretches.written(cached);
@@ -245,6 +249,7 @@ export class CachedEngine implements KvEngine {
   #forget(range: KeyRange): void {
     for (const fill of this.#fills) fill.isCancelled = true;
     this.#cache.forget(range);
+    this.#recent.clear();
   }
 
   #forgetPast(operations: readonly WriteOperation[], past: PastOfKeys): void {
