@@ -18,7 +18,7 @@ COPY scripts/docker-entrypoint.sh /usr/local/bin/shoal-entrypoint
 USER node
 VOLUME /data
 EXPOSE 4000 10080
-ENV SHOAL_SERVER_HOST=0.0.0.0 SHOAL_SERVER_DATA_DIR=/data
+ENV NODE_OPTIONS=--v8-pool-size=0 SHOAL_SERVER_HOST=0.0.0.0 SHOAL_SERVER_DATA_DIR=/data
 HEALTHCHECK --interval=2s --start-period=30s \
   CMD ["node", "--eval", "fetch('http://127.0.0.1:10080/health').then(({ ok }) => process.exit(ok ? 0 : 1), () => process.exit(1))"]
 ENTRYPOINT ["shoal-entrypoint"]

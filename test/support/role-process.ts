@@ -62,6 +62,8 @@ export async function startRole(
   const words = [
     ...(options.wrapper ?? []),
     process.execPath,
+    // As `npm start` has it.
+    '--v8-pool-size=0',
     ...(options.nodeArguments ?? []),
     // To read them takes a process the better part of a second, at its first error.
     ...(options.isMeasured === true ? [] : ['--enable-source-maps']),

@@ -20,10 +20,13 @@ const PROBE = 0;
 
 const MAX_LAST_WORDS = 4096;
 const INTERRUPTED_SLOTS = 1024;
+/** V8 compiles and collects on one thread less than there are cores, instead of on four. */
+const THREADS_BY_CORES = '--v8-pool-size=0';
 
 export const realProcesses: Processes = {
   start(script: string, heapMegabytes: number, ...scriptArguments: readonly string[]): ChildProcess {
-    const child = spawn(process.execPath, [`--max-old-space-size=${heapMegabytes}`, script, ...scriptArguments], {
+    const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
+    const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
       // 'overlapped' is what Node's own sockets need on Windows, and 'pipe' elsewhere.
       stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
       env: { ...process.env, NODE_OPTIONS: '' },
