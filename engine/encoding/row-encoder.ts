@@ -36,6 +36,7 @@ const NANOS_PER_MICRO = 1000;
 const SHORT_TEXT = 24;
 const MAX_SMALL_DATA = 0xffff;
 const INITIAL_SCRATCH_BYTES = 4096;
+const MAX_KEPT_SCRATCH_BYTES = 4 << 20;
 const POWERS = Array.from({ length: 10 }, (_, i) => 10 ** i);
 const GROUP_UNIT = 1_000_000_000;
 /** Largest bytes of a value that is neither text nor bytes nor JSON. */
@@ -48,10 +49,14 @@ let view = new DataView(memory);
 
 function reserve(needed: number): void {
   if (needed <= scratch.length) return;
-  const grown = Buffer.allocUnsafeSlow(Math.max(needed, scratch.length * 2));
-  grown.set(scratch);
-  scratch = grown;
-  memory = grown.buffer;
+  const before = scratch;
+  renew(Math.max(needed, scratch.length * 2));
+  scratch.set(before);
+}
+
+function renew(bytes: number): void {
+  scratch = Buffer.allocUnsafeSlow(bytes);
+  memory = scratch.buffer;
   view = new DataView(memory);
 }
 
@@ -62,6 +67,8 @@ export class RowEncoder {
   readonly #layouts: readonly ValueLayout[];
   readonly #types: readonly FieldType[];
   readonly #wideIds: boolean;
+  /** Of the values in the row under construction. */
+  readonly #ends: number[] = [];
 
   /** `columns[i]` describes value i of the rows to come. */
   constructor(columns: readonly Pick<ColumnInfo, 'id' | 'type'>[]) {
@@ -76,41 +83,47 @@ export class RowEncoder {
 
   /** `zone` is the session's: TIMESTAMP values are stored in UTC. The buffer is the caller's. */
   encode(values: readonly Datum[], zone: TimeZone): Buffer {
-    return this.#encode(values, zone, this.#wideIds) ?? (this.#encode(values, zone, true) as Buffer);
-  }
-
-  /** Undefined when the values turn out to need the large form. */
-  #encode(values: readonly Datum[], zone: TimeZone, large: boolean): Buffer | undefined {
     const count = this.#ids.length;
-    let nulls = 0;
-    for (let i = 0; i < count; i++) if ((values[i] ?? null) === null) nulls++;
-    const notNulls = count - nulls;
-    const idSize = large ? 4 : 1;
-    const offsetsAt = HEADER_BYTES + count * idSize;
-    const dataAt = offsetsAt + notNulls * (large ? 4 : 2);
+    // Which form the header has shows behind the last value: there is room for the large one.
+    const dataAt = HEADER_BYTES + 8 * count;
     reserve(dataAt + MAX_SCALAR_BYTES);
     let end = dataAt;
-    let notNull = 0;
-    let nullAt = notNulls;
+    let notNulls = 0;
     for (let i = 0; i < count; i++) {
       const value = values[this.#positions[i] as number] ?? null;
-      const idAt = HEADER_BYTES + (value === null ? nullAt++ : notNull) * idSize;
-      if (large) view.setUint32(idAt, this.#ids[i] as number, true);
-      else scratch[idAt] = this.#ids[i] as number;
       if (value === null) continue;
       end = writeValue(value, this.#layouts[i] as ValueLayout, this.#types[i] as FieldType, zone, end);
-      if (large) view.setUint32(offsetsAt + notNull * 4, end - dataAt, true);
-      else view.setUint16(offsetsAt + notNull * 2, end - dataAt, true);
-      notNull++;
+      this.#ends[notNulls++] = end - dataAt;
     }
-    if (!large && end - dataAt > MAX_SMALL_DATA) return undefined;
-    scratch[0] = ROW_VERSION;
-    scratch[1] = large ? LARGE_FLAG : 0;
-    view.setUint16(2, notNulls, true);
-    view.setUint16(4, nulls, true);
-    const row = Buffer.allocUnsafe(end);
-    row.set(bufferOver(memory, 0, end));
+    const start = this.#writeHeader(values, notNulls, dataAt, this.#wideIds || end - dataAt > MAX_SMALL_DATA);
+    const row = Buffer.allocUnsafe(end - start);
+    row.set(bufferOver(memory, start, end - start));
+    if (scratch.length > MAX_KEPT_SCRATCH_BYTES) renew(INITIAL_SCRATCH_BYTES);
     return row;
+  }
+
+  /** Right in front of `dataAt`; answers where it begins. */
+  #writeHeader(values: readonly Datum[], notNulls: number, dataAt: number, large: boolean): number {
+    const count = this.#ids.length;
+    const idSize = large ? 4 : 1;
+    const offsetsAt = dataAt - notNulls * (large ? 4 : 2);
+    const idsAt = offsetsAt - count * idSize;
+    const start = idsAt - HEADER_BYTES;
+    scratch[start] = ROW_VERSION;
+    scratch[start + 1] = large ? LARGE_FLAG : 0;
+    view.setUint16(start + 2, notNulls, true);
+    view.setUint16(start + 4, count - notNulls, true);
+    for (let i = 0, valueSlot = 0, nullSlot = notNulls; i < count; i++) {
+      const isNull = (values[this.#positions[i] as number] ?? null) === null;
+      const idAt = idsAt + (isNull ? nullSlot++ : valueSlot++) * idSize;
+      if (large) view.setUint32(idAt, this.#ids[i] as number, true);
+      else scratch[idAt] = this.#ids[i] as number;
+    }
+    for (let slot = 0; slot < notNulls; slot++) {
+      if (large) view.setUint32(offsetsAt + slot * 4, this.#ends[slot] as number, true);
+      else view.setUint16(offsetsAt + slot * 2, this.#ends[slot] as number, true);
+    }
+    return start;
   }
 }
 
