@@ -3,14 +3,14 @@
  * so commands of many keys wait earlier, and what is left of the queue belongs to small ones.
  */
 
-import { type Timers, within } from '../../base/index.ts';
+import { type Timers, untilNextTurn, within } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from './limits.ts';
 
 export class EngineRoom {
   readonly #engine: Pick<KvEngine, 'pendingBytes'>;
   readonly #timers: Timers;
-  /** One for all who wait. */
+  /** Of the last one who waits. They go on one in each turn: together they would take long. */
   #waiting: Promise<void> | undefined;
   #freed: (() => void) | undefined;
 
@@ -22,7 +22,7 @@ export class EngineRoom {
   /** Undefined while there is room. An engine that stands still is not waited for: flow control answers for it. */
   untilFree(): Promise<void> | undefined {
     if (this.#isFree) return undefined;
-    this.#waiting ??= this.#wait();
+    this.#waiting = this.#waiting?.then(() => untilNextTurn(this.#timers)) ?? this.#wait();
     return this.#waiting;
   }
 
