@@ -63,8 +63,8 @@ async function runFor(target: Target, connection: Connection, work: Work, option
 async function measure(target: Target, work: Work, options: Options): Promise<Finding> {
   const connection = await connect(target);
   await connection.query('USE neighbour');
-  const probe = await Probe.start(target);
   if (options.watched !== undefined) await takeTurns(options.watched);
+  const probe = await Probe.start(target);
   const startedAtMs = performance.now();
   const ended = await runFor(target, connection, work, options);
   const seconds = (performance.now() - startedAtMs) / 1000;
