@@ -131,6 +131,7 @@ export type {
   Expression,
   ParameterExpression,
 } from './expression/expression.ts';
+export { operandsOf } from './expression/expression.ts';
 export { foldConstants } from './expression/fold.ts';
 export { divideDecimals } from './expression/functions/arithmetic.ts';
 export { type ComparisonOperator, compareRows } from './expression/functions/comparison.ts';

@@ -8,7 +8,6 @@ const ZERO = 0x30;
 const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
-const LONG_TEXT = 256;
 
 /** Behind the quote that closes the one at `open`; undefined where none does. */
 export function endOfQuoted(source: string, open: number, escapes: boolean): number | undefined {
@@ -30,21 +29,7 @@ export function unquoteString(source: string, start: number, end: number, mode: 
   const quote = source.charCodeAt(start);
   const content = source.slice(start + 1, end - 1);
   const escapes = !mode.noBackslashEscapes && content.includes('\\');
-  if (!escapes) return undouble(content, quote);
-  if (content.length > LONG_TEXT) return withoutEscapes(content, quote);
-  let text = '';
-  let from = 0;
-  for (let i = 0; i < content.length; i++) {
-    const char = content.charCodeAt(i);
-    if (char === quote) {
-      text += content.slice(from, i);
-      from = ++i;
-    } else if (char === BACKSLASH) {
-      text += content.slice(from, i) + escaped(content.charAt(i + 1));
-      from = ++i + 1;
-    }
-  }
-  return text + content.slice(from);
+  return escapes ? withoutEscapes(content, quote) : undouble(content, quote);
 }
 
 /** In place: a blob may have millions of them, and a string of as many pieces takes seconds. */

@@ -10,7 +10,7 @@ function compareUnits(left: string, right: string): number {
 }
 
 /** By code point: UTF-16 order is the same unless a surrogate meets a character above it. */
-function compareCodePoints(left: string, right: string): number {
+export function compareCodePoints(left: string, right: string): number {
   if (!SURROGATES.test(left) && !SURROGATES.test(right)) return compareUnits(left, right);
   let at = 0;
   while (at < left.length && at < right.length) {

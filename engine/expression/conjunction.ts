@@ -6,7 +6,7 @@
 import type { Batch, Vector } from '../vector/batch.ts';
 import { gatherValues, plainVector } from '../vector/row-store.ts';
 import { allRows, type CompiledPredicate, compilePredicate, type Selection } from './compile.ts';
-import type { Expression } from './expression.ts';
+import { type Expression, operandsOf } from './expression.ts';
 import { booleanType, withNullable } from './result-types.ts';
 
 export interface CompiledConjunction extends CompiledPredicate {
@@ -16,7 +16,7 @@ export interface CompiledConjunction extends CompiledPredicate {
 
 /** At least one condition. */
 export function compileConjunction(conditions: readonly Expression[]): CompiledConjunction {
-  const steps = conditions.flatMap(operandsOf).map(compilePredicate);
+  const steps = conditions.flatMap((condition) => operandsOf('and', condition)).map(compilePredicate);
   if (steps.length === 1) return { ...steps[0]!, steps };
   if (steps.some((step) => step.sequential)) {
     const whole = compilePredicate(conjunction(conditions));
@@ -38,10 +38,6 @@ function conjunction(conditions: readonly Expression[]): Expression {
   const middle = conditions.length >> 1;
   const args = [conjunction(conditions.slice(0, middle)), conjunction(conditions.slice(middle))];
   return { kind: 'call', name: 'and', args, type: withNullable(booleanType(), true) };
-}
-
-function operandsOf(condition: Expression): readonly Expression[] {
-  return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(operandsOf) : [condition];
 }
 
 function selectInSteps(

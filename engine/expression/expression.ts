@@ -73,3 +73,9 @@ export interface CallExpression {
   /** Of string results; set by `resolveFunction`. */
   readonly coercibility?: Coercibility | undefined;
 }
+
+/** Of an AND or an OR however it is nested; anything else is its only operand. */
+export function operandsOf(name: string, expression: Expression): readonly Expression[] {
+  const isOne = expression.kind === 'call' && expression.name === name;
+  return isOne ? expression.args.flatMap((arg) => operandsOf(name, arg)) : [expression];
+}

@@ -6,7 +6,7 @@
 import type { Datum } from '../types/datum.ts';
 import { type CompiledNode, liftRows, NO_ROW } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
-import type { CallExpression, Expression } from './expression.ts';
+import { type CallExpression, type Expression, operandsOf } from './expression.ts';
 import { compositeKey, groupKeyOf } from './group-key.ts';
 import { onceInExecution } from './once-in-execution.ts';
 import { findFunction } from './registry.ts';
@@ -70,11 +70,6 @@ function anyOf(sides: readonly CompiledNode[], row: readonly Datum[], context: E
     if (truth === null) answer = null;
   }
   return answer;
-}
-
-function operandsOf(name: 'and' | 'or', expression: Expression): readonly Expression[] {
-  const isOne = expression.kind === 'call' && expression.name === name;
-  return isOne ? expression.args.flatMap((arg) => operandsOf(name, arg)) : [expression];
 }
 
 function equalitiesOf(side: Expression): Equalities {

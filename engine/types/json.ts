@@ -14,6 +14,7 @@
  * | OBJECT           | `ReadonlyMap`, keys in MySQL's order: shorter first, then by bytes |
  */
 
+import { compareCodePoints } from '../charset/binary-order.ts';
 import type { DateTime } from './date-time.ts';
 import type { Decimal } from './decimal.ts';
 import { jsonText } from './json-text.ts';
@@ -73,24 +74,15 @@ export function isJsonObject(node: JsonNode): node is JsonObject {
   return node instanceof Map;
 }
 
-/** The order of their UTF-8, which is that of their code points. */
-export function compareJsonTexts(left: string, right: string): number {
-  const shorter = Math.min(left.length, right.length);
-  for (let i = 0; i < shorter; i++) {
-    if (left.charCodeAt(i) !== right.charCodeAt(i)) return left.codePointAt(i)! - right.codePointAt(i)!;
-  }
-  return left.length - right.length;
-}
-
 /** Orders the keys of one object as MySQL stores them: shorter UTF-8 first, then by bytes. */
 export function compareJsonKeys(left: string, right: string): number {
-  return Buffer.byteLength(left) - Buffer.byteLength(right) || compareJsonTexts(left, right);
+  return Buffer.byteLength(left) - Buffer.byteLength(right) || compareCodePoints(left, right);
 }
 
 /** An object from members in any order; a later member replaces an earlier one of the same key. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
   const unique = new Map(members);
   const keys = Array.from(unique.keys(), (key) => ({ key, bytes: Buffer.byteLength(key) }));
-  keys.sort((left, right) => left.bytes - right.bytes || compareJsonTexts(left.key, right.key));
+  keys.sort((left, right) => left.bytes - right.bytes || compareCodePoints(left.key, right.key));
   return new Map(keys.map(({ key }) => [key, unique.get(key) as JsonNode]));
 }

@@ -10,6 +10,7 @@ import {
   type Expression,
   type FieldType,
   fieldTypes,
+  operandsOf,
 } from '../../engine/index.ts';
 import { columnUids, isVolatile, touches, uidsOf } from './expressions.ts';
 import type { DataSource } from './logical-plan.ts';
@@ -108,7 +109,7 @@ class FactReader {
   #either(node: CallExpression, negated: boolean): Fact | undefined {
     const facts: Fact[] = [];
     const switches: Expression[] = [];
-    for (const arg of sidesOf(node)) {
+    for (const arg of operandsOf(node.name, node)) {
       const fact = this.read(arg, negated);
       if (fact !== undefined) facts.push(fact);
       else if (!negated && isSwitch(arg) && this.#figures.isFalse(arg)) switches.push(arg);
@@ -190,10 +191,6 @@ class FactReader {
     const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
     return { condition: make(offset), exact };
   }
-}
-
-function sidesOf({ name, args }: CallExpression): readonly Expression[] {
-  return args.flatMap((arg) => (arg.kind === 'call' && arg.name === name ? sidesOf(arg) : arg));
 }
 
 /** A truth that the statement's values decide alone. */

@@ -3,16 +3,10 @@
  * all kinds compare with each other.
  */
 
+import { compareCodePoints } from '../../charset/binary-order.ts';
 import type { DateTime } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
-import {
-  compareJsonTexts,
-  isJsonArray,
-  isJsonObject,
-  type JsonNode,
-  type JsonObject,
-  type JsonTemporal,
-} from '../../types/json.ts';
+import { isJsonArray, isJsonObject, type JsonNode, type JsonObject, type JsonTemporal } from '../../types/json.ts';
 import { compareBytes } from '../compare-bytes.ts';
 
 const RANK = {
@@ -67,7 +61,7 @@ export function compareJson(left: JsonNode, right: JsonNode): number {
     case RANK.number:
       return compareJsonNumbers(left as bigint, right as bigint);
     case RANK.string:
-      return compareJsonTexts(left as string, right as string);
+      return compareCodePoints(left as string, right as string);
     case RANK.boolean:
       return Number(left) - Number(right);
     case RANK.array:
@@ -112,7 +106,7 @@ function compareObjects(left: JsonObject, right: JsonObject): number {
   let i = 0;
   for (const [key, value] of left) {
     const [otherKey, otherValue] = others[i++]!;
-    if (key !== otherKey) return compareJsonTexts(key, otherKey);
+    if (key !== otherKey) return compareCodePoints(key, otherKey);
     const order = compareJson(value, otherValue);
     if (order !== 0) return order;
   }
