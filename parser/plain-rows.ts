@@ -1,13 +1,13 @@
 /**
- * The rows behind VALUES, as long as they hold nothing but literals: what dumps and bulk loads send by the megabyte. One pass finds
+ * The rows behind VALUES, as long as they hold nothing but literals, DEFAULT and a few functions of these: what dumps and bulk loads send by the megabyte. One pass finds
  * where they begin, and that they are well formed; each becomes a tree when it is asked for. So neither time nor memory is spent on
  * all of them at once. Whatever is not known here, a comment too, ends them, and the grammar reads on from that row.
  */
 
-import type { Expression } from './ast.ts';
+import type { Expression, TemporalLiteral } from './ast.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { endOfQuoted, unquoteString } from './literal-text.ts';
-import { codeAt } from './source.ts';
+import { codeAt, decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -16,8 +16,24 @@ const MIN_ROWS = 8;
 /** With an exponent of two digits such a number is still a double. */
 const MAX_FLOAT_CHARACTERS = 100;
 const BINARY = '_binary';
-const WORDS = ['NULL', 'null', 'TRUE', 'true', 'FALSE', 'false'];
+/** Built in, and written as any call is: they need no privilege and nothing of the plan. */
+const CALLS: ReadonlySet<string> = new Set([
+  'concat',
+  'from_base64',
+  'from_unixtime',
+  'json_array',
+  'json_object',
+  'now',
+  'st_geomfromtext',
+  'str_to_date',
+  'unhex',
+  'uuid',
+  'uuid_to_bin',
+]);
+const MAX_CALL_DEPTH = 4;
+const LONGEST_WORD = 20;
 
+const DOUBLE_QUOTE = 0x22;
 const QUOTE = 0x27;
 const OPEN = 0x28;
 const CLOSE = 0x29;
@@ -93,11 +109,11 @@ class RowReader {
   }
 
   /** Answers the number of values. */
-  read(start: number, into: Expression[] | undefined): number {
+  read(start: number, into: Expression[] | undefined, depth = 0): number {
     const source = this.#source;
     if (codeAt(source, start) !== OPEN) return NONE;
     for (let at = start, width = 1; ; width++) {
-      const end = this.#value(behindBlanks(source, at + 1), into);
+      const end = this.#value(behindBlanks(source, at + 1), into, depth);
       if (end === NONE) return NONE;
       at = behindBlanks(source, end);
       if (codeAt(source, at) === COMMA) continue;
@@ -106,16 +122,17 @@ class RowReader {
     }
   }
 
-  #value(start: number, into: Expression[] | undefined): number {
+  #value(start: number, into: Expression[] | undefined, depth: number): number {
     const source = this.#source;
     const first = codeAt(source, start);
-    if (first === QUOTE) return this.#string(start, start, undefined, into);
+    const isText = first === QUOTE || (first === DOUBLE_QUOTE && !this.#mode.ansiQuotes);
+    if (isText) return this.#string(start, start, undefined, into);
     const second = codeAt(source, start + 1);
     if (first === ZERO && second === LETTER_X) return this.#hex(start, false, into);
     if (isDigit(first)) return this.#number(start, into);
     if (first === MINUS) return this.#negative(start, into);
     if ((first | LOWER_CASE) === LETTER_X && second === QUOTE) return this.#hex(start, true, into);
-    if (first !== UNDERSCORE) return this.#word(start, into);
+    if (first !== UNDERSCORE) return this.#word(start, into, depth);
     if (!source.startsWith(BINARY, start)) return NONE;
     const open = behindBlanks(source, start + BINARY.length);
     return codeAt(source, open) === QUOTE ? this.#string(start, open, 'binary', into) : NONE;
@@ -165,13 +182,63 @@ class RowReader {
     return end;
   }
 
-  #word(start: number, into: Expression[] | undefined): number {
-    const at = WORDS.findIndex((word) => this.#source.startsWith(word, start));
-    if (at < 0) return NONE;
-    const end = start + WORDS[at]!.length;
-    into?.push(at < 2 ? { kind: 'null', start, end } : { kind: 'boolean', value: at < 4, start, end });
+  #word(start: number, into: Expression[] | undefined, depth: number): number {
+    let end = start;
+    while (end < start + LONGEST_WORD && isInWord(codeAt(this.#source, end))) end++;
+    const word = this.#source.slice(start, end).toLowerCase();
+    switch (word) {
+      case 'null':
+        into?.push({ kind: 'null', start, end });
+        return end;
+      case 'true':
+      case 'false':
+        into?.push({ kind: 'boolean', value: word === 'true', start, end });
+        return end;
+      case 'default':
+        into?.push({ kind: 'default', column: undefined, start, end });
+        return depth === 0 ? end : NONE;
+      case 'current_timestamp':
+        into?.push({ kind: 'call', schema: undefined, name: 'now', args: [], start, end });
+        return end;
+      case 'date':
+      case 'time':
+      case 'timestamp':
+        return this.#temporal(word, start, behindBlanks(this.#source, end), into);
+      default:
+        return CALLS.has(word) && depth < MAX_CALL_DEPTH ? this.#call(word, start, into, depth) : NONE;
+    }
+  }
+
+  #temporal(type: TemporalLiteral['type'], start: number, open: number, into: Expression[] | undefined): number {
+    const source = this.#source;
+    const end = codeAt(source, open) === QUOTE ? endOfQuoted(source, open, !this.#mode.noBackslashEscapes) : undefined;
+    if (end === undefined) return NONE;
+    into?.push({
+      kind: 'temporal',
+      type,
+      value: decodeSource(unquoteString(source, open, end, this.#mode)),
+      start,
+      end,
+    });
     return end;
   }
+
+  #call(name: string, start: number, into: Expression[] | undefined, depth: number): number {
+    const open = start + name.length;
+    const args: Expression[] = [];
+    let end = open + 2;
+    if (!this.#source.startsWith('()', open)) {
+      // NOW takes a precision, and no expression.
+      if (name === 'now' || this.read(open, into && args, depth + 1) === NONE) return NONE;
+      end = this.end;
+    }
+    into?.push({ kind: 'call', schema: undefined, name, args, start, end });
+    return end;
+  }
+}
+
+function isInWord(char: number): boolean {
+  return isDigit(char) || char === UNDERSCORE || ((char | LOWER_CASE) >= 0x61 && (char | LOWER_CASE) <= 0x7a);
 }
 
 function isDigit(char: number): boolean {

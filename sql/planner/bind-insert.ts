@@ -295,7 +295,7 @@ function bindRows(
       return items;
     },
   };
-  // They are all alike: what is wrong with one is wrong with the first.
+  // They are mostly alike: what is wrong with the first is told before anything is done.
   plainRows?.row(0, () => undefined);
   const before = plain?.count ?? 0;
   return { rowCount: before + rows.length, plainRows, rows: rows.map((row, i) => bindRow(row, before + i)) };

@@ -20,6 +20,10 @@ const PLAIN = [
   ],
   ...["''", "'a''b'", "'é\\n'", "'\xff\xfe'", "'),('", "'a\\\\'", "_binary 'x'", "_binary'\xff'"],
   ...['NULL', 'null', 'TRUE', 'false', '0x1F', '0xabc', "x'00ff'", "X''"],
+  ...['Null', 'DEFAULT', 'default', '"a""b"', "DATE '2020-01-02'", "time'1:2'", "TIMESTAMP 'é'", 'CURRENT_TIMESTAMP'],
+  ...['NOW()', 'uuid()', 'uuid_to_bin(UUID(), 1)', "UNHEX( '0a' )", "concat('a', -1, null)", "from_base64('')"],
+  ...["json_object('a', JSON_ARRAY(1, true))", "ST_GeomFromText('POINT(1 2)', 4326)", 'from_unixtime(1.5)'],
+  ...["str_to_date('1', '%d')", 'json_array()', 'concat()', 'unhex(1, 2)'],
 ];
 const OTHER = [
   ...[
@@ -39,12 +43,10 @@ const OTHER = [
     '0b1',
     '1.2.3',
     'nullif(1,2)',
-    'Null',
   ],
   ...[
     "'a' 'b'",
     "'a\\'b'",
-    '"a"',
     "'a",
     "x'1'",
     "x'zz'",
@@ -54,7 +56,9 @@ const OTHER = [
     "N'a'",
     "'a' COLLATE utf8mb4_bin",
   ],
-  ...['DEFAULT', '?', '@a', '(1)', '/* c */ 1', '1 -- c\n', '', ';', ')', '1,2'],
+  ...['now(3)', "now('a')", 'now ()', 'now( )', 'now', 'uuid', 'uuid(', 'concat(default)', 'concat(1,)', 'default(a)'],
+  ...['current_timestamp(3)', 'date', "date 'a' 'b'", 'date(1)', 'nullé', 'null$', 'uuid().a', 'unhex(a)', 'true.a'],
+  ...['?', '@a', '(1)', '/* c */ 1', '1 -- c\n', '', ';', ')', '1,2'],
 ];
 const ENDS = ['', ';', ' AS n ON DUPLICATE KEY UPDATE a = VALUES(a)', ',', ' (1)', ', (', ' x y'];
 const BEGINNINGS = [
@@ -87,7 +91,10 @@ test('rows that are passed over give the tree or the error that the grammar give
     const rows = Array.from({ length: 6 + random.below(12) }, () => `${blank()}(${value()},${value()})${blank()}`);
     const sql = pick(BEGINNINGS) + rows.join(',') + pick(round % 2 === 0 ? ENDS : ['']);
     const text = Buffer.from(sql, round % 3 === 0 ? 'latin1' : 'utf8');
-    const options = { sqlMode: mode({ noBackslashEscapes: round % 5 === 0 }), acceptsParameters: false };
+    const options = {
+      sqlMode: mode({ noBackslashEscapes: round % 5 === 0, ansiQuotes: round % 7 === 0 }),
+      acceptsParameters: false,
+    };
     const quick = outcome(text, { ...options, passesPlainRows: true });
     assert.deepEqual(quick.found, outcome(text, options).found, sql);
     passed += quick.passed;
