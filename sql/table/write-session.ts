@@ -20,8 +20,8 @@ export interface LockContext {
 /** Keys that one request locks: what a turn of the event loop has time for. */
 export const KEYS_PER_LOCK = 256;
 
-/** Rows between two looks at the clock. */
-const ROWS_PER_LOOK = 16;
+/** Rows between two looks at the clock: few at first, since checks or generated columns may make each take long. */
+const MAX_ROWS_PER_LOOK = 16;
 
 export class WriteSession {
   readonly statement: StatementContext;
@@ -43,6 +43,7 @@ export class WriteSession {
   /** What the binlog is told of the statement in the place of what its session says. */
   #about: ChangeNotes['statement'];
   #steps = 0;
+  #rowsPerLook = 2;
 
   /** `goesOn`: rows of the same statement were changed in an earlier session. */
   constructor(statement: StatementContext, evaluation: EvaluationContext, locks: LockContext, goesOn = false) {
@@ -94,9 +95,12 @@ export class WriteSession {
    * time is up. `isSlow`: one row may take long.
    */
   pause(isSlow = false): Promise<void> | undefined {
-    if (++this.#steps % ROWS_PER_LOOK !== 0 && !isSlow) return undefined;
+    if (++this.#steps < this.#rowsPerLook && !isSlow) return undefined;
+    this.#steps = 0;
     this.evaluation.checkInterrupted();
-    return this.evaluation.yieldIfDue?.();
+    const turn = this.evaluation.yieldIfDue?.();
+    this.#rowsPerLook = turn === undefined ? Math.min(2 * this.#rowsPerLook, MAX_ROWS_PER_LOOK) : 1;
+    return turn;
   }
 
   /** For the change of a row. */
