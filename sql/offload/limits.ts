@@ -43,3 +43,6 @@ export const MAX_UNANSWERED_PROBES = 10;
 
 /** After so many helpers in a row that could not even start no more are tried. */
 export const MAX_FAILED_STARTS = 3;
+
+/** The greatest regexp_time_limit under which patterns of queries run in the server: four times the default, a tenth of a second. */
+export const MAX_PATTERN_TICKS_IN_SERVER = 128;

@@ -8,10 +8,11 @@ import type { PlanOffload } from '../session/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/statement-run.ts';
 import type { ExecutablePlan, StatementOutcome } from '../statement/statement-context.ts';
 import { HelperPool, type HelperSettings } from './helper-pool.ts';
-import { HEAVY_MICROS, WORTH_WAITING_MICROS } from './limits.ts';
-import { isEndless, type TableRows, weightOf } from './plan-weight.ts';
+import { HEAVY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, WORTH_WAITING_MICROS } from './limits.ts';
+import { type TableRows, weightOf } from './plan-weight.ts';
 import { ReadDesk } from './read-desk.ts';
 import { relayOf } from './relay.ts';
+import { unslicedCalls } from './unsliced-calls.ts';
 
 export class Offload implements PlanOffload {
   readonly #isForced: boolean;
@@ -33,8 +34,9 @@ export class Offload implements PlanOffload {
     writer: ResultWriter,
   ): ValueOrPromise<StatementOutcome> | undefined {
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
-    const isAlone = isEndless(plan.physical);
-    if (!isAlone && !this.#isForced && !this.#isHeavy(plan, run.parameters)) return undefined;
+    const { isEndless: isAlone, hasPatterns } = unslicedCalls(plan.physical);
+    const mustGo = isAlone || this.#isForced || (hasPatterns && mayMatchLong(run));
+    if (!mustGo && !this.#isHeavy(plan, run.parameters)) return undefined;
     const relay = relayOf({ plan, run, session, writer });
     if (relay === undefined) return undefined;
     for (const warning of plan.physical.context.warnings) run.warn(warning);
@@ -54,4 +56,9 @@ export class Offload implements PlanOffload {
   close(): void {
     this.helpers.close();
   }
+}
+
+function mayMatchLong(run: StatementRun): boolean {
+  const ticks = Number(run.variable('regexp_time_limit').value);
+  return ticks === 0 || ticks > MAX_PATTERN_TICKS_IN_SERVER;
 }

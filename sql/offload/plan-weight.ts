@@ -7,42 +7,6 @@ import { findsRecords, type PhysicalLimit, type PhysicalPlan, physicalChildren }
 import type { PreparedPlan } from '../planner/prepare-query.ts';
 import { MAX_PAGE_PAIRS } from './limits.ts';
 
-/** One call may take for ever, and nothing else runs meanwhile. */
-const ENDLESS = 'benchmark';
-
-const endless = new WeakMap<PreparedPlan, boolean>();
-
-/** Whether the plan calls a function that cannot be cut into slices. */
-export function isEndless(prepared: PreparedPlan): boolean {
-  let known = endless.get(prepared);
-  if (known === undefined) {
-    known = callsEndless(prepared.plan) || prepared.initial.some(({ plan }) => callsEndless(plan));
-    endless.set(prepared, known);
-  }
-  return known;
-}
-
-/** Of a plan's nodes and expressions; what they say of tables and types calls nothing. */
-const WITHOUT_CALLS: ReadonlySet<string> = new Set([
-  'table',
-  'index',
-  'type',
-  'columns',
-  'dag',
-  'definition',
-  'working',
-  'correlatedCtes',
-]);
-
-function callsEndless(part: unknown): boolean {
-  if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return false;
-  if (Array.isArray(part)) return part.some(callsEndless);
-  const node = part as { readonly kind?: unknown; readonly name?: unknown; readonly args?: unknown };
-  if (node.kind === 'constant') return false;
-  if (node.kind === 'call') return node.name === ENDLESS || callsEndless(node.args);
-  return Object.entries(part).some(([name, value]) => !WITHOUT_CALLS.has(name) && callsEndless(value));
-}
-
 /** Rows of a table as of now; plans are kept while tables grow. */
 export type TableRows = (tableId: number) => number;
 

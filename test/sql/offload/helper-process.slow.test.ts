@@ -90,6 +90,24 @@ describe('queries in a helper process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
+  it('takes patterns once their time limit is lifted', async () => {
+    const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
+    const [first, other] = [await plain.connect(), await plain.connect()];
+    try {
+      const pattern = "select concat(repeat('a', 60), '!') regexp '^(a+)+$'";
+      await assert.rejects(first.query(pattern), { errno: 3699 });
+      assert.equal(plain.sql.offload?.queries, 0);
+      await other.query('set global regexp_time_limit = 0');
+      assert.deepEqual(await rowsOf(first, "select 'ab' regexp 'b$' as n"), [{ n: 1 }]);
+      const interrupted = assert.rejects(first.query(pattern), { errno: 1317 });
+      while (Number(plain.sql.offload?.queries) < 2) await other.query('select 1');
+      await other.query(`kill query ${first.threadId}`);
+      await interrupted;
+    } finally {
+      await plain.close();
+    }
+  });
+
   it('runs queries again that shared the helper of one that was killed', async () => {
     const fresh = await startSqlServer(undefined, { helpers: helperSettings });
     const first = await fresh.connect({ multipleStatements: true });

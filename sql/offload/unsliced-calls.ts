@@ -1,0 +1,48 @@
+/** Calls in a plan that cannot be cut into slices: nothing else runs meanwhile. */
+
+import type { PreparedPlan } from '../planner/prepare-query.ts';
+
+export interface UnslicedCalls {
+  /** One of them may take for ever. */
+  readonly isEndless: boolean;
+  /** They take as long as regexp_time_limit allows. */
+  readonly hasPatterns: boolean;
+}
+
+const known = new WeakMap<PreparedPlan, UnslicedCalls>();
+
+export function unslicedCalls(prepared: PreparedPlan): UnslicedCalls {
+  let calls = known.get(prepared);
+  if (calls === undefined) {
+    const names = new Set<string>();
+    for (const { plan } of [prepared, ...prepared.initial]) addCalls(plan, names);
+    calls = { isEndless: names.has('benchmark'), hasPatterns: [...names].some((name) => PATTERNS.test(name)) };
+    known.set(prepared, calls);
+  }
+  return calls;
+}
+
+const PATTERNS = /^(?:regexp|json_schema_)/;
+
+/** Of a plan's nodes and expressions; what they say of tables and types calls nothing. */
+const WITHOUT_CALLS: ReadonlySet<string> = new Set([
+  'table',
+  'index',
+  'type',
+  'columns',
+  'dag',
+  'definition',
+  'working',
+  'correlatedCtes',
+]);
+
+function addCalls(part: unknown, names: Set<string>): void {
+  if (typeof part !== 'object' || part === null || ArrayBuffer.isView(part)) return;
+  const node = part as { readonly kind?: unknown; readonly name?: unknown; readonly args?: unknown };
+  if (Array.isArray(part)) for (const item of part) addCalls(item, names);
+  else if (node.kind === 'call') {
+    names.add(String(node.name));
+    addCalls(node.args, names);
+  } else if (node.kind !== 'constant')
+    for (const [name, value] of Object.entries(part)) if (!WITHOUT_CALLS.has(name)) addCalls(value, names);
+}
