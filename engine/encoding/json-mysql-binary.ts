@@ -4,10 +4,18 @@
  * need more than 64 KiB; short scalars stand in the value entries themselves.
  */
 
-import { ByteWriter } from '../../base/index.ts';
 import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
 import { Decimal, digitCount } from '../types/decimal.ts';
-import { isJsonArray, isJsonObject, type Json, type JsonNode, type JsonTemporal } from '../types/json.ts';
+import {
+  isJsonArray,
+  isJsonObject,
+  type Json,
+  type JsonArray,
+  type JsonNode,
+  type JsonObject,
+  type JsonOpaque,
+  type JsonTemporal,
+} from '../types/json.ts';
 import { encodeDecimalBinary } from './decimal-binary.ts';
 
 const SMALL_OBJECT = 0;
@@ -29,72 +37,171 @@ const FIELD_TYPES = { timestamp: 7, date: 10, time: 11, datetime: 12 } as const;
 const DECIMAL_FIELD_TYPE = 246;
 const MAX_SMALL_SIZE = 0xffff;
 
-interface Encoded {
-  readonly code: number;
-  readonly bytes: Uint8Array;
-}
+type Container = JsonArray | JsonObject;
+type Leaf = Exclude<JsonNode, Container>;
 
 /** The whole document: type byte and value. */
-export function encodeMysqlJson(value: Json): Buffer {
-  const { code, bytes } = encodeNode(value.root);
-  return Buffer.concat([Uint8Array.of(code), bytes]);
+export function encodeMysqlJson({ root }: Json): Buffer {
+  return new DocumentWriter(root).bytes;
 }
 
-function encodeNode(node: JsonNode): Encoded {
-  const writer = new ByteWriter(16);
-  const done = (code: number): Encoded => ({ code, bytes: writer.toBytes() });
-  if (node === null) return { code: LITERAL, bytes: Uint8Array.of(LITERALS.null) };
-  switch (typeof node) {
-    case 'boolean':
-      return { code: LITERAL, bytes: Uint8Array.of(node ? LITERALS.true : LITERALS.false) };
-    case 'bigint':
-      return encodeInteger(node);
-    case 'number':
-      writer.f64le(node);
-      return done(DOUBLE);
-    case 'string': {
-      const bytes = Buffer.from(node);
-      writer.uvarint(bytes.length).bytes(bytes);
-      return done(STRING);
-    }
-  }
-  if (isJsonArray(node)) return encodeContainer(undefined, node);
-  if (isJsonObject(node)) return encodeContainer([...node.keys()], [...node.values()]);
-  if (node instanceof Decimal) return opaque(DECIMAL_FIELD_TYPE, decimalPayload(node));
-  if (node.kind === 'opaque') return opaque(node.fieldType, node.bytes);
-  return opaque(FIELD_TYPES[node.kind], temporalPayload(node));
+/** What a document takes in this form. */
+export function mysqlJsonSize({ root }: Json): number {
+  return 1 + measure(root, []);
 }
 
-function encodeInteger(value: bigint): Encoded {
-  const writer = new ByteWriter(8);
-  if (value >= -0x8000n && value < 0x8000n) {
-    writer.u16le(Number(BigInt.asUintN(16, value)));
-    return { code: INT16, bytes: writer.toBytes() };
+function isContainer(node: JsonNode): node is Container {
+  return isJsonArray(node) || isJsonObject(node);
+}
+
+/** The bytes of a value without its type. `areLarge` gets the form of each container, in the order in which they begin. */
+function measure(node: JsonNode, areLarge: boolean[]): number {
+  if (!isContainer(node)) return leafSize(node);
+  const place = areLarge.push(false) - 1;
+  let [keys, count, contents, int32s] = [0, 0, 0, 0];
+  if (isJsonObject(node)) {
+    keys = node.size;
+    for (const key of node.keys()) contents += Buffer.byteLength(key);
   }
-  if (value >= -0x8000_0000n && value < 0x8000_0000n) {
-    writer.u32le(Number(BigInt.asUintN(32, value)));
-    return { code: INT32, bytes: writer.toBytes() };
+  for (const value of node.values()) {
+    count++;
+    const code = isContainer(value) ? undefined : leafCode(value);
+    if (code === INT32) int32s++;
+    else if (code !== LITERAL && code !== INT16) contents += measure(value, areLarge);
   }
-  writer.u64le(BigInt.asUintN(64, value));
+  const small = headSize(keys, count, 2) + contents + 4 * int32s;
+  if (small <= MAX_SMALL_SIZE) return small;
+  areLarge[place] = true;
+  return headSize(keys, count, 4) + contents;
+}
+
+function headSize(keys: number, values: number, wordSize: number): number {
+  return 2 * wordSize + keys * (wordSize + 2) + values * (wordSize + 1);
+}
+
+function leafCode(node: Leaf): number {
+  if (node === null || typeof node === 'boolean') return LITERAL;
+  if (typeof node === 'number') return DOUBLE;
+  if (typeof node === 'string') return STRING;
+  if (typeof node !== 'bigint') return OPAQUE;
+  if (node >= -0x8000n && node < 0x8000n) return INT16;
+  if (node >= -0x8000_0000n && node < 0x8000_0000n) return INT32;
   // What MySQL's parser reads beyond 32 bits is unsigned.
-  return { code: value > 0xffff_ffffn ? UINT64 : INT64, bytes: writer.toBytes() };
+  return node > 0xffff_ffffn ? UINT64 : INT64;
 }
 
-function opaque(fieldType: number, payload: Uint8Array): Encoded {
-  const writer = new ByteWriter(16 + payload.length);
-  return { code: OPAQUE, bytes: writer.u8(fieldType).uvarint(payload.length).bytes(payload).toBytes() };
+function leafSize(node: Leaf): number {
+  if (node === null || typeof node === 'boolean') return 1;
+  if (typeof node === 'string') return withLength(Buffer.byteLength(node));
+  if (typeof node === 'object') return 1 + withLength(opaqueOf(node).bytes.length);
+  const code = leafCode(node);
+  return code === INT16 ? 2 : code === INT32 ? 4 : 8;
+}
+
+/** With seven bits of the length in each byte in front of them. */
+function withLength(bytes: number): number {
+  let size = bytes + 1;
+  for (let rest = bytes >>> 7; rest > 0; rest >>>= 7) size++;
+  return size;
+}
+
+/** Of those that may stand in their entry. */
+function smallValueOf(node: Leaf): number {
+  if (typeof node === 'bigint') return Number(node);
+  return node === null ? LITERALS.null : node === true ? LITERALS.true : LITERALS.false;
+}
+
+class DocumentWriter {
+  readonly bytes: Buffer;
+  readonly #areLarge: boolean[] = [];
+  #containers = 0;
+  #at = 1;
+
+  constructor(root: JsonNode) {
+    this.bytes = Buffer.allocUnsafe(1 + measure(root, this.#areLarge));
+    this.bytes[0] = this.#value(root);
+  }
+
+  /** Answers its type. */
+  #value(node: JsonNode): number {
+    if (isContainer(node)) return this.#container(node);
+    const code = leafCode(node);
+    if (typeof node === 'string') this.#text(node, this.#length(Buffer.byteLength(node)));
+    else if (typeof node === 'number') this.#at = this.bytes.writeDoubleLE(node, this.#at);
+    else if (typeof node === 'object' && node !== null) this.#opaque(opaqueOf(node));
+    else if (code === INT64 || code === UINT64)
+      this.#at = this.bytes.writeBigUInt64LE(BigInt.asUintN(64, node as bigint), this.#at);
+    else this.#at = this.#put(this.#at, smallValueOf(node), leafSize(node));
+    return code;
+  }
+
+  #container(node: Container): number {
+    const isLarge = this.#areLarge[this.#containers++] === true;
+    const word = isLarge ? 4 : 2;
+    const start = this.#at;
+    const count = isJsonObject(node) ? node.size : node.length;
+    this.#at += headSize(isJsonObject(node) ? count : 0, count, word);
+    let entry = start + 2 * word;
+    for (const key of isJsonObject(node) ? node.keys() : []) {
+      const length = Buffer.byteLength(key);
+      entry = this.#put(this.#put(entry, this.#at - start, word), length, 2);
+      this.#text(key, length);
+    }
+    for (const value of node.values()) {
+      const code = isContainer(value) ? undefined : leafCode(value);
+      const isInlined = code === LITERAL || code === INT16 || (isLarge && code === INT32);
+      this.#put(entry + 1, isInlined ? smallValueOf(value as Leaf) : this.#at - start, word);
+      this.bytes[entry] = isInlined ? code : this.#value(value);
+      entry += 1 + word;
+    }
+    this.#put(this.#put(start, count, word), this.#at - start, word);
+    return (isJsonObject(node) ? SMALL_OBJECT : SMALL_ARRAY) + (isLarge ? LARGE : 0);
+  }
+
+  #opaque({ fieldType, bytes }: Opaque): void {
+    this.bytes[this.#at++] = fieldType;
+    this.#length(bytes.length);
+    this.bytes.set(bytes, this.#at);
+    this.#at += bytes.length;
+  }
+
+  #text(text: string, bytes: number): void {
+    this.#at += this.bytes.write(text, this.#at, bytes);
+  }
+
+  #length(length: number): number {
+    let rest = length;
+    for (; rest >= 0x80; rest >>>= 7) this.bytes[this.#at++] = rest | 0x80;
+    this.bytes[this.#at++] = rest;
+    return length;
+  }
+
+  /** Little-endian, negative ones with their sign in all bytes; answers where it ends. */
+  #put(at: number, value: number, size: number): number {
+    for (let i = 0; i < size; i++) this.bytes[at + i] = value >> (8 * i);
+    return at + size;
+  }
+}
+
+type Opaque = Pick<JsonOpaque, 'fieldType' | 'bytes'>;
+
+function opaqueOf(node: Decimal | JsonOpaque | JsonTemporal): Opaque {
+  if (node instanceof Decimal) return { fieldType: DECIMAL_FIELD_TYPE, bytes: decimalPayload(node) };
+  return node.kind === 'opaque' ? node : { fieldType: FIELD_TYPES[node.kind], bytes: temporalPayload(node) };
 }
 
 /** A digit stands in front of the point, as in MySQL's literals; what its columns and sums have beyond that is lost. */
 function decimalPayload(value: Decimal): Uint8Array {
   const precision = Math.max(digitCount(value.coefficient), value.scale + 1);
   const binary = encodeDecimalBinary(value, precision, value.scale);
-  return new ByteWriter(16).u8(precision).u8(value.scale).binaryString(binary).toBytes();
+  return Buffer.from(String.fromCharCode(precision, value.scale) + binary, 'latin1');
 }
 
 function temporalPayload(node: JsonTemporal): Uint8Array {
   const packed = node.value instanceof DateTime ? node.value.toPacked() : packedTime(node.value);
-  return new ByteWriter(8).u64le(BigInt.asUintN(64, packed)).toBytes();
+  const bytes = Buffer.allocUnsafe(8);
+  bytes.writeBigUInt64LE(BigInt.asUintN(64, packed));
+  return bytes;
 }
 
 /** hour << 12 | minute << 6 | second, then << 24 | microseconds; negative times as the negated number. */
@@ -104,61 +211,4 @@ function packedTime(micros: number): bigint {
   const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
   const packed = (BigInt(clock) << 24n) | BigInt(magnitude % MICROS_PER_SECOND);
   return micros < 0 ? -packed : packed;
-}
-
-function encodeContainer(keys: readonly string[] | undefined, nodes: readonly JsonNode[]): Encoded {
-  const values = nodes.map(encodeNode);
-  const keyBytes = keys?.map((key) => Buffer.from(key));
-  const code = keys === undefined ? SMALL_ARRAY : SMALL_OBJECT;
-  const small = layOut(keyBytes, values, false);
-  return small !== undefined ? { code, bytes: small } : { code: code + LARGE, bytes: layOut(keyBytes, values, true)! };
-}
-
-/** Undefined when the small form is too small. */
-function layOut(
-  keys: readonly Buffer[] | undefined,
-  values: readonly Encoded[],
-  large: boolean,
-): Uint8Array | undefined {
-  const wordSize = large ? 4 : 2;
-  const word = (writer: ByteWriter, value: number): void => {
-    if (large) writer.u32le(value);
-    else writer.u16le(value);
-  };
-  const headSize = wordSize * 2 + (keys?.length ?? 0) * (wordSize + 2) + values.length * (wordSize + 1);
-  const keySize = (keys ?? []).reduce((sum, key) => sum + key.length, 0);
-  const outside = values.filter((value) => !isInlined(value, large));
-  const size = headSize + keySize + outside.reduce((sum, value) => sum + value.bytes.length, 0);
-  if (!large && (size > MAX_SMALL_SIZE || values.length > MAX_SMALL_SIZE)) return undefined;
-  const writer = new ByteWriter(size);
-  word(writer, values.length);
-  word(writer, size);
-  let at = headSize;
-  for (const key of keys ?? []) {
-    word(writer, at);
-    writer.u16le(key.length);
-    at += key.length;
-  }
-  for (const value of values) {
-    writer.u8(value.code);
-    if (isInlined(value, large)) {
-      writer.bytes(value.bytes);
-      for (let i = value.bytes.length; i < wordSize; i++) writer.u8(inlinePadding(value));
-    } else {
-      word(writer, at);
-      at += value.bytes.length;
-    }
-  }
-  for (const key of keys ?? []) writer.bytes(key);
-  for (const value of outside) writer.bytes(value.bytes);
-  return writer.toBytes();
-}
-
-function isInlined(value: Encoded, large: boolean): boolean {
-  return value.code === LITERAL || value.code === INT16 || (large && value.code === INT32);
-}
-
-/** Negative 16-bit integers are sign-extended where the entry has four bytes. */
-function inlinePadding(value: Encoded): number {
-  return value.code === INT16 && (value.bytes[1] ?? 0) >= 0x80 ? 0xff : 0;
 }

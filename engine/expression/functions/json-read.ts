@@ -1,6 +1,6 @@
 /** JSON functions that look into documents: JSON_EXTRACT, ->, ->>, JSON_VALUE, JSON_CONTAINS, JSON_SEARCH and others. */
 
-import { encodeMysqlJson } from '../../encoding/json-mysql-binary.ts';
+import { mysqlJsonSize } from '../../encoding/json-mysql-binary.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
@@ -360,7 +360,7 @@ const jsonStorageSize = jsonFunction({
   role: () => 'document',
   result: BIGINT_RESULT,
   nullPropagates: true,
-  evaluate: (args) => encodeMysqlJson(new Json(args.node(0) as JsonNode)).length,
+  evaluate: (args) => mysqlJsonSize(new Json(args.node(0) as JsonNode)),
 });
 
 const jsonStorageFree = jsonFunction({
