@@ -1,5 +1,7 @@
 /** Builds byte records: a growing buffer with the number formats of TiKV and TiDB. */
 
+import { writeUtf8 } from './bytes.ts';
+
 const INITIAL_BYTES = 64;
 
 export class ByteWriter {
@@ -131,7 +133,7 @@ export class ByteWriter {
 
   utf8(value: string): this {
     this.#reserve(value.length * 3);
-    this.#length += this.#bytes.write(value, this.#length, 'utf8');
+    this.#length += writeUtf8(this.#bytes, this.#length, value);
     return this;
   }
 

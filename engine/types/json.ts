@@ -81,8 +81,11 @@ export function compareJsonKeys(left: string, right: string): number {
 
 /** An object from members in any order; a later member replaces an earlier one of the same key. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
-  const unique = new Map(members);
-  const keys = Array.from(unique.keys(), (key) => ({ key, bytes: Buffer.byteLength(key) }));
-  keys.sort((left, right) => left.bytes - right.bytes || compareCodePoints(left.key, right.key));
-  return new Map(keys.map(({ key }) => [key, unique.get(key) as JsonNode]));
+  const sized: { readonly key: string; readonly value: JsonNode; readonly bytes: number }[] = [];
+  for (const [key, value] of members) sized.push({ key, value, bytes: Buffer.byteLength(key) });
+  // `compareJsonKeys`, with each key measured once. Equal keys stay in their order.
+  if (sized.length > 1) sized.sort((left, right) => left.bytes - right.bytes || compareCodePoints(left.key, right.key));
+  const object = new Map<string, JsonNode>();
+  for (const { key, value } of sized) object.set(key, value);
+  return object;
 }

@@ -32,7 +32,8 @@ export function tryParseJson(text: string): JsonNode | undefined {
   }
 }
 
-const NUMBER = /-?(?:0|[1-9]\d*)(\.\d+)?([eE][+-]?\d+)?/y;
+const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
+const NOT_WHOLE = /[.eE]/;
 const PLAIN_STRING = /[^"\\\x00-\x1f]*/y;
 const ESCAPES: Readonly<Record<string, string>> = {
   '"': '"',
@@ -44,6 +45,10 @@ const ESCAPES: Readonly<Record<string, string>> = {
   r: '\r',
   t: '\t',
 };
+
+function isSpace(code: number): boolean {
+  return code === 0x20 || code === 0x0a || code === 0x09 || code === 0x0d;
+}
 
 class Parser {
   readonly #text: string;
@@ -65,7 +70,7 @@ class Parser {
   }
 
   #space(): void {
-    while (this.#at < this.#text.length && ' \t\n\r'.includes(this.#text[this.#at]!)) this.#at++;
+    while (this.#at < this.#text.length && isSpace(this.#text.charCodeAt(this.#at))) this.#at++;
   }
 
   #value(depth: number): JsonNode {
@@ -100,16 +105,15 @@ class Parser {
 
   #number(): JsonNode {
     NUMBER.lastIndex = this.#at;
-    const match = NUMBER.exec(this.#text);
-    if (match === null) throw new JsonSyntaxError('Invalid value.', this.#at);
-    this.#at += match[0].length;
-    const [text, fraction, exponent] = match;
-    if (fraction === undefined && exponent === undefined) {
-      const value = BigInt(text);
-      if (value >= -(2n ** 63n) && value < 2n ** 64n) return value;
-      return Number(text);
-    }
+    if (!NUMBER.test(this.#text)) throw new JsonSyntaxError('Invalid value.', this.#at);
+    const text = this.#text.slice(this.#at, NUMBER.lastIndex);
+    this.#at = NUMBER.lastIndex;
     const value = Number(text);
+    if (!NOT_WHOLE.test(text)) {
+      if (Number.isSafeInteger(value)) return BigInt(value);
+      const whole = BigInt(text);
+      return whole >= -(2n ** 63n) && whole < 2n ** 64n ? whole : value;
+    }
     if (!Number.isFinite(value)) throw new JsonSyntaxError('Number too big to be stored in double.', this.#at);
     return value;
   }
@@ -119,9 +123,9 @@ class Parser {
     this.#at++;
     for (;;) {
       PLAIN_STRING.lastIndex = this.#at;
-      const plain = PLAIN_STRING.exec(this.#text)![0];
-      result += plain;
-      this.#at += plain.length;
+      PLAIN_STRING.test(this.#text);
+      result += this.#text.slice(this.#at, PLAIN_STRING.lastIndex);
+      this.#at = PLAIN_STRING.lastIndex;
       const character = this.#text[this.#at];
       if (character === '"') break;
       if (character !== '\\') {
