@@ -55,6 +55,8 @@ export class Changes {
   readonly #space: RecordSpace | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #copies: WriteOperation[] | undefined;
+  /** The last version without an order. */
+  #last: { readonly version: CommittedVersion; readonly record: Uint8Array } | undefined;
 
   /** `keys`: how many it is about, as far as is known. */
   constructor(keys = 1) {
@@ -81,7 +83,7 @@ export class Changes {
   putVersion(key: Key, newest: Uint8Array | undefined, version: CommittedVersion): void {
     if (version.kind === 'delete' && (newest === undefined || !isPut(newest))) this.#markDeletion(key, version);
     if (newest === undefined) {
-      this.#put(dataKey(key), encodeVersion(version, this.#space));
+      this.#put(dataKey(key), this.#recordOf(version));
       return;
     }
     if (!isVersion(newest)) {
@@ -97,7 +99,16 @@ export class Changes {
     this.#copies ??= [];
     this.#copies.push(this.#put(historyKeyOf(escaped, newest), withoutStatus(newest)));
     const status = newestStatusOf(newest);
-    this.#put(dataKey(key), encodeVersion(status === undefined ? version : { ...version, status }, this.#space));
+    const record = status === undefined ? this.#recordOf(version) : encodeVersion({ ...version, status }, this.#space);
+    this.#put(dataKey(key), record);
+  }
+
+  /** Entries of an index mostly say nothing beyond their keys: those that follow each other are one record. */
+  #recordOf(version: CommittedVersion): Uint8Array {
+    if (version.order !== undefined) return encodeVersion(version, this.#space);
+    if (this.#last === undefined || !isSameVersion(this.#last.version, version))
+      this.#last = { version, record: encodeVersion(version, this.#space) };
+    return this.#last.record;
   }
 
   /** Records that a transaction committed a lock on the key without changing it. */
@@ -173,4 +184,13 @@ export class Changes {
     this.operations.push({ kind: 'delete', key });
     this.sizeBytes += key.length + OPERATION_OVERHEAD;
   }
+}
+
+function isSameVersion(one: CommittedVersion, other: CommittedVersion): boolean {
+  return (
+    one.value === other.value &&
+    one.kind === other.kind &&
+    one.commitTs === other.commitTs &&
+    one.startTs === other.startTs
+  );
 }
