@@ -1,6 +1,6 @@
 /**
  * The transaction scheduler of one region on its leader: which of the pure functions in mvcc/ each request runs, the lock
- * table, waiting for locks, and when the region serves at all.
+ * table, and when the region serves at all. Pessimistic locks and the wait for them: `leader-locks.ts`.
  *
  * Order of things, on which snapshot isolation rests: a read (`leader-reads.ts`) first raises max_ts, then looks at the
  * lock table, then at the data. A prewrite computes its min_commit_ts and publishes its locks in one synchronous step,
@@ -27,7 +27,7 @@ import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import { Changes } from '../mvcc/changes.ts';
+import type { Changes } from '../mvcc/changes.ts';
 import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommitRequest, commit } from '../mvcc/commands/commit.ts';
@@ -35,29 +35,27 @@ import { type FlushRequest, prewriteOfFlush } from '../mvcc/commands/flush.ts';
 import { type IngestRequest, ingest } from '../mvcc/commands/ingest.ts';
 import {
   type PessimisticLockRequest,
-  type PessimisticLockResult,
-  pessimisticLock,
-  pessimisticRollback,
   type TxnHeartBeatRequest,
   txnHeartBeat,
 } from '../mvcc/commands/pessimistic-lock.ts';
-import { type PessimisticLockAllRequest, pessimisticLockAll } from '../mvcc/commands/pessimistic-lock-all.ts';
+import type { PessimisticLockAllRequest } from '../mvcc/commands/pessimistic-lock-all.ts';
 import { keysLookedAt, type PrewriteRequest, type PrewriteResult, prewrite } from '../mvcc/commands/prewrite.ts';
 import { type ResolveLockRequest, resolveLock } from '../mvcc/commands/resolve-lock.ts';
 import { batchRollback, cleanup } from '../mvcc/commands/rollback.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, plainUserKey, STATUS_FAMILY } from '../mvcc/keys.ts';
-import { decodeLock, hasRecord, type Lock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
+import { decodeLock, type Lock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
 import type { ReadTs } from '../mvcc/read.ts';
-import { type MvccReader, runCommand } from '../mvcc/reader.ts';
+import type { MvccReader } from '../mvcc/reader.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { ConcurrencyManager } from './concurrency-manager.ts';
 import { collectSlice } from './garbage.ts';
 import { Latches, type LatchTicket } from './latches.ts';
+import { LeaderLocks, type PessimisticRollbackRequest } from './leader-locks.ts';
 import { LeaderReads } from './leader-reads.ts';
-import { CHUNK_KEYS, LeaderWrites, MAX_PROPOSAL_BYTES, toDone } from './leader-writes.ts';
+import { LeaderWrites, MAX_PROPOSAL_BYTES, toDone } from './leader-writes.ts';
 import { LockTable } from './lock-table.ts';
 import { type LockWait, LockWaits } from './lock-waits.ts';
-import { checkKey, checkKeys, checkRange, epochNotMatch, notServing, tooManyWait } from './region-checks.ts';
+import { checkRange, epochNotMatch, notServing } from './region-checks.ts';
 import type {
   Done,
   Failed,
@@ -68,14 +66,10 @@ import type {
   RegionService,
 } from './region-service.ts';
 
-/** A wait is answered after this long at the latest, so that the client can look after the holder (TiKV: 1 s). */
-const MAX_WAIT_MS = 1000;
 const LOAD_PAGE = 1024;
 /** A one-phase commit of more keys reads in turns of the event loop. */
 const MANY_MUTATIONS = 256;
 const RELOAD_PAUSE_MS = 50;
-/** How long after the announcement of a handover new pessimistic locks go through the log. */
-const HANDOVER_MS = 3000;
 
 export interface TransactionRegionParts {
   readonly kv: RegionKv;
@@ -97,6 +91,7 @@ export class TransactionRegion implements RegionService {
   readonly #waits: LockWaits;
   readonly #reads: LeaderReads;
   readonly #writes: LeaderWrites;
+  readonly #pessimistic: LeaderLocks;
   readonly #timers: Timers;
   readonly #oracle: TimestampOracle;
   readonly #settled: (() => void) | undefined;
@@ -108,8 +103,6 @@ export class TransactionRegion implements RegionService {
   #isClosed = false;
   /** Why nothing is served any more; a later leadership has its own object. */
   #ended: RegionError | undefined;
-  /** Above 0 new pessimistic locks get a record: the next leader is to find them. */
-  #handovers = 0;
   /** Number of the newest load of the lock table; older ones that end are without effect. */
   #loads = 0;
   /** The promised commit_ts of one-phase commits that have no lock, by start_ts: on keys that nobody else knows yet. */
@@ -152,6 +145,16 @@ export class TransactionRegion implements RegionService {
       allSettled: () => {
         if (!this.#isLoaded) this.#reloadSoon();
       },
+    });
+    this.#pessimistic = new LeaderLocks({
+      kv: this.#kv,
+      maxTs: parts.concurrency.maxTs,
+      locks: this.#locks,
+      latches: this.#latches,
+      waits: this.#waits,
+      writes: this.#writes,
+      timers: this.#timers,
+      read: () => this.#read(),
     });
   }
 
@@ -251,28 +254,9 @@ export class TransactionRegion implements RegionService {
     if (!this.#writes.areInFlight) this.#reloadSoon();
   }
 
-  /** Writes the pessimistic locks to the log, and those that come in the next while, so that they outlive this leader. */
-  async persistLocks(): Promise<void> {
-    this.#handovers++;
-    this.#timers.after(HANDOVER_MS, () => {
-      this.#handovers--;
-    });
-    const keys = [...this.#locks.pessimisticEntries()].filter(([, lock]) => !hasRecord(lock)).map(([key]) => key);
-    for (let at = 0; at < keys.length; at += CHUNK_KEYS) {
-      const chunk = keys.slice(at, at + CHUNK_KEYS);
-      await this.#writes.command(
-        chunk,
-        (reader) => {
-          const changes = new Changes();
-          for (const key of chunk) {
-            const lock = reader.lock(key);
-            if (lock !== undefined && !hasRecord(lock)) changes.putLock(key, { ...lock, isPersisted: true });
-          }
-          return { changes };
-        },
-        () => undefined,
-      );
-    }
+  /** See `LeaderLocks.persist`. */
+  persistLocks(): Promise<void> {
+    return this.#pessimistic.persist();
   }
 
   /**
@@ -602,146 +586,18 @@ export class TransactionRegion implements RegionService {
     return all.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);
   }
 
-  // Pessimistic locks: no log, no latch held; the attempt is one synchronous step while no command works on the key.
+  // Pessimistic locks.
 
   pessimisticLock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
-    checkKey(this.#kv, request.key);
-    const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
-    if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist')
-      return this.#lockPatiently(request, waitMs, result);
-    if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
-    if (result.kind !== 'blocked') return toLockReply(result);
-    return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockPatiently(request, waitMs, result);
+    return this.#pessimistic.lock(request, waitMs);
   }
 
   pessimisticLockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
-    const { keys, startTs } = request;
-    const locked = this.#writes.command(
-      keys,
-      (reader) => pessimisticLockAll(reader, this.#concurrency.maxTs, request, this.#handovers > 0),
-      toDone,
-    );
-    return chain(locked, (done) => {
-      if (done.kind === 'ok') for (const key of keys) this.#waits.holderChanged(key, startTs);
-      return done;
-    });
+    return this.#pessimistic.lockAll(request);
   }
 
-  /** All who wait for the key, for a lock or for a command at work, stand in one queue; each release wakes its head. */
-  async #lockPatiently(
-    request: PessimisticLockRequest,
-    waitMs: number,
-    first: ValueOrPromise<LockAttempt>,
-  ): Promise<PessimisticLockReply> {
-    const { key, startTs } = request;
-    let result = isPromise(first) ? await first : first;
-    let isWoken = false;
-    while (result.kind === 'blocked' || result.kind === 'busy' || result.kind === 'persist') {
-      if (result.kind === 'persist') {
-        result = await this.#lockThroughLog(request);
-        continue;
-      }
-      if (this.#hasChanged(key, result)) {
-        checkKey(this.#kv, key);
-        result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
-        continue;
-      }
-      if (result.kind === 'blocked' && waitMs <= 0) return this.#pass(key, isWoken, keyIsLocked(key, result.lock));
-      const holderTs = result.kind === 'blocked' ? result.lock.startTs : NO_TS;
-      const limitMs = waitMs > 0 ? Math.min(waitMs, MAX_WAIT_MS) : MAX_WAIT_MS;
-      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs);
-      if (outcome.kind === 'gone') throw outcome.error;
-      if (outcome.kind === 'full') throw tooManyWait(this.#kv);
-      if (outcome.kind === 'deadlock') {
-        const { waitChain } = outcome;
-        return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
-      }
-      isWoken = outcome.kind === 'woken';
-      if (!isWoken && result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
-      checkKey(this.#kv, key);
-      result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
-    }
-    if (result.kind === 'locked' && result.lock !== undefined) {
-      this.#waits.holderChanged(key, startTs);
-      return toLockReply(result);
-    }
-    return this.#pass(key, isWoken, toLockReply(result));
-  }
-
-  /** Whether the obstacle went while the result of an attempt was on its way. */
-  #hasChanged(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'busy' }>): boolean {
-    if (result.kind === 'busy') return this.#latches.isFree(key);
-    return this.#lockOn(key)?.startTs !== result.lock.startTs;
-  }
-
-  #lockOn(key: Key): Lock | undefined {
-    return this.#locks.get(key) ?? this.#locks.stored.get(this.#read(), key);
-  }
-
-  /** Who was woken and does not take the lock lets the next one try. */
-  #pass(key: Key, isWoken: boolean, reply: PessimisticLockReply): PessimisticLockReply {
-    if (isWoken) this.#waits.wake(key);
-    return reply;
-  }
-
-  #runUnlatched<R>(key: Key, command: (reader: MvccReader) => R): ValueOrPromise<R> {
-    const readNow = (): KvReader => {
-      checkKey(this.#kv, key);
-      return this.#read();
-    };
-    return runCommand(readNow, this.#locks, command);
-  }
-
-  #tryLock(reader: MvccReader, request: PessimisticLockRequest): LockAttempt {
-    if (!this.#latches.isFree(request.key)) return BUSY;
-    const result = pessimisticLock(reader, this.#concurrency.maxTs, request);
-    if (result.kind === 'locked') {
-      if (result.changes.locks.length > 0 && (this.#handovers > 0 || result.changes.operations.length > 0))
-        return PERSIST;
-      for (const change of result.changes.locks) this.#locks.apply(change);
-    }
-    return result;
-  }
-
-  /** Takes a lock that outlives this leader, with the latch of its key. */
-  async #lockThroughLog(request: PessimisticLockRequest): Promise<LockAttempt> {
-    return this.#writes.command(
-      [request.key],
-      (reader) => {
-        const result = pessimisticLock(reader, this.#concurrency.maxTs, request);
-        if (result.kind !== 'locked' || result.lock === undefined || result.changes.locks.length === 0) return result;
-        const changes = new Changes();
-        const lock = { ...result.lock, isPersisted: true };
-        changes.putLock(request.key, lock);
-        return { ...result, lock, changes };
-      },
-      (result) => result,
-    );
-  }
-
-  pessimisticRollback(request: {
-    readonly keys: readonly Key[];
-    readonly startTs: Ts;
-    readonly forUpdateTs: Ts;
-  }): ValueOrPromise<void> {
-    checkKeys(this.#kv, request.keys);
-    this.#read();
-    const changes = pessimisticRollback(this.#locks, request);
-    if (changes.operations.length > 0) return this.#rollbackThroughLog(request);
-    this.#writes.applyLocks(changes);
-    for (const { key } of changes.locks) this.#waits.wake(key);
-  }
-
-  #rollbackThroughLog(request: {
-    readonly keys: readonly Key[];
-    readonly startTs: Ts;
-    readonly forUpdateTs: Ts;
-  }): ValueOrPromise<void> {
-    return this.#writes.command(
-      request.keys,
-      () => ({ changes: pessimisticRollback(this.#locks, request) }),
-      () => undefined,
-    );
+  pessimisticRollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
+    return this.#pessimistic.rollback(request);
   }
 
   // Housekeeping.
@@ -781,23 +637,6 @@ export class TransactionRegion implements RegionService {
   }
 }
 
-/** 'busy': a command is at work on the key; ask again when it is done. */
-type LockAttempt = PessimisticLockResult | typeof BUSY | typeof PERSIST;
-const BUSY = { kind: 'busy' } as const;
-/** The lock needs a record, so a latch and the log. */
-const PERSIST = { kind: 'persist' } as const;
-
 function keysOf({ mutations }: PrewriteRequest): readonly Key[] {
   return mutations.map(({ key }) => key);
-}
-
-function toLockReply(result: Exclude<PessimisticLockResult, { kind: 'blocked' }>): PessimisticLockReply {
-  if (result.kind === 'failed') return result;
-  const { lock, value, exists, lockedWithConflictTs } = result;
-  const isLocked = lock !== undefined;
-  return { kind: 'locked', isLocked, value, exists, lockedWithConflictTs, forUpdateTs: lock?.forUpdateTs ?? NO_TS };
-}
-
-function keyIsLocked(key: Key, lock: Lock): PessimisticLockReply {
-  return { kind: 'failed', error: { kind: 'key-is-locked', lock: lockInfo(key, lock) } };
 }

@@ -1,0 +1,245 @@
+/**
+ * The pessimistic locks of a region on its leader, and the wait for them. They need no log and hold no latch: an attempt is one
+ * synchronous step while no command works on the key. Only around a handover do they get records.
+ */
+
+import { chain, isPromise, type Key, NO_TS, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { KvReader } from '../kv/kv-engine.ts';
+import { Changes } from '../mvcc/changes.ts';
+import {
+  type PessimisticLockRequest,
+  type PessimisticLockResult,
+  pessimisticLock,
+  pessimisticRollback,
+} from '../mvcc/commands/pessimistic-lock.ts';
+import { type PessimisticLockAllRequest, pessimisticLockAll } from '../mvcc/commands/pessimistic-lock-all.ts';
+import { hasRecord, type Lock, lockInfo } from '../mvcc/lock.ts';
+import type { MaxTs } from '../mvcc/max-ts.ts';
+import { type MvccReader, runCommand } from '../mvcc/reader.ts';
+import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { Latches } from './latches.ts';
+import { CHUNK_KEYS, type LeaderWrites, toDone } from './leader-writes.ts';
+import type { LockTable } from './lock-table.ts';
+import type { LockWaits } from './lock-waits.ts';
+import { checkKey, checkKeys, tooManyWait } from './region-checks.ts';
+import type { Done, PessimisticLockReply } from './region-service.ts';
+
+/** A wait is answered after this long at the latest, so that the client can look after the holder (TiKV: 1 s). */
+const MAX_WAIT_MS = 1000;
+/** How long after the announcement of a handover new pessimistic locks go through the log. */
+const HANDOVER_MS = 3000;
+
+export interface LeaderLocksParts {
+  readonly kv: RegionKv;
+  readonly maxTs: MaxTs;
+  readonly locks: LockTable;
+  readonly latches: Latches;
+  readonly waits: LockWaits;
+  readonly writes: LeaderWrites;
+  readonly timers: Timers;
+  /** The applied state, while the lock table matches it. Throws RegionError otherwise. */
+  readonly read: () => KvReader;
+}
+
+export interface PessimisticRollbackRequest {
+  readonly keys: readonly Key[];
+  readonly startTs: Ts;
+  readonly forUpdateTs: Ts;
+}
+
+/** 'busy': a command is at work on the key; ask again when it is done. */
+type LockAttempt = PessimisticLockResult | typeof BUSY | typeof PERSIST;
+const BUSY = { kind: 'busy' } as const;
+/** The lock needs a record, so a latch and the log. */
+const PERSIST = { kind: 'persist' } as const;
+
+export class LeaderLocks {
+  readonly #kv: RegionKv;
+  readonly #maxTs: MaxTs;
+  readonly #locks: LockTable;
+  readonly #latches: Latches;
+  readonly #waits: LockWaits;
+  readonly #writes: LeaderWrites;
+  readonly #timers: Timers;
+  readonly #read: () => KvReader;
+  /** Above 0 new pessimistic locks get a record: the next leader is to find them. */
+  #handovers = 0;
+
+  constructor(parts: LeaderLocksParts) {
+    this.#kv = parts.kv;
+    this.#maxTs = parts.maxTs;
+    this.#locks = parts.locks;
+    this.#latches = parts.latches;
+    this.#waits = parts.waits;
+    this.#writes = parts.writes;
+    this.#timers = parts.timers;
+    this.#read = parts.read;
+  }
+
+  lock(request: PessimisticLockRequest, waitMs: number): ValueOrPromise<PessimisticLockReply> {
+    checkKey(this.#kv, request.key);
+    const result = this.#runUnlatched(request.key, (reader) => this.#tryLock(reader, request));
+    if (isPromise(result) || result.kind === 'busy' || result.kind === 'persist')
+      return this.#lockPatiently(request, waitMs, result);
+    if (result.kind === 'locked') this.#waits.holderChanged(request.key, request.startTs);
+    if (result.kind !== 'blocked') return toLockReply(result);
+    return waitMs <= 0 ? keyIsLocked(request.key, result.lock) : this.#lockPatiently(request, waitMs, result);
+  }
+
+  lockAll(request: PessimisticLockAllRequest): ValueOrPromise<Done> {
+    const { keys, startTs } = request;
+    const locked = this.#writes.command(
+      keys,
+      (reader) => pessimisticLockAll(reader, this.#maxTs, request, this.#handovers > 0),
+      toDone,
+    );
+    return chain(locked, (done) => {
+      if (done.kind === 'ok') for (const key of keys) this.#waits.holderChanged(key, startTs);
+      return done;
+    });
+  }
+
+  /** All who wait for the key, for a lock or for a command at work, stand in one queue; each release wakes its head. */
+  async #lockPatiently(
+    request: PessimisticLockRequest,
+    waitMs: number,
+    first: ValueOrPromise<LockAttempt>,
+  ): Promise<PessimisticLockReply> {
+    const { key, startTs } = request;
+    let result = isPromise(first) ? await first : first;
+    let isWoken = false;
+    while (result.kind === 'blocked' || result.kind === 'busy' || result.kind === 'persist') {
+      if (result.kind === 'persist') {
+        result = await this.#lockThroughLog(request);
+        continue;
+      }
+      if (this.#hasChanged(key, result)) {
+        checkKey(this.#kv, key);
+        result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
+        continue;
+      }
+      if (result.kind === 'blocked' && waitMs <= 0) return this.#pass(key, isWoken, keyIsLocked(key, result.lock));
+      const holderTs = result.kind === 'blocked' ? result.lock.startTs : NO_TS;
+      const limitMs = waitMs > 0 ? Math.min(waitMs, MAX_WAIT_MS) : MAX_WAIT_MS;
+      const outcome = await this.#waits.wait(key, startTs, holderTs, limitMs);
+      if (outcome.kind === 'gone') throw outcome.error;
+      if (outcome.kind === 'full') throw tooManyWait(this.#kv);
+      if (outcome.kind === 'deadlock') {
+        const { waitChain } = outcome;
+        return { kind: 'failed', error: { kind: 'deadlock', key, lockTs: holderTs, waitChain } };
+      }
+      isWoken = outcome.kind === 'woken';
+      if (!isWoken && result.kind === 'blocked') return keyIsLocked(key, this.#lockOn(key) ?? result.lock);
+      checkKey(this.#kv, key);
+      result = await this.#runUnlatched(key, (reader) => this.#tryLock(reader, request));
+    }
+    if (result.kind === 'locked' && result.lock !== undefined) {
+      this.#waits.holderChanged(key, startTs);
+      return toLockReply(result);
+    }
+    return this.#pass(key, isWoken, toLockReply(result));
+  }
+
+  /** Whether the obstacle went while the result of an attempt was on its way. */
+  #hasChanged(key: Key, result: Extract<LockAttempt, { kind: 'blocked' | 'busy' }>): boolean {
+    if (result.kind === 'busy') return this.#latches.isFree(key);
+    return this.#lockOn(key)?.startTs !== result.lock.startTs;
+  }
+
+  #lockOn(key: Key): Lock | undefined {
+    return this.#locks.get(key) ?? this.#locks.stored.get(this.#read(), key);
+  }
+
+  /** Who was woken and does not take the lock lets the next one try. */
+  #pass(key: Key, isWoken: boolean, reply: PessimisticLockReply): PessimisticLockReply {
+    if (isWoken) this.#waits.wake(key);
+    return reply;
+  }
+
+  #runUnlatched<R>(key: Key, command: (reader: MvccReader) => R): ValueOrPromise<R> {
+    const readNow = (): KvReader => {
+      checkKey(this.#kv, key);
+      return this.#read();
+    };
+    return runCommand(readNow, this.#locks, command);
+  }
+
+  #tryLock(reader: MvccReader, request: PessimisticLockRequest): LockAttempt {
+    if (!this.#latches.isFree(request.key)) return BUSY;
+    const result = pessimisticLock(reader, this.#maxTs, request);
+    if (result.kind === 'locked') {
+      if (result.changes.locks.length > 0 && (this.#handovers > 0 || result.changes.operations.length > 0))
+        return PERSIST;
+      for (const change of result.changes.locks) this.#locks.apply(change);
+    }
+    return result;
+  }
+
+  /** Takes a lock that outlives this leader, with the latch of its key. */
+  async #lockThroughLog(request: PessimisticLockRequest): Promise<LockAttempt> {
+    return this.#writes.command(
+      [request.key],
+      (reader) => {
+        const result = pessimisticLock(reader, this.#maxTs, request);
+        if (result.kind !== 'locked' || result.lock === undefined || result.changes.locks.length === 0) return result;
+        const changes = new Changes();
+        const lock = { ...result.lock, isPersisted: true };
+        changes.putLock(request.key, lock);
+        return { ...result, lock, changes };
+      },
+      (result) => result,
+    );
+  }
+
+  rollback(request: PessimisticRollbackRequest): ValueOrPromise<void> {
+    checkKeys(this.#kv, request.keys);
+    this.#read();
+    const changes = pessimisticRollback(this.#locks, request);
+    if (changes.operations.length > 0) return this.#rollbackThroughLog(request);
+    this.#writes.applyLocks(changes);
+    for (const { key } of changes.locks) this.#waits.wake(key);
+  }
+
+  #rollbackThroughLog(request: PessimisticRollbackRequest): ValueOrPromise<void> {
+    return this.#writes.command(
+      request.keys,
+      () => ({ changes: pessimisticRollback(this.#locks, request) }),
+      () => undefined,
+    );
+  }
+
+  /** Writes the pessimistic locks to the log, and those that come in the next while, so that they outlive this leader. */
+  async persist(): Promise<void> {
+    this.#handovers++;
+    this.#timers.after(HANDOVER_MS, () => {
+      this.#handovers--;
+    });
+    const keys = [...this.#locks.pessimisticEntries()].filter(([, lock]) => !hasRecord(lock)).map(([key]) => key);
+    for (let at = 0; at < keys.length; at += CHUNK_KEYS) {
+      const chunk = keys.slice(at, at + CHUNK_KEYS);
+      await this.#writes.command(
+        chunk,
+        (reader) => {
+          const changes = new Changes();
+          for (const key of chunk) {
+            const lock = reader.lock(key);
+            if (lock !== undefined && !hasRecord(lock)) changes.putLock(key, { ...lock, isPersisted: true });
+          }
+          return { changes };
+        },
+        () => undefined,
+      );
+    }
+  }
+}
+
+function toLockReply(result: Exclude<PessimisticLockResult, { kind: 'blocked' }>): PessimisticLockReply {
+  if (result.kind === 'failed') return result;
+  const { lock, value, exists, lockedWithConflictTs } = result;
+  const isLocked = lock !== undefined;
+  return { kind: 'locked', isLocked, value, exists, lockedWithConflictTs, forUpdateTs: lock?.forUpdateTs ?? NO_TS };
+}
+
+function keyIsLocked(key: Key, lock: Lock): PessimisticLockReply {
+  return { kind: 'failed', error: { kind: 'key-is-locked', lock: lockInfo(key, lock) } };
+}
