@@ -5,12 +5,13 @@
 
 interface Coders {
   utf8Slice(this: Uint8Array, start: number, end: number): string;
-  utf8Write(this: Uint8Array, text: string, at: number): number;
-  latin1Write(this: Uint8Array, text: string, at: number): number;
+  latin1Slice(this: Uint8Array, start: number, end: number): string;
+  utf8Write(this: Uint8Array, text: string, at: number, room: number): number;
+  latin1Write(this: Uint8Array, text: string, at: number, room: number): number;
 }
 
 /** What `toString` and `write` call. */
-const { utf8Slice, utf8Write, latin1Write } = Buffer.prototype as Coders;
+const { utf8Slice, latin1Slice, utf8Write, latin1Write } = Buffer.prototype as Coders;
 
 type BufferView = new (memory: ArrayBufferLike, start: number, length: number) => Buffer;
 
@@ -30,12 +31,17 @@ export function readUtf8(bytes: Uint8Array, start: number, end: number): string 
   return utf8Slice.call(bytes, start, end);
 }
 
+/** One character per byte. */
+export function readBinary(bytes: Uint8Array, start: number, end: number): string {
+  return latin1Slice.call(bytes, start, end);
+}
+
 /** Answers the number of bytes; there is room for three per character. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
-  return utf8Write.call(bytes, text, at);
+  return utf8Write.call(bytes, text, at, bytes.length - at);
 }
 
 /** One byte per character, for which there is room. */
 export function writeBinary(bytes: Uint8Array, at: number, text: string): number {
-  return latin1Write.call(bytes, text, at);
+  return latin1Write.call(bytes, text, at, bytes.length - at);
 }

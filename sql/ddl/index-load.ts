@@ -8,7 +8,7 @@
  * more by itself (`index-fill.ts`).
  */
 
-import { type Key, type KvPair, nextKey, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KvPair, nextKey, readBinary, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Batch,
   columnExpressions,
@@ -102,8 +102,7 @@ class IndexedRows implements Operator {
       this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
       const { bytes, places, count } = packed;
       const start = this.#codec.recordPrefix.length;
-      for (let at = 0; at < 4 * count; at += 4)
-        handles.push(bytes.toString('latin1', places[at]! + start, places[at + 1]));
+      for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
       packed.release?.();
     } else {
       for (const { key, value } of await this.#scanner.next(PAGE_ROWS)) {

@@ -5,7 +5,15 @@
  * rows than the plan above will take.
  */
 
-import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  readBinary,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import {
   type Batch,
   type CompiledConjunction,
@@ -98,10 +106,9 @@ export function compileScan(
 }
 
 function keysOf({ bytes, places, count }: PackedRows): Key[] {
-  return Array.from(
-    { length: count },
-    (_, row) => bytes.toString('latin1', places[4 * row], places[4 * row + 1]) as Key,
-  );
+  const keys: Key[] = [];
+  for (let at = 0; at < 4 * count; at += 4) keys.push(readBinary(bytes, places[at]!, places[at + 1]!) as Key);
+  return keys;
 }
 
 class ScanOperator implements Operator {

@@ -6,7 +6,7 @@
  * Keys are put in order as they come, a run at a time; whoever wants them all in order merges the runs.
  */
 
-import { type Key, type KeyRange, MIN_KEY, type TemporaryFiles } from '../../base/index.ts';
+import { type Key, type KeyRange, MIN_KEY, readBinary, type TemporaryFiles, writeBinary } from '../../base/index.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import { ByteArena } from './byte-arena.ts';
 import type { BufferedWrite } from './membuffer.ts';
@@ -207,7 +207,7 @@ export class PackedWrites {
   keyOf(entry: number): Key {
     const { block, at } = this.#at(entry);
     const place = this.#keys.bytesAt(block.keyAt[at]!);
-    return place.bytes.toString('latin1', place.at, place.at + block.keyLength[at]!) as Key;
+    return readBinary(place.bytes, place.at, place.at + block.keyLength[at]!) as Key;
   }
 
   writeOf(entry: number): BufferedWrite {
@@ -263,7 +263,7 @@ export class PackedWrites {
     const known = older === 0 ? undefined : this.#at(older);
     if (known === undefined) {
       const place = this.#keys.reserve(key.length);
-      place.bytes.write(key, place.at, 'latin1');
+      writeBinary(place.bytes, place.at, key);
       block.keyAt[at] = place.address;
     } else {
       block.keyAt[at] = known.block.keyAt[known.at]!;

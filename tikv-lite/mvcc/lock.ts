@@ -8,7 +8,7 @@
  * they must outlive a change of leader.
  */
 
-import { assert, defined, type Key, NO_TS, type Ts } from '../../base/index.ts';
+import { assert, defined, type Key, NO_TS, type Ts, writeBinary } from '../../base/index.ts';
 import { strangersSpace } from '../kv/record-space.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 
@@ -217,7 +217,7 @@ function encodedSize(lock: Lock): number {
 
 function writeKey(bytes: Buffer, at: number, key: Key): number {
   writeUint32(bytes, at, key.length);
-  bytes.write(key, at + 4, 'latin1');
+  writeBinary(bytes, at + 4, key);
   return at + 4 + key.length;
 }
 

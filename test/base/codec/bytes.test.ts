@@ -1,0 +1,22 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { partOf, readBinary, readUtf8, writeBinary, writeUtf8 } from '../../../base/index.ts';
+
+test("texts and views are those of Buffer's own methods, up to the last byte of a view", () => {
+  fc.assert(
+    fc.property(fc.string({ unit: 'binary' }), fc.nat(9), (text, at) => {
+      const utf8 = Buffer.from(text);
+      const whole = new Uint8Array(3 + at + utf8.length + 3).fill(7);
+      const view = partOf(whole, 3, whole.length - 3);
+      assert.ok(Buffer.isBuffer(view));
+      for (const write of [() => writeUtf8(view, at, text), () => writeBinary(view, at, utf8.toString('latin1'))]) {
+        view.fill(0);
+        assert.equal(write(), utf8.length);
+        assert.deepEqual([...whole], [7, 7, 7, ...Buffer.alloc(at), ...utf8, 7, 7, 7]);
+      }
+      assert.equal(readUtf8(view, at, view.length), utf8.toString());
+      assert.equal(readBinary(view, at, view.length), utf8.toString('latin1'));
+    }),
+  );
+});
