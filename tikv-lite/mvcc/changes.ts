@@ -52,6 +52,8 @@ export class Changes {
   readonly locks: LockChange[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
+  /** Of the versions and statuses among them. */
+  newestTs = NO_TS;
   readonly #space: RecordSpace | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #copies: WriteOperation[] | undefined;
@@ -81,6 +83,7 @@ export class Changes {
 
   /** Makes a version the newest one, or places it where its commit_ts belongs. `newest` is the key's `d` record. */
   putVersion(key: Key, newest: Uint8Array | undefined, version: CommittedVersion): void {
+    if (version.commitTs > this.newestTs) this.newestTs = version.commitTs;
     if (version.kind === 'delete' && (newest === undefined || !isPut(newest))) this.#markDeletion(key, version);
     if (newest === undefined) {
       this.#put(dataKey(key), this.#recordOf(version));
@@ -156,6 +159,7 @@ export class Changes {
   }
 
   #raiseStatus(key: Key, newest: Uint8Array | undefined, status: NewestStatus): void {
+    if (status.ts > this.newestTs) this.newestTs = status.ts;
     if (newest === undefined) {
       this.#put(dataKey(key), statusOnly(status));
       return;

@@ -90,7 +90,11 @@ export class LeaderLocks {
     const { keys, startTs } = request;
     const locked = this.#writes.command(
       keys,
-      (reader) => pessimisticLockAll(reader, this.#maxTs, request, this.#handovers > 0),
+      (reader) =>
+        pessimisticLockAll(reader, this.#maxTs, request, {
+          isPersisted: this.#handovers > 0,
+          areUntouched: this.#writes.newest.areOlder(keys, startTs),
+        }),
       toDone,
     );
     return chain(locked, (done) => {

@@ -16,6 +16,7 @@ import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
+import { NewestWrites } from './newest-writes.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
 
@@ -61,6 +62,7 @@ export interface WriteHooks {
 }
 
 export class LeaderWrites {
+  readonly newest = new NewestWrites();
   readonly #parts: LeaderWritesParts;
   /** Proposals whose outcome is open. */
   #inFlight = 0;
@@ -208,6 +210,7 @@ export class LeaderWrites {
       return undefined;
     }
     this.#inFlight++;
+    this.newest.note(ticket.keys, changes.newestTs);
     return this.#proposeAll(changes, ticket, onApplied).then(
       () => {
         this.#settled();

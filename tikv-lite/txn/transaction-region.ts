@@ -17,6 +17,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  MAX_TS,
   NO_TS,
   type RegionId,
   type Timers,
@@ -340,11 +341,13 @@ export class TransactionRegion implements RegionService {
   }
 
   #sync(): void {
+    this.#writes.newest.inherit(MAX_TS);
     if (this.#isClosed) return;
     const sync = ++this.#syncs;
     const synced = (ts: Ts): void => {
       if (sync !== this.#syncs) return;
       this.#concurrency.maxTs.advance(ts);
+      this.#writes.newest.inherit(ts);
       this.#isSynced = true;
       this.#announceServing();
     };

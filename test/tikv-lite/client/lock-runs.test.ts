@@ -125,6 +125,18 @@ test('a key that changed since is locked, and the statement told to be redone', 
   assert.equal((await lock(txn, 0, ROWS)).locked.length, ROWS);
 });
 
+test('so is one that changed under another leader', async () => {
+  const { stores, client, begin, lock } = await open(48);
+  await stores.moveLeader(row(12), 1);
+  const txn = await begin();
+  const forUpdateTs = await stores.now(client.storage);
+  await stores.write(client.storage, { [row(12)]: 'later' });
+  await stores.moveLeader(row(12), 2);
+  // From here on the client knows the way, and asks for the whole run.
+  await stores.read(client.storage, row(12));
+  await assert.rejects(lock(txn, 10, 30, { forUpdateTs }), { kind: 'write-conflict', key: row(12) });
+});
+
 test('own writes and keys that are locked already are no obstacle', async () => {
   const { client, begin, lock } = await open(47);
   const txn = await begin();

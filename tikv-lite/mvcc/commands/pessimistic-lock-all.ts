@@ -26,12 +26,18 @@ export type PessimisticLockAllResult =
   /** Of the first key that could not be locked. */
   | { readonly kind: 'failed'; readonly error: KeyError };
 
-/** `isPersisted`: the locks outlive the leader that takes them. */
+export interface LockAllOptions {
+  /** The locks outlive the leader that takes them. */
+  readonly isPersisted: boolean;
+  /** Nothing was committed or rolled back on the keys since the transaction began. */
+  readonly areUntouched: boolean;
+}
+
 export function pessimisticLockAll(
   reader: MvccReader,
   maxTs: MaxTs,
   { keys, ...request }: PessimisticLockAllRequest,
-  isPersisted: boolean,
+  { isPersisted, areUntouched }: LockAllOptions,
 ): PessimisticLockAllResult {
   const changes = new Changes();
   const one = { ...request, key: keys[0]! };
@@ -39,9 +45,10 @@ export function pessimisticLockAll(
   let shared: Lock | undefined;
   const [high, low] = [tsHigh(request.forUpdateTs), tsLow(request.forUpdateTs)];
   const mustBeFree = request.shouldNotExist === true;
+  const needsNoLook = areUntouched && !mustBeFree;
   for (const key of keys) {
     const isNew = reader.lock(key) === undefined;
-    if (isNew && shared !== undefined && isAsRead(reader.newest(key), high, low, mustBeFree)) {
+    if (isNew && shared !== undefined && (needsNoLook || isAsRead(reader.newest(key), high, low, mustBeFree))) {
       changes.putLock(key, shared);
       continue;
     }
