@@ -9,7 +9,9 @@
 // work that it waits for by default, and the server is at its full speed so much earlier. Stores and placement drivers have
 // few hot paths; there it would compile all that a split or an election runs through, on the cores that readers need.
 if (!['store', 'pd'].includes(process.argv[2] ?? '')) {
-  process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
+  // Later versions have a compiler in between, and complain of the flag.
+  if (process.versions.node.startsWith('20.'))
+    process.getBuiltinModule('node:v8').setFlagsFromString('--interrupt-budget=16384');
   // Most of them are short, and call the next: compiled in one piece they take a tenth less.
   process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size=800');
   process.getBuiltinModule('node:v8').setFlagsFromString('--max-inlined-bytecode-size-cumulative=2500');
