@@ -51,7 +51,10 @@ export interface LevelEngineOptions {
 }
 
 type Database = ClassicLevel<Buffer, Buffer>;
-/** `_put` is what `put` calls when it has copied its options and encoded nothing, which takes a third of its time. It does not count. */
+/**
+ * `_put` is what `put` ends in, after a third of its time has gone into options and encodings. It does not add to `length`, and a
+ * batch of length 0 is not written.
+ */
 type Batch = ReturnType<Database['batch']> & { _put(key: Buffer, value: Buffer): void };
 type Snapshot = ReturnType<Database['snapshot']>;
 

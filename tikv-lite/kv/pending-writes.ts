@@ -72,6 +72,7 @@ export class PendingWrites {
   }
 
   removeRange(range: KeyRange): void {
+    if (this.collect(range, 1, false).length === 0) return;
     const kept = [...this.entries()].filter(([key]) => !rangeContains(range, key));
     this.#values.clear();
     this.#rising = undefined;
