@@ -22,9 +22,9 @@ CREATE EVENT tidy ON SCHEDULE EVERY 1 DAY STARTS '2030-01-01 00:00:00' DISABLE C
 
 /** Each routine at work; the report is about the month before. */
 const CALLS = [
-  "SELECT customer_id, get_customer_balance(customer_id, '2005-09-01') AS b FROM customer WHERE customer_id < 12",
-  'SELECT inventory_id, inventory_in_stock(inventory_id) AS i FROM inventory WHERE inventory_id < 24',
-  'SELECT inventory_id, inventory_held_by_customer(inventory_id) AS h FROM inventory WHERE inventory_id < 24',
+  "SELECT customer_id, get_customer_balance(customer_id, '2005-09-01') AS b FROM customer WHERE customer_id < 12 ORDER BY 1",
+  'SELECT inventory_id, inventory_in_stock(inventory_id) AS i FROM inventory WHERE inventory_id < 24 ORDER BY 1',
+  'SELECT inventory_id, inventory_held_by_customer(inventory_id) AS h FROM inventory WHERE inventory_id < 24 ORDER BY 1',
   'CALL film_in_stock(1, 1, @n); SELECT @n',
   'CALL film_not_in_stock(2, 2, @n); SELECT @n',
   "SET timestamp = UNIX_TIMESTAMP('2005-09-05'); CALL rewards_report(7, 60, @n); SET timestamp = DEFAULT; SELECT @n",
