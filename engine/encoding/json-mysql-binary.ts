@@ -67,12 +67,17 @@ function measure(node: JsonNode, areLarge: boolean[]): number {
     count++;
     const code = isContainer(value) ? undefined : leafCode(value);
     if (code === INT32) int32s++;
-    else if (code !== LITERAL && code !== INT16) contents += measure(value, areLarge);
+    else if (!isInlined(code, false)) contents += measure(value, areLarge);
   }
   const small = headSize(keys, count, 2) + contents + 4 * int32s;
   if (small <= MAX_SMALL_SIZE) return small;
   areLarge[place] = true;
   return headSize(keys, count, 4) + contents;
+}
+
+/** Whether a value stands in its entry; a container, which has no code yet, never does. */
+function isInlined(code: number | undefined, isLarge: boolean): code is number {
+  return code === LITERAL || code === INT16 || (isLarge && code === INT32);
 }
 
 function headSize(keys: number, values: number, wordSize: number): number {
@@ -149,9 +154,9 @@ class DocumentWriter {
     }
     for (const value of node.values()) {
       const code = isContainer(value) ? undefined : leafCode(value);
-      const isInlined = code === LITERAL || code === INT16 || (isLarge && code === INT32);
-      this.#put(entry + 1, isInlined ? smallValueOf(value as Leaf) : this.#at - start, word);
-      this.bytes[entry] = isInlined ? code : this.#value(value);
+      const isInEntry = isInlined(code, isLarge);
+      this.#put(entry + 1, isInEntry ? smallValueOf(value as Leaf) : this.#at - start, word);
+      this.bytes[entry] = isInEntry ? code : this.#value(value);
       entry += 1 + word;
     }
     this.#put(this.#put(start, count, word), this.#at - start, word);
