@@ -1,7 +1,8 @@
 /**
- * The rows behind VALUES, as long as they hold nothing but literals, DEFAULT and a few functions of these: what dumps and bulk loads send by the megabyte. One pass finds
- * where they begin, and that they are well formed; each becomes a tree when it is asked for. So neither time nor memory is spent on
- * all of them at once. Whatever is not known here, a comment too, ends them, and the grammar reads on from that row.
+ * The rows behind VALUES, as long as they hold nothing but literals, DEFAULT and a few functions of these: what dumps and bulk loads
+ * send by the megabyte. One pass finds where they begin, and that they are well formed; each becomes a tree when it is asked for.
+ * So neither time nor memory is spent on all of them at once. Whatever is not known here, a comment too, ends them, and the
+ * grammar reads on from that row.
  */
 
 import type { Expression, TemporalLiteral } from './ast.ts';
