@@ -75,7 +75,8 @@ export interface CallExpression {
 }
 
 /** Of an AND or an OR however it is nested; anything else is its only operand. */
-export function operandsOf(name: string, expression: Expression): readonly Expression[] {
-  const isOne = expression.kind === 'call' && expression.name === name;
-  return isOne ? expression.args.flatMap((arg) => operandsOf(name, arg)) : [expression];
+export function operandsOf(name: string, expression: Expression, into: Expression[] = []): Expression[] {
+  if (expression.kind !== 'call' || expression.name !== name) into.push(expression);
+  else for (const arg of expression.args) operandsOf(name, arg, into);
+  return into;
 }

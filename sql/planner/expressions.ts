@@ -1,6 +1,6 @@
 /** Walking, comparing and rewriting bound expressions. All functions are pure and share unchanged subtrees. */
 
-import type { CallExpression, ColumnExpression, Expression } from '../../engine/index.ts';
+import { type CallExpression, type ColumnExpression, type Expression, operandsOf } from '../../engine/index.ts';
 import type { PlanColumn } from './logical-plan.ts';
 
 export function columnOf(column: PlanColumn): ColumnExpression {
@@ -78,13 +78,8 @@ function sameCall(left: CallExpression, right: CallExpression): boolean {
 }
 
 /** The operands of nested ANDs, in order. */
-export function conjuncts(expression: Expression, into: Expression[] = []): Expression[] {
-  if (expression.kind === 'call' && expression.name === 'and') {
-    for (const arg of expression.args) conjuncts(arg, into);
-  } else {
-    into.push(expression);
-  }
-  return into;
+export function conjuncts(expression: Expression): Expression[] {
+  return operandsOf('and', expression);
 }
 
 /** Functions whose value is not a function of their arguments alone: never moved, merged or folded. */
