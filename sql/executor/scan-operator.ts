@@ -30,7 +30,7 @@ import {
   type RowBound,
   recordAppender,
 } from '../../engine/index.ts';
-import { PACKED_PAIRS, type Scanner } from '../../tikv-lite/index.ts';
+import type { Scanner } from '../../tikv-lite/index.ts';
 import { findsRecords, type PhysicalScan } from '../planner/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined.ts';
@@ -147,35 +147,40 @@ class ScanOperator implements Operator {
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
-      const packed = this.#isLarge ? scanner.nextPacked?.(this.#batchSize) : undefined;
-      if (packed !== undefined) return packed.then((rows) => this.#takePacked(rows, scanner));
-      const pairs = scanner.next(this.#batchSize);
-      if (isPromise(pairs)) return pairs.then((page) => this.#continue(page));
-      const batch = this.#take(pairs);
-      if (isPromise(batch)) return batch.then((ready) => (ready === undefined ? this.next() : ready));
+      const packed = this.#readsBytes ? scanner.nextPacked?.(this.#batchSize) : undefined;
+      const batch = isPromise(packed) ? packed.then((rows) => this.#read(rows, scanner)) : this.#read(packed, scanner);
+      if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
-      // Nobody above hears of rows that do not pass.
-      const pause = pairs.length < FIRST_BATCH ? undefined : this.#context.evaluation.yieldIfDue?.();
-      if (pause !== undefined) return pause.then(() => this.next());
     }
   }
 
-  /** Enough to be read as bytes, of which only the wanted columns become values. */
-  get #isLarge(): boolean {
-    const { plan, lookup } = this.#scan;
-    if (lookup || plan.reverse || this.#batchSize < PACKED_PAIRS) return false;
+  /** Enough are wanted to be read as bytes, of which only the wanted columns become values. */
+  get #readsBytes(): boolean {
+    const { plan, lookup, hasWholeKeys } = this.#scan;
+    if (lookup || plan.reverse || hasWholeKeys || this.#batchSize < FIRST_BATCH) return false;
     return plan.index === undefined || plan.lock === undefined;
   }
 
-  #takePacked(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | null> {
-    if (rows === undefined) return chain(scanner.next(this.#batchSize), (page) => this.#continue(page));
+  /** The next page, which came as `rows` or is asked for now; undefined when no row of it passes, or the range is at its end. */
+  #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
+    if (rows !== undefined) return this.#takePacked(rows);
+    const pairs = scanner.next(this.#batchSize);
+    return isPromise(pairs) ? pairs.then((page) => this.#take(page)) : this.#take(pairs);
+  }
+
+  #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
     const { evaluation } = this.#context;
     countPacked(this.#context.statement, rows);
+    this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
     const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
     const keys = this.#isLocking ? keysOf(passing) : undefined;
     rows.release?.();
-    if (batch.length === 0) return chain(evaluation.yieldIfDue?.(), () => this.next());
-    return chain(this.#finish(batch, keys), (rest) => rest ?? this.next());
+    return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
+  }
+
+  /** Nobody above hears of rows that do not pass. */
+  #pause(): ValueOrPromise<undefined> {
+    return this.#context.evaluation.yieldIfDue?.()?.then(() => undefined);
   }
 
   /** The slow conditions, and the locks where `keys` are given; undefined when no row is left. */
@@ -208,10 +213,6 @@ class ScanOperator implements Operator {
       this.#wanted -= locked.length;
       return locked.length === 0 ? undefined : gather(batch, locked);
     });
-  }
-
-  #continue(pairs: readonly KvPair[]): ValueOrPromise<Batch | null> {
-    return chain(this.#take(pairs), (batch) => batch ?? this.next());
   }
 
   #currentScanner(): Scanner | undefined {
@@ -258,7 +259,7 @@ class ScanOperator implements Operator {
     let rows: readonly number[] | undefined;
     if (predicate !== undefined) {
       rows = predicate.select(batch, evaluation);
-      if (rows.length === 0) return undefined;
+      if (rows.length === 0) return pairs.length < FIRST_BATCH ? undefined : this.#pause();
       batch = gather(batch, rows);
     }
     if (!this.#isLocking) return this.#finish(batch, undefined);

@@ -113,8 +113,7 @@ export class QueryReads {
     const scanner = this.#scans.get(scan);
     if (scanner === undefined) return encodePairs([]);
     const packed = maxPairs < PACKED_PAIRS ? undefined : scanner.nextPacked?.(maxPairs);
-    if (packed === undefined) return this.#pairs(scan, scanner, maxPairs);
-    return packed.then((rows) => {
+    return chain(packed, (rows) => {
       if (rows === undefined) return this.#pairs(scan, scanner, maxPairs);
       countPacked(this.#statement, rows);
       return sent(rows);

@@ -204,26 +204,19 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** Undefined wherever `page` has to settle something first. */
-  packedPage(range: KeyRange, limit: number): Promise<PackedScanPage | undefined> | undefined {
+  packedPage(range: KeyRange, limit: number): ValueOrPromise<PackedScanPage | undefined> {
     this.#context.garbage.require(this.#at.ts);
     const region = this.#locateEdge(range, false);
     if (isPromise(region)) return undefined;
     const part = clip(range, region.range);
     try {
-      return region.scanPacked?.(part, this.#at, limit, this.#bypass)?.then(
-        (page) => {
-          if (page === undefined) return undefined;
-          const { rest } = restored({ pairs: [], rest: page.rest }, range, part, false);
-          return { rows: page.rows, rest };
-        },
-        (error: unknown) => {
-          if (isRetryable(error)) return undefined;
-          throw error;
-        },
-      );
+      const page = chain(region.scanPacked?.(part, this.#at, limit, this.#bypass), (found) => {
+        if (found === undefined) return undefined;
+        return { rows: found.rows, rest: restored({ pairs: [], rest: found.rest }, range, part, false).rest };
+      });
+      return isPromise(page) ? page.catch(noneIfRetryable) : page;
     } catch (error) {
-      if (isRetryable(error)) return undefined;
-      throw error;
+      return noneIfRetryable(error);
     }
   }
 
@@ -318,6 +311,10 @@ export class SnapshotReader implements Snapshot {
       this.#bypass.add(lock.startTs);
     } else if (resolution !== 'resolved') await backOff.wait('lock', 'a lock');
   }
+}
+
+function noneIfRetryable(error: unknown): undefined {
+  if (!isRetryable(error)) throw error;
 }
 
 interface FirstTry<T> {
@@ -420,15 +417,17 @@ class SnapshotScanner implements Scanner {
     return [];
   }
 
-  nextPacked(maxPairs: number): Promise<PackedRows | undefined> | undefined {
+  nextPacked(maxPairs: number): ValueOrPromise<PackedRows | undefined> {
     if (this.#rest === undefined || this.#reverse || this.#ahead !== undefined) return undefined;
-    return this.#snapshot.packedPage(this.#rest, maxPairs)?.then((page) => {
+    const asked = this.#snapshot.packedPage(this.#rest, maxPairs);
+    return chain(asked, (page) => {
       if (page === undefined) return undefined;
       this.#rest = page.rest;
       this.#wanted -= page.rows.count;
       if (page.rows.count > 0) return page.rows;
       page.rows.release?.();
-      return this.nextPacked(maxPairs);
+      // In memory `next` gets past many deleted keys as fast, and step by step.
+      return isPromise(asked) ? this.nextPacked(maxPairs) : undefined;
     });
   }
 

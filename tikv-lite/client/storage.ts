@@ -166,13 +166,13 @@ export interface Scanner {
   next(maxPairs: number): ValueOrPromise<readonly KvPair[]>;
   /**
    * The same for many pairs, as bytes in one buffer; never none. Undefined, or nothing at all, where `next` is to be asked: at
-   * the end, near locks, for what a cache knows.
+   * the end, near locks, for a handful, and for fewer than `PACKED_PAIRS` that no cache knows.
    */
-  nextPacked?(maxPairs: number): Promise<PackedRows | undefined> | undefined;
+  nextPacked?(maxPairs: number): ValueOrPromise<PackedRows | undefined>;
   close(): void;
 }
 
-/** Fewer pairs are as well asked for one by one. */
+/** Fewer pairs from disk are as well asked for one by one. */
 export const PACKED_PAIRS = 1024;
 
 export interface Snapshot extends Reader {

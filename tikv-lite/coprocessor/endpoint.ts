@@ -114,7 +114,8 @@ class RegionSource implements PairSource {
     if (range === undefined || this.#isDone() || this.#leadingKeys(2).length > 0) return undefined;
     const { at, bypass } = this.#request;
     const page = this.#region.scanPacked?.(range, at, Math.min(maxPairs, this.#rowsLeft), bypass);
-    return page?.then((late): ValueOrPromise<SourcePage> => {
+    if (page === undefined) return undefined;
+    return Promise.resolve(page).then((late): ValueOrPromise<SourcePage> => {
       if (late === undefined) return this.#nextPairs(maxPairs);
       const { rows, rest } = late;
       this.#moveOn(rest, Math.max(1, rows.count));

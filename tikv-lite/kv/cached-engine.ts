@@ -4,14 +4,12 @@
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
-import { packedPairs } from './files/packed-pairs.ts';
+import { RangeCache, UNKNOWN } from './cache/range-cache.ts';
 import type { PackedPage } from './files/read-page.ts';
 import { rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { NewKeys } from './new-keys.ts';
-import { type PastOfKeys, RangeCache, UNKNOWN } from './range-cache.ts';
-import { RecentRecords } from './recent-records.ts';
 import { Stretches } from './stretches.ts';
 
 export interface CachedEngineOptions {
@@ -20,8 +18,8 @@ export interface CachedEngineOptions {
   readonly quotaBytes: number;
   /** So many writes at once are a load, not somebody's working set. */
   readonly bulkWrites?: number;
-  /** Given where reads want to know what lay at a key before its last write. */
-  readonly past?: PastOfKeys;
+  /** The cached key of which a write elsewhere changes the `past`; `next` is the write after it. Without it no past is told. */
+  readonly rewrittenBy?: (operation: WriteOperation, next: WriteOperation | undefined) => Key | undefined;
 }
 
 /** A scan of the engine below that will fill the cache, and the keys written in its range meanwhile. */
@@ -35,19 +33,14 @@ interface Fill {
 const LARGEST_FILL_PAIRS = 512;
 /** Of one value: it would be copied, and push out thousands of rows. */
 const LARGEST_FILL_BYTES = 4 << 20;
-/** What a pair takes in the cache, roughly. */
-const PAIR_BYTES = 700;
+/** Fewer are made faster one by one. */
+const FEWEST_PACKED_PAIRS = 8;
 const MAX_DIRTY_KEYS = 256;
 /** So many writes at once enter the cache only while less of it than this share is taken: reads fill it as well, with what they need. */
 const BULK_WRITES = 128;
-const BULK_SHARE = 1 / 8;
+const BULK_SHARE = 1 / 4;
 /** Of the quota, beside it: what tells that a new key is free. */
 const NEW_KEYS_SHARE = 1 / 8;
-
-/** Entries of an index come in the order of the records. */
-function byKey(a: WriteOperation, b: WriteOperation): number {
-  return a.key < b.key ? -1 : a.key === b.key ? 0 : 1;
-}
 
 export class CachedEngine implements KvEngine {
   /** Of cached keys only. */
@@ -56,9 +49,8 @@ export class CachedEngine implements KvEngine {
   readonly #cache: RangeCache;
   readonly #range: KeyRange;
   readonly #bulkWrites: number;
-  readonly #past: PastOfKeys | undefined;
+  readonly #rewrittenBy: CachedEngineOptions['rewrittenBy'];
   readonly #fills = new Set<Fill>();
-  readonly #recent = new RecentRecords();
   #newKeys: NewKeys | undefined;
   #hits = 0;
   #misses = 0;
@@ -67,8 +59,8 @@ export class CachedEngine implements KvEngine {
     this.#inner = inner;
     this.#range = options.cachedRange;
     this.#bulkWrites = options.bulkWrites ?? BULK_WRITES;
-    this.#past = options.past;
-    this.#cache = new RangeCache(options.quotaBytes, options.past);
+    this.#rewrittenBy = options.rewrittenBy;
+    this.#cache = new RangeCache(options.quotaBytes);
   }
 
   /** From now on keys behind the greatest one of today are known to be free, as long as nobody has put them. */
@@ -108,16 +100,13 @@ export class CachedEngine implements KvEngine {
   peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
     if (!rangeContains(this.#range, key)) return this.#inner.get(key);
     // A single key is mostly in the cache, one of many mostly new.
-    let cached: ReturnType<RangeCache['held']> = isOneOfMany ? UNKNOWN : this.#cache.held(key);
-    if (cached === UNKNOWN) {
-      if (this.#newKeys?.isAbsent(key) === true) return undefined;
-      // That there is nothing costs the engine less than finding the gap among many others.
-      cached = isOneOfMany ? (this.#recent.get(key) ?? this.#cache.held(key)) : this.#cache.lookup(key);
-    }
+    if (isOneOfMany && this.#isNew(key)) return undefined;
+    const cached = this.#cache.lookup(key);
     if (cached !== UNKNOWN) {
       this.#hits++;
       return cached;
     }
+    if (!isOneOfMany && this.#isNew(key)) return undefined;
     this.#misses++;
     const value = this.#inner.get(key);
     if (value !== undefined && !isOneOfMany) this.#cache.fillPoint(key, value);
@@ -125,12 +114,12 @@ export class CachedEngine implements KvEngine {
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
-    if (range.end !== undefined && range.end <= range.start) return [];
+    if (limit <= 0 || (range.end !== undefined && range.end <= range.start)) return [];
     if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
-    const cached = this.#cache.scan(range, limit, reverse);
-    if (cached !== undefined) {
+    const cached = this.#cache.nothingGathered();
+    if (reverse ? this.#cache.gatherReverse(range, cached, limit) : this.#cache.gather('', range, cached, limit)) {
       this.#hits++;
-      return cached;
+      return cached.toPairs();
     }
     this.#misses++;
     const answer = this.#inner.scan(range, limit, reverse);
@@ -155,56 +144,52 @@ export class CachedEngine implements KvEngine {
 
   scanKnown(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
-    const page: KvPair[] = [];
-    for (const { start, end } of ranges) {
-      if (end === undefined) return undefined;
-      if (!this.#cache.collect((prefix + start) as Key, (prefix + end) as Key, page, limit)) return undefined;
+    const known = this.#cache.nothingGathered();
+    for (const range of ranges) {
+      if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
     }
     this.#hits += ranges.length;
-    return page;
+    return known.toPairs();
   }
 
   getKnown(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
     const pairs: KvPair[] = [];
     for (const key of keys) {
-      const pair = this.#cache.pairOf((prefix + key) as Key);
-      if (pair === UNKNOWN) return undefined;
-      if (pair !== undefined) pairs.push(pair);
+      const value = this.#cache.lookup(key, prefix);
+      if (value === UNKNOWN) return undefined;
+      if (value !== undefined) pairs.push({ key: (prefix + key) as Key, value });
     }
     this.#hits += keys.length;
     return pairs;
   }
 
-  /** What the cache knows comes fast from there; what it does not is not worth remembering. */
-  scanPacked(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined {
-    if (this.#inner.scanPacked === undefined || (range.end !== undefined && range.end <= range.start)) return undefined;
-    const cached = this.#cache.scan(range, limit, false);
-    if (cached === undefined) return this.#inner.scanPacked(range, limit);
+  /** What the cache knows comes at once. Of the rest `scan` fills it with small pages; large ones are not worth remembering. */
+  scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
+    if (range.end !== undefined && range.end <= range.start) return undefined;
+    const isLarge = limit > LARGEST_FILL_PAIRS;
+    const cached = this.#cache.nothingGathered();
+    if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge))
+      return isLarge ? this.#inner.scanPacked?.(range, limit) : undefined;
+    if (cached.count < FEWEST_PACKED_PAIRS || cached.hasLong) return undefined;
     this.#hits++;
-    const last = cached[limit - 1];
-    return Promise.resolve({ pairs: packedPairs(cached), next: last === undefined ? undefined : nextKey(last.key) });
+    return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
+  }
+
+  past(key: Key): Iterable<Uint8Array | null> {
+    return this.#rewrittenBy === undefined ? [] : this.#cache.past(key);
   }
 
   snapshot(): KvSnapshot {
     return this.#inner.snapshot();
   }
 
-  #hasRoomFor(pairs: number): boolean {
-    return this.#cache.sizeBytes + pairs * PAIR_BYTES <= this.#cache.quotaBytes * BULK_SHARE;
-  }
-
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     const { state } = this.#inner;
     if (state === 'open' || (options.keep === true && state !== 'closed')) {
       const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
-      for (const { kind, key } of cached) if (kind === 'put') this.#newKeys?.note(key);
-      if (cached.length >= this.#bulkWrites && !this.#hasRoomFor(cached.length))
-        this.#cache.applyMany(cached.sort(byKey));
-      else for (const operation of cached) this.#cache.apply(operation);
-      if (cached.length >= this.#bulkWrites) this.#recent.clear();
-      else for (const operation of cached) this.#recent.written(operation);
-      if (this.#past !== undefined && cached.length < operations.length) this.#forgetPast(operations, this.#past);
+      this.#take(cached);
+      if (cached.length < operations.length) this.#forgetPast(operations);
       if (this.#fills.size > 0) this.#markDirty(operations);
       this.stretches.written(cached);
     }
@@ -236,6 +221,10 @@ export class CachedEngine implements KvEngine {
     return this.#inner.close();
   }
 
+  #isNew(key: Key): boolean {
+    return this.#newKeys?.isAbsent(key) === true;
+  }
+
   /** All keys behind a prefix are cached, or none. */
   #isCachedFamily(prefix: string): boolean {
     return rangeContains(this.#range, prefix as Key);
@@ -249,12 +238,23 @@ export class CachedEngine implements KvEngine {
   #forget(range: KeyRange): void {
     for (const fill of this.#fills) fill.isCancelled = true;
     this.#cache.forget(range);
-    this.#recent.clear();
   }
 
-  #forgetPast(operations: readonly WriteOperation[], past: PastOfKeys): void {
+  #take(operations: readonly WriteOperation[]): void {
+    const cache = this.#cache;
+    const roomBytes = operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * BULK_SHARE;
+    for (const { kind, key } of operations) if (kind === 'put') this.#newKeys?.note(key);
+    for (let at = 0; at < operations.length; at++) {
+      const operation = operations[at]!;
+      if (operation.kind === 'delete') cache.delete(operation.key);
+      else if (cache.sizeBytes < roomBytes) cache.put(operation.key, operation.value);
+      else at += cache.putSparingly(operations, at) - 1;
+    }
+  }
+
+  #forgetPast(operations: readonly WriteOperation[]): void {
     for (let i = 0; i < operations.length; i++) {
-      const key = past.rewrittenBy(operations[i] as WriteOperation, operations[i + 1]);
+      const key = this.#rewrittenBy?.(operations[i] as WriteOperation, operations[i + 1]);
       if (key !== undefined) this.#cache.forgetPast(key);
     }
   }

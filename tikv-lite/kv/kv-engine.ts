@@ -48,10 +48,15 @@ export interface KvReader {
   /** The same for single keys: the pairs of those that exist, in the order of `keys`. */
   getKnown?(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined;
   /**
-   * Like `scan`, for large forward scans: pairs as bytes in one buffer, at most `limit`, fewer when they are long. Absent, or
+   * Like `scan`, for forward scans of many pairs: as bytes in one buffer, at most `limit`, fewer when they are long. Absent, or
    * undefined, where `scan` is as fast.
    */
-  scanPacked?(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined;
+  scanPacked?(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined>;
+  /**
+   * The key's value and those that lay there before, as far as memory tells, which may be nothing at all; null where there was none.
+   * To be read before the next write. Absent where there is no cache.
+   */
+  past?(key: Key): Iterable<Uint8Array | null>;
   /** For readers to note where they need not look again. Absent in snapshots, and on a disk without a cache. */
   readonly stretches?: Pick<Stretches, 'beyond' | 'survey'>;
 }

@@ -28,7 +28,6 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type CompactedRange, Deletions } from './deletions.ts';
-import { EnginePair } from './engine-pair.ts';
 import { LevelFiles } from './files/level-files.ts';
 import { type PackedPage, readPage } from './files/read-page.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
@@ -552,7 +551,7 @@ export class LevelEngine implements KvEngine {
       while (base.length < wanted) {
         const pairs = await iterator.nextv(Math.min(wanted - base.length, ITERATOR_PAGE_PAIRS));
         if (pairs.length === 0) break;
-        for (const [key, value] of pairs) base.push(new EnginePair(keyFromBytes(key), value));
+        for (const [key, value] of pairs) base.push({ key: keyFromBytes(key), value });
       }
       return mergePage(base, overlay, limit, reverse);
     } finally {

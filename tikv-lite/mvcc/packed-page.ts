@@ -1,6 +1,6 @@
-/** Pages of large scans, as bytes: `read.ts` for many rows at once. */
+/** Pages of scans, as bytes: `read.ts` for many rows at once. */
 
-import { chain, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import { PLACES } from '../kv/files/entries.ts';
 import type { PackedPairs } from '../kv/files/packed-pairs.ts';
 import type { PackedPage } from '../kv/files/read-page.ts';
@@ -9,8 +9,9 @@ import { beyondKnown, deletedInFront } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
+import { rememberedRecord } from './remembered-versions.ts';
 import { readUint32 } from './timestamp.ts';
-import { COMMIT_AT, isPutFlags, valueOffset } from './version.ts';
+import { COMMIT_AT, isPut, isPutFlags, valueBytesOf, valueOffset } from './version.ts';
 
 export interface PackedScanPage {
   /** Keys and values of users. */
@@ -24,13 +25,13 @@ export function readPackedPage(
   range: KeyRange,
   at: ReadTs,
   limit: number,
-): Promise<PackedScanPage | undefined> | undefined {
+): ValueOrPromise<PackedScanPage | undefined> {
   const unknown = beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false);
   const scanned = kv.scanPacked?.(unknown, limit);
   if (scanned === undefined) return undefined;
   const survey = kv.stretches?.survey(unknown, false);
-  scanned.catch(() => survey?.end());
-  return scanned.then((page) => {
+  if (isPromise(scanned)) scanned.catch(() => survey?.end());
+  return chain(scanned, (page) => {
     survey?.end(page && deletedInFront(page, at));
     return page && committedRows(kv, page, range, at);
   });
@@ -64,14 +65,25 @@ function committedRows(
   }
   pairs.count = kept / PLACES;
   if (newer === undefined) return { rows: pairs, rest };
-  const older: (Uint8Array | undefined)[] = new Array(newer.length);
-  const read = readOlderVersions(kv, newer, at, (i, value) => {
-    older[i] = value;
-  });
-  return chain(read, () => {
+  return chain(valuesAt(kv, newer, at), (older) => {
     replaceNewer(pairs, older);
     return { rows: pairs, rest };
   });
+}
+
+/** Of keys that ascend and were written since; undefined where one had no value at that time. */
+function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+  const forgotten: number[] = [];
+  const values = keys.map((key, i): Uint8Array | undefined => {
+    const record = rememberedRecord(kv, key, at.high, at.low);
+    if (record === undefined) forgotten.push(i);
+    return record && isPut(record) ? valueBytesOf(record) : undefined;
+  });
+  const unknown = forgotten.map((i) => keys[i]!);
+  const read = readOlderVersions(kv, unknown, at, (i, value) => {
+    values[forgotten[i]!] = value;
+  });
+  return chain(read, () => values);
 }
 
 /** Values that start at −n are the n-th of `older`, or were not there yet. */

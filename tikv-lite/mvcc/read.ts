@@ -6,7 +6,6 @@
  */
 
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import { EnginePair } from '../kv/engine-pair.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { beyondDeleted, beyondKnown, isDeleted } from './deleted-keys.ts';
 import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
@@ -14,7 +13,7 @@ import { type Lock, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
 import { rememberedRecord } from './remembered-versions.ts';
 import { tsHigh, tsLow } from './timestamp.ts';
-import { commitHighOf, commitLowOf, isCommittedAfter, isPut, valueBytesOf } from './version.ts';
+import { isCommittedAfter, isPut, valueBytesOf } from './version.ts';
 
 /** The timestamp of a read with its halves split off. */
 export interface ReadTs {
@@ -50,9 +49,8 @@ export function readNewest(kv: KvReader, key: Key): Uint8Array | undefined {
 }
 
 function readHistory(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
-  const newest = kv.getKnown?.(DATA_FAMILY, [key])?.[0];
-  const earlier = newest && pairAt(newest, at);
-  if (earlier !== undefined) return earlier?.value;
+  const earlier = rememberedRecord(kv, key, at.high, at.low);
+  if (earlier !== undefined) return earlier !== null && isPut(earlier) ? valueBytesOf(earlier) : undefined;
   return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => {
     const version = page[0]?.value;
     return version !== undefined && isPut(version) ? valueBytesOf(version) : undefined;
@@ -102,20 +100,20 @@ export function scanKnown(
   limit: number,
 ): readonly KvPair[] | undefined {
   const records = kv.scanKnown?.(DATA_FAMILY, ranges, limit);
-  return records && newestPairs(records, at);
+  return records && newestPairs(kv, records, at);
 }
 
 /** The same for single keys. */
 export function getKnown(kv: KvReader, keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
   const records = kv.getKnown?.(DATA_FAMILY, keys);
-  return records && newestPairs(records, at);
+  return records && newestPairs(kv, records, at);
 }
 
 /** Undefined where the newest version of one of them is too new, and nobody remembers the one before. */
-function newestPairs(records: readonly KvPair[], at: ReadTs): readonly KvPair[] | undefined {
+function newestPairs(kv: KvReader, records: readonly KvPair[], at: ReadTs): readonly KvPair[] | undefined {
   const pairs: KvPair[] = [];
   for (const record of records) {
-    const pair = pairAt(record, at);
+    const pair = pairAt(kv, record, at);
     if (pair === undefined) return undefined;
     if (pair !== null) pairs.push(pair);
   }
@@ -134,7 +132,7 @@ function pageOf(
   /** Places in `pairs` that wait for an older version. */
   let waiting: number[] | undefined;
   for (const record of records) {
-    const pair = pairAt(record, at);
+    const pair = pairAt(kv, record, at);
     if (pair !== undefined) {
       if (pair !== null) pairs.push(pair);
       continue;
@@ -153,43 +151,11 @@ function pageOf(
   return chain(read, () => ({ pairs: pairs.filter((pair) => pair.value !== ABSENT), rest }));
 }
 
-const HALF_RANGE = 2 ** 31;
-
-/** The newest version of a key as reads answer it. */
-class CommittedPair implements KvPair {
-  readonly key: Key;
-  readonly value: Uint8Array;
-  /** The halves of its commit_ts, the lower one as a small integer: the record itself is seldom in the processor's cache. */
-  readonly #high: number;
-  readonly #low: number;
-
-  constructor(record: KvPair) {
-    this.key = record.key.slice(1) as Key;
-    this.value = valueBytesOf(record.value);
-    this.#high = commitHighOf(record.value);
-    this.#low = commitLowOf(record.value) - HALF_RANGE;
-  }
-
-  isAfter({ high, low }: ReadTs): boolean {
-    return this.#high > high || (this.#high === high && this.#low > low - HALF_RANGE);
-  }
-}
-
-/** Undefined when the newest version is none, or a deletion. Made once for records that stay in the cache. */
-function committedPair(record: KvPair): CommittedPair | undefined {
-  if (record instanceof EnginePair && record.view !== undefined) return record.view as CommittedPair;
-  if (!isPut(record.value)) return undefined;
-  const pair = new CommittedPair(record);
-  if (record instanceof EnginePair) record.view = pair;
-  return pair;
-}
-
 /** The pair as of `at`, given the newest record: null when there was none, undefined when only the engine knows. */
-function pairAt(newest: KvPair, at: ReadTs): CommittedPair | null | undefined {
-  const committed = committedPair(newest);
-  if (committed !== undefined && !committed.isAfter(at)) return committed;
-  const record = rememberedRecord(newest, at.high, at.low);
-  return record && (committedPair(record) ?? null);
+function pairAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvPair | null | undefined {
+  const key = newest.key.slice(1) as Key;
+  const record = isCommittedAfter(newest.value, high, low) ? rememberedRecord(kv, key, high, low) : newest.value;
+  return record && (isPut(record) ? { key, value: valueBytesOf(record) } : null);
 }
 
 /** Told by its identity. */

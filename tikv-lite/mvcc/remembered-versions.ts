@@ -3,26 +3,30 @@
  * transaction runs, and need not enter the engine for them.
  */
 
-import type { KvPair } from '../../base/index.ts';
-import { EnginePair } from '../kv/engine-pair.ts';
-import type { WriteOperation } from '../kv/kv-engine.ts';
-import type { PastOfKeys } from '../kv/range-cache.ts';
+import type { Key } from '../../base/index.ts';
+import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import { dataKey, HISTORY_FAMILY, LOCK_FAMILY, versionedUserKey } from './keys.ts';
 import { commitHighOf, commitLowOf, isCommittedAfter } from './version.ts';
 
 const HISTORY = HISTORY_FAMILY.charCodeAt(0);
 const LOCK = LOCK_FAMILY.charCodeAt(0);
 
-/**
- * The record that was the newest one at that time, given the newest of today: null where the key had none, undefined where
- * the cache does not remember.
- */
-export function rememberedRecord(newest: KvPair, high: number, low: number): KvPair | null | undefined {
-  let record: KvPair | null | undefined = newest;
-  while (record && isCommittedAfter(record.value, high, low)) {
-    record = record instanceof EnginePair ? record.previous : undefined;
+/** Versions that a read goes back in memory; of a key that changes all the time the engine finds the right one faster. */
+const MAX_STEPS = 64;
+
+/** The record that was the newest one of a user's key at that time: null where it had none, undefined where the cache does not remember. */
+export function rememberedRecord(kv: KvReader, key: Key, high: number, low: number): Uint8Array | null | undefined {
+  let newer: Uint8Array | undefined;
+  let steps = 0;
+  for (const record of kv.past?.(dataKey(key)) ?? []) {
+    if (record === null) return null;
+    // A log that is replayed writes earlier records over later ones.
+    if (newer !== undefined && !isCommittedAfter(newer, commitHighOf(record), commitLowOf(record))) return undefined;
+    if (!isCommittedAfter(record, high, low)) return record;
+    if (++steps > MAX_STEPS) return undefined;
+    newer = record;
   }
-  return record;
+  return undefined;
 }
 
 /**
@@ -34,8 +38,7 @@ export function isBehindNewest(operation: WriteOperation, next: WriteOperation |
   return next?.kind === 'delete' && next.key.charCodeAt(0) === LOCK;
 }
 
-export const PAST_OF_RECORDS: PastOfKeys = {
-  follows: (written, before) => isCommittedAfter(written, commitHighOf(before), commitLowOf(before)),
-  rewrittenBy: (operation, next) =>
-    isBehindNewest(operation, next) ? dataKey(versionedUserKey(operation.key)) : undefined,
-};
+/** The `d` key whose remembered records are not all of its versions any more. */
+export function rewrittenBy(operation: WriteOperation, next: WriteOperation | undefined): Key | undefined {
+  return isBehindNewest(operation, next) ? dataKey(versionedUserKey(operation.key)) : undefined;
+}

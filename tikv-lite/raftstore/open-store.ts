@@ -19,7 +19,7 @@ import type { Region } from '../../pd/index.ts';
 import { CachedEngine } from '../kv/cached-engine.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { openLevelEngine } from '../kv/level-engine.ts';
-import { PAST_OF_RECORDS } from '../mvcc/remembered-versions.ts';
+import { rewrittenBy } from '../mvcc/remembered-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';
@@ -157,7 +157,7 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
   const { cacheBytes = DEFAULT_CACHE_BYTES } = options;
   const engine = await (options.openEngine?.() ?? openLevelBelow(env, options));
   if (cacheBytes === 0) return engine;
-  const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, past: PAST_OF_RECORDS });
+  const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
   // Behind many deleted keys the greatest takes a while to find; without it the engine is asked.
   cached.watchNewKeys().catch(() => {});

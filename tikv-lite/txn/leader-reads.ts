@@ -140,7 +140,7 @@ export class LeaderReads
     at: ReadTs,
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
-  ): Promise<PackedScanPage | undefined> | undefined {
+  ): ValueOrPromise<PackedScanPage | undefined> {
     this.#maxTs.advance(at.ts);
     checkRange(this.#kv, range);
     const reader = this.#read();
@@ -148,27 +148,29 @@ export class LeaderReads
     const page = this.#locks.hasWritten
       ? this.#packedUpToLock(range, at, limit, bypass)
       : readPackedPage(reader, range, at, limit);
-    if (page === undefined) return undefined;
-    return Promise.resolve(this.#stillHere(page)).then((found) => {
+    return chain(this.#stillHere(page), (found) => {
       if (found !== undefined) this.#kv.noteRead?.(range.start, found.rows.count, found.rows.size);
       return found;
     });
   }
 
-  async #packedUpToLock(
+  #packedUpToLock(
     range: KeyRange,
     at: ReadTs,
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
-  ): Promise<PackedScanPage | undefined> {
-    const stored = await this.#locks.stored.firstBlocking(() => this.#read(), range, at.ts, bypass, false);
-    const other = this.#locks.firstBlocking(range, at.ts, bypass, false);
-    const nearest = other === undefined || (stored && stored.key < other.key) ? stored : other;
-    if (nearest === undefined) return readPackedPage(this.#read(), range, at, limit);
-    const { key } = nearest;
-    const page = await readPackedPage(this.#read(), { start: range.start, end: key }, at, limit);
-    if (page === undefined || (page.rest === undefined && page.rows.count === 0)) return undefined;
-    return { rows: page.rows, rest: { start: page.rest?.start ?? key, end: range.end } };
+  ): ValueOrPromise<PackedScanPage | undefined> {
+    const far = this.#locks.stored.firstBlocking(() => this.#read(), range, at.ts, bypass, false);
+    return chain(far, (stored) => {
+      const other = this.#locks.firstBlocking(range, at.ts, bypass, false);
+      const nearest = other === undefined || (stored && stored.key < other.key) ? stored : other;
+      if (nearest === undefined) return readPackedPage(this.#read(), range, at, limit);
+      const { key } = nearest;
+      return chain(readPackedPage(this.#read(), { start: range.start, end: key }, at, limit), (page) => {
+        if (page === undefined || (page.rest === undefined && page.rows.count === 0)) return undefined;
+        return { rows: page.rows, rest: { start: page.rest?.start ?? key, end: range.end } };
+      });
+    });
   }
 
   /**

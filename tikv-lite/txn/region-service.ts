@@ -93,7 +93,7 @@ export interface RegionService {
     at: ReadTs,
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
-  ): Promise<PackedScanPage | undefined> | undefined;
+  ): ValueOrPromise<PackedScanPage | undefined>;
 
   /** What the transaction flushed of `keys`, in key order, each key once; an empty value is a deletion. */
   bufferBatchGet(keys: readonly Key[], startTs: Ts): ValueOrPromise<readonly KvPair[]>;

@@ -76,11 +76,11 @@ const anyStep = fc.oneof(
 test('answers like a sorted map, whatever is cached, evicted and under way', async () => {
   const property = fc.asyncProperty(
     fc.array(anyStep, { maxLength: 60 }),
-    fc.integer({ min: 0, max: 20 }),
+    fc.integer({ min: 0, max: 3 }),
     fc.integer({ min: 1, max: 5 }),
-    async (steps, nodes, bulkWrites) => {
+    async (steps, pages, bulkWrites) => {
       const inner = new SlowScans();
-      const options = { cachedRange: everything, quotaBytes: nodes * 560, bulkWrites };
+      const options = { cachedRange: everything, quotaBytes: pages * 8192, bulkWrites };
       const engine: KvEngine = new CachedEngine(inner, options);
       const model = new Map<Key, string>();
       const checks: Promise<void>[] = [];
@@ -133,36 +133,28 @@ test('answers like a sorted map, whatever is cached, evicted and under way', asy
   await fc.assert(property, { numRuns: 1500 });
 });
 
+function numbered(prefix: string, number: number): Key {
+  return keyOf(`${prefix}${String(number).padStart(6, '0')}`);
+}
+
 function load(inner: KvEngine, prefix: string, count: number): Promise<void> {
   const operations: WriteOperation[] = [];
-  for (let i = 0; i < count; i++) operations.push(put(keyOf(`${prefix}${String(i).padStart(6, '0')}`), 'value'));
+  for (let i = 0; i < count; i++) operations.push(put(numbered(prefix, i), 'value'));
   return inner.write(operations, { sync: false });
 }
 
-test('many writes all over a range let go of what nobody read there, and of nothing else', async () => {
-  const engine = new CachedEngine(new MemoryEngine(), {
-    cachedRange: everything,
-    quotaBytes: 8 << 20,
-    bulkWrites: 100,
-  });
-  const some = (prefix: string, from: number, step: number): Promise<void> => {
-    const operations = Array.from({ length: 200 }, (_, i) =>
-      put(keyOf(`${prefix}${String(from + i * step).padStart(6, '0')}`), 'value'),
-    );
-    return engine.write(operations, { sync: false });
-  };
+test('many writes all over a range enter where somebody reads, and nowhere else', async () => {
+  const engine = new CachedEngine(new MemoryEngine(), { cachedRange: everything, quotaBytes: 4 << 20 });
   await engine.scan(everything, 10, false);
-  for (let i = 0; i < 7; i++) await some('busy', i, 10);
-  const before = engine.cacheStatistics.sizeBytes;
+  await load(engine, 'busy', 30_000);
   const read: KeyRange = { start: keyOf('busy000100'), end: keyOf('busy000200') };
-  await engine.scan(read, 100, false);
-  await engine.scan(read, 100, false);
-  for (let i = 7; i < 10; i++) await some('busy', i, 10);
-  assert.ok(engine.cacheStatistics.sizeBytes < before / 4, 'most of it is gone');
-  const { hits } = engine.cacheStatistics;
-  const page = await engine.scan(read, 200, false);
-  assert.equal(page.length, 100);
-  assert.equal(engine.cacheStatistics.hits, hits + 1);
+  await engine.scan(read, 200, false);
+  const before = engine.cacheStatistics;
+  const between = Array.from({ length: 10_000 }, (_, i) => put(keyOf(`${numbered('busy', 2 * i)}+`), 'value'));
+  await engine.write(between, { sync: false });
+  assert.ok(engine.cacheStatistics.sizeBytes <= before.sizeBytes + 2 * 8192);
+  assert.equal((await engine.scan(read, 200, false)).length, 150);
+  assert.equal(engine.cacheStatistics.misses, before.misses);
 });
 
 test('a range read once is answered without the engine, in both directions, written or not', async () => {
@@ -201,7 +193,7 @@ test('a range read once is answered without the engine, in both directions, writ
 test('a large scan does not displace the hot set', async () => {
   const inner = new MemoryEngine();
   await load(inner, 'hot', 100);
-  await load(inner, 'cold', 5000);
+  await load(inner, 'cold', 50_000);
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 200 * 700 });
   const hot: KeyRange = { start: keyOf('hot'), end: keyOf('hou') };
   for (let i = 0; i < 3; i++) await engine.scan(hot, 1000, false);
@@ -218,7 +210,7 @@ test('a large scan does not displace the hot set', async () => {
 
 test('a load displaces nothing, and what comes behind its last key stays known', async () => {
   const inner = new SlowScans();
-  const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 20_000 });
+  const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 100_000 });
   void engine.scan(everything, 1000, false);
   await inner.answer();
   await engine.write([put(keyOf('a'), 'hot')], { sync: false });

@@ -32,7 +32,7 @@ import { decodeLock, encodeLock } from '../../../tikv-lite/mvcc/lock.ts';
 import { MaxTs } from '../../../tikv-lite/mvcc/max-ts.ts';
 import { readPage, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { MvccReader } from '../../../tikv-lite/mvcc/reader.ts';
-import { PAST_OF_RECORDS } from '../../../tikv-lite/mvcc/remembered-versions.ts';
+import { rewrittenBy } from '../../../tikv-lite/mvcc/remembered-versions.ts';
 
 /** Timestamps of the tests count whole milliseconds, so that TTLs mean something. */
 export function ts(milliseconds: number): Ts {
@@ -48,7 +48,7 @@ export class KeySpace {
   readonly cached = new CachedEngine(this.engine, {
     cachedRange: { start: keyOf('d'), end: keyOf('e') },
     quotaBytes: 1 << 20,
-    past: PAST_OF_RECORDS,
+    rewrittenBy,
   });
   readonly locks = new Map<Key, Lock>();
   readonly maxTs = new MaxTs();

@@ -13,7 +13,7 @@ class Reads {
   older = 0;
   readonly #reader: KvReader = {
     get: (key) => this.space.cached.get(key),
-    getKnown: (prefix, keys) => this.space.cached.getKnown(prefix, keys),
+    past: (key) => this.space.cached.past(key),
     scan: (range, limit, reverse) => {
       if (range.start.startsWith('h')) this.older++;
       return this.space.cached.scan(range, limit, reverse);

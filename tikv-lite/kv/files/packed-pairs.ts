@@ -4,7 +4,6 @@
  */
 
 import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
-import { EnginePair } from '../engine-pair.ts';
 import { type Entries, PLACES } from './entries.ts';
 import type { Segment } from './segment.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
@@ -42,7 +41,11 @@ export class PackedPairs {
   #held: Segment[] = [];
   count = 0;
   /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
-  places = new Int32Array(PLACES * FIRST_PAIRS);
+  places: Int32Array;
+
+  constructor(expectedPairs = FIRST_PAIRS) {
+    this.places = new Int32Array(PLACES * expectedPairs);
+  }
 
   /** What the page takes, roughly what its pairs do. */
   get size(): number {
@@ -78,6 +81,13 @@ export class PackedPairs {
     return at;
   }
 
+  /** Copies bytes to its own, and answers where. */
+  append(bytes: Buffer, start: number, end: number): number {
+    const at = this.reserve(end - start);
+    copyBytes(bytes, start, end, this.bytes, at);
+    return at;
+  }
+
   add(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
     this.#makeRoom(1);
     const { places } = this;
@@ -107,9 +117,7 @@ export class PackedPairs {
       for (let entry = from; entry < to; entry++) this.#copy(bytes, places, entry, entry + 1);
       return;
     }
-    const at = this.reserve(end - start);
-    copyBytes(bytes, start, end, this.bytes, at);
-    this.#addPlaces(places, from, to, at - start);
+    this.#addPlaces(places, from, to, this.append(bytes, start, end) - start);
   }
 
   #addPlaces(others: Int32Array, from: number, to: number, shift: number): void {
@@ -144,8 +152,7 @@ export class PackedPairs {
     for (let pair = 0; pair < count; pair += step) {
       const start = places[PLACES * pair]!;
       const end = places[PLACES * (pair + step) - 1]!;
-      const at = this.reserve(end - start);
-      copyBytes(bytes, start, end, this.bytes, at);
+      const at = this.append(bytes, start, end);
       for (let i = PLACES * pair; i < PLACES * (pair + step); i++) if (places[i]! >= 0) places[i]! += at - start;
     }
   }
@@ -170,7 +177,7 @@ export class PackedPairs {
     const { bytes, places } = this;
     for (let at = 0; at < PLACES * this.count; at += PLACES) {
       const key = this.text(places[at]!, places[at + 1]!);
-      pairs.push(new EnginePair(key, bytes.subarray(places[at + 2]!, places[at + 3]!)));
+      pairs.push({ key, value: bytes.subarray(places[at + 2]!, places[at + 3]!) });
     }
     return pairs;
   }

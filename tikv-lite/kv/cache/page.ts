@@ -1,0 +1,342 @@
+/**
+ * Entries in key order in 8 KB of memory that the collector never looks into. In words of four bytes:
+ *
+ *   page:    records… free …slots prefix(12)
+ *   slot:    head(1) flags and place of the record(1)
+ *   record:  lengths of key and value(1) tag(2) key value, each up to a whole word
+ *
+ * All keys of a page begin with its prefix, and a head is the four bytes behind it: a search reads slots, which lie together, and
+ * mostly one record (Graefe and Larson, "B-tree indexes and CPU caches"). Flags and tags mean what the owner of the page makes of them.
+ */
+
+import { type Key, readBinary } from '../../../base/index.ts';
+import type { PackedPairs } from '../files/packed-pairs.ts';
+import type { Probe } from './probe.ts';
+import { copyOut, copyWords, wordsFor } from './words.ts';
+
+export const PAGE_WORDS = 2048;
+export const PAGE_BYTES = 4 * PAGE_WORDS;
+/** With the longest key, two such entries fit into a page. */
+export const LONGEST_VALUE_BYTES = 3000;
+
+const PREFIX_WORDS = 12;
+const SLOT_WORDS = 2;
+const HEADER_WORDS = 3;
+/** For records and slots; the prefix stands behind it. */
+const ROOM_WORDS = PAGE_WORDS - PREFIX_WORDS;
+/** Less is not worth moving all records for. */
+const TIDIED_WORDS = PAGE_WORDS / 16;
+const LOW_HALF = 0xffff;
+const SIGN = 1 << 31;
+const TAG_UNIT = 2 ** 30;
+
+const scratch = new Int32Array(ROOM_WORDS);
+
+/** What an entry takes of a page. */
+export function entryWords(keyLength: number, valueLength: number): number {
+  return SLOT_WORDS + HEADER_WORDS + wordsFor(keyLength) + wordsFor(valueLength);
+}
+
+export class Page {
+  readonly number: number;
+  count = 0;
+  /** Keys from here on are sought in it, up to where the next page begins. */
+  low = '' as Key;
+  previous: Page | undefined = undefined;
+  next: Page | undefined = undefined;
+  /** The slot of the entry that came last. */
+  newest = -1;
+  /** Two views of memory that it shares with other pages, and its first word there. */
+  readonly #bytes: Buffer;
+  readonly #words: Int32Array;
+  readonly #base: number;
+  #prefixLength = 0;
+  /** Where the records end. */
+  #top = 0;
+  #usedWords = 0;
+
+  constructor(number: number, bytes: Buffer, words: Int32Array, base: number) {
+    this.number = number;
+    this.#bytes = bytes;
+    this.#words = words;
+    this.#base = base;
+  }
+
+  /** The share of its room that entries take. */
+  get fill(): number {
+    return this.#usedWords / ROOM_WORDS;
+  }
+
+  /** The slot of the key, or the complement (`~`) of the one where it belongs. */
+  search(probe: Probe): number {
+    const words = this.#words;
+    const prefixLength = this.#prefixLength;
+    const shared = this.#sharedWith(probe);
+    if (shared < prefixLength) {
+      const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixAt + shared]!;
+      return isBelow ? ~0 : ~this.count;
+    }
+    const head = headOf(probe.bytes, prefixLength);
+    let low = 0;
+    let high = this.count;
+    while (low < high) {
+      const middle = (low + high) >> 1;
+      const other = words[this.#slotAt(middle)]!;
+      const order = other < head ? -1 : other > head ? 1 : this.#compare(middle, probe);
+      if (order === 0) return middle;
+      if (order < 0) low = middle + 1;
+      else high = middle;
+    }
+    return ~low;
+  }
+
+  /** How many of its keys are less. */
+  countBelow(probe: Probe): number {
+    const found = this.search(probe);
+    return found < 0 ? ~found : found;
+  }
+
+  flags(slot: number): number {
+    return this.#words[this.#slotAt(slot) + 1]! >> 16;
+  }
+
+  /** Fifteen bits. */
+  setFlags(slot: number, flags: number): void {
+    const at = this.#slotAt(slot) + 1;
+    this.#words[at] = (flags << 16) | (this.#words[at]! & LOW_HALF);
+  }
+
+  tag(slot: number): number {
+    const record = this.#recordAt(slot);
+    return this.#words[record + 1]! * TAG_UNIT + this.#words[record + 2]!;
+  }
+
+  /** A whole number from 0 on. */
+  setTag(slot: number, tag: number): void {
+    const record = this.#recordAt(slot);
+    const high = Math.floor(tag / TAG_UNIT);
+    this.#words[record + 1] = high;
+    this.#words[record + 2] = tag - high * TAG_UNIT;
+  }
+
+  keyLength(slot: number): number {
+    return this.#words[this.#recordAt(slot)]! & LOW_HALF;
+  }
+
+  valueLength(slot: number): number {
+    return this.#words[this.#recordAt(slot)]! >> 16;
+  }
+
+  key(slot: number): Key {
+    const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+    return readBinary(this.#bytes, start, start + this.keyLength(slot)) as Key;
+  }
+
+  /** A copy. */
+  value(slot: number): Buffer {
+    return copyOut(this.#words, this.#valueAt(slot), this.valueLength(slot));
+  }
+
+  copyValue(slot: number, target: Int32Array, to: number): void {
+    copyWords(this.#words, this.#valueAt(slot), target, to, wordsFor(this.valueLength(slot)));
+  }
+
+  /** Adds the pairs `from` … `to` − 1. Records that lie one behind the other are copied together. */
+  pack(from: number, to: number, packed: PackedPairs): void {
+    const farthest = (2 * this.#usedWords) / this.count;
+    for (let first = from, last = from; first < to; first = ++last) {
+      for (; last + 1 < to; last++) {
+        const step = this.#recordAt(last + 1) - this.#recordAt(last);
+        if (step < 0 || step > farthest) break;
+      }
+      const start = this.#recordAt(first);
+      const length = 4 * (this.#recordAt(last) + this.#recordWords(this.#recordAt(last)) - start);
+      const at = packed.append(this.#bytes, 4 * start, 4 * start + length);
+      for (let slot = first; slot <= last; slot++) {
+        const keyStart = at + 4 * (this.#recordAt(slot) + HEADER_WORDS - start);
+        const keyLength = this.keyLength(slot);
+        const valueStart = keyStart + 4 * wordsFor(keyLength);
+        packed.add(keyStart, keyStart + keyLength, valueStart, valueStart + this.valueLength(slot));
+      }
+    }
+  }
+
+  /** Whether an entry of so many words may be inserted now. */
+  makeRoom(words: number): boolean {
+    if (ROOM_WORDS - this.#top - SLOT_WORDS * this.count >= words) return true;
+    if (ROOM_WORDS - this.#usedWords < words + TIDIED_WORDS && this.count > 1) return false;
+    this.#tidy();
+    return true;
+  }
+
+  /** There is room. Its flags and its tag are 0. */
+  insert(slot: number, probe: Probe, value: Uint8Array): void {
+    this.#fitPrefix(probe);
+    const words = this.#words;
+    const size = entryWords(probe.length, value.length);
+    this.#usedWords += size;
+    const record = this.#base + this.#top;
+    const keyWords = wordsFor(probe.length);
+    words[record] = (value.length << 16) | probe.length;
+    words[record + 1] = 0;
+    words[record + 2] = 0;
+    copyWords(probe.words, 0, words, record + HEADER_WORDS, keyWords);
+    this.#bytes.set(value, 4 * (record + HEADER_WORDS + keyWords));
+    const at = this.#slotAt(slot);
+    const end = this.#slotAt(this.count);
+    copyWords(words, end + SLOT_WORDS, words, end, at - end);
+    words[at] = headOf(probe.bytes, this.#prefixLength);
+    words[at + 1] = this.#top;
+    this.#top += size - SLOT_WORDS;
+    this.count++;
+    this.newest = slot;
+  }
+
+  /** False, and nothing is changed, where the value takes more words than the present one. */
+  overwrite(slot: number, value: Uint8Array): boolean {
+    const freed = wordsFor(this.valueLength(slot)) - wordsFor(value.length);
+    if (freed < 0) return false;
+    this.#bytes.set(value, 4 * this.#valueAt(slot));
+    this.#words[this.#recordAt(slot)] = (value.length << 16) | this.keyLength(slot);
+    this.#usedWords -= freed;
+    return true;
+  }
+
+  /** The entries `from` … `to` − 1. */
+  remove(from: number, to: number): void {
+    if (to - from === this.count) {
+      this.#usedWords = 0;
+      this.#top = 0;
+    } else {
+      for (let slot = to - 1; slot >= from; slot--) {
+        const record = this.#recordAt(slot);
+        const size = this.#recordWords(record);
+        this.#usedWords -= SLOT_WORDS + size;
+        if (record + size === this.#base + this.#top) this.#top -= size;
+      }
+      this.#words.copyWithin(
+        this.#slotAt(this.count - 1 - (to - from)),
+        this.#slotAt(this.count - 1),
+        this.#slotAt(to - 1),
+      );
+    }
+    this.count -= to - from;
+    this.newest = -1;
+  }
+
+  /** The entries from a slot on go to the end of a page that has room for them, and only lesser keys. */
+  moveTo(other: Page, from: number): void {
+    other.#tidy();
+    for (let slot = from; slot < this.count; slot++) {
+      const record = this.#recordAt(slot);
+      const size = this.#recordWords(record);
+      other.#usedWords += SLOT_WORDS + size;
+      copyWords(this.#words, record, other.#words, other.#base + other.#top, size);
+      other.#words[other.#slotAt(other.count++) + 1] = (this.flags(slot) << 16) | other.#top;
+      other.#top += size;
+    }
+    this.remove(from, this.count);
+    this.#findPrefix();
+    other.#findPrefix();
+  }
+
+  get #prefixAt(): number {
+    return this.#base + ROOM_WORDS;
+  }
+
+  #slotAt(slot: number): number {
+    return this.#base + ROOM_WORDS - SLOT_WORDS * (slot + 1);
+  }
+
+  #recordAt(slot: number): number {
+    return this.#base + (this.#words[this.#slotAt(slot) + 1]! & LOW_HALF);
+  }
+
+  #valueAt(slot: number): number {
+    const record = this.#recordAt(slot);
+    return record + HEADER_WORDS + wordsFor(this.#words[record]! & LOW_HALF);
+  }
+
+  #recordWords(record: number): number {
+    const lengths = this.#words[record]!;
+    return HEADER_WORDS + wordsFor(lengths & LOW_HALF) + wordsFor(lengths >> 16);
+  }
+
+  /** How many bytes of the prefix the key begins with. */
+  #sharedWith(probe: Probe): number {
+    const length = Math.min(this.#prefixLength, probe.length);
+    const prefix = this.#prefixAt;
+    let word = 0;
+    while (word < length >> 2 && this.#words[prefix + word] === probe.words[word]) word++;
+    let shared = 4 * word;
+    while (shared < length && this.#bytes[4 * prefix + shared] === probe.bytes[shared]) shared++;
+    return shared;
+  }
+
+  /** The entry's key against one that has the prefix, too. */
+  #compare(slot: number, probe: Probe): number {
+    const record = this.#recordAt(slot);
+    const length = this.#words[record]! & LOW_HALF;
+    const start = 4 * (record + HEADER_WORDS);
+    const shorter = Math.min(length, probe.length);
+    for (let i = this.#prefixLength; i < shorter; i++) {
+      const difference = this.#bytes[start + i]! - probe.bytes[i]!;
+      if (difference !== 0) return difference;
+    }
+    return length - probe.length;
+  }
+
+  #fitPrefix(probe: Probe): void {
+    if (this.count === 0) {
+      this.#prefixLength = Math.min(probe.length, 4 * PREFIX_WORDS);
+      copyWords(probe.words, 0, this.#words, this.#prefixAt, PREFIX_WORDS);
+      return;
+    }
+    const shared = this.#sharedWith(probe);
+    if (shared < this.#prefixLength) this.#setHeads(shared);
+  }
+
+  /** What the first and the last key share. */
+  #findPrefix(): void {
+    if (this.count === 0) return;
+    const bytes = this.#bytes;
+    const first = this.#recordAt(0) + HEADER_WORDS;
+    const last = this.#recordAt(this.count - 1) + HEADER_WORDS;
+    const length = Math.min(this.keyLength(0), this.keyLength(this.count - 1), 4 * PREFIX_WORDS);
+    let shared = 0;
+    while (shared < length && bytes[4 * first + shared] === bytes[4 * last + shared]) shared++;
+    copyWords(this.#words, first, this.#words, this.#prefixAt, wordsFor(shared));
+    this.#setHeads(shared);
+  }
+
+  #setHeads(prefixLength: number): void {
+    this.#prefixLength = prefixLength;
+    for (let slot = 0; slot < this.count; slot++) {
+      const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+      const length = this.keyLength(slot);
+      let head = 0;
+      for (let i = prefixLength; i < prefixLength + 4; i++)
+        head = (head << 8) | (i < length ? this.#bytes[start + i]! : 0);
+      this.#words[this.#slotAt(slot)] = head ^ SIGN;
+    }
+  }
+
+  /** Closes the holes between the records, and puts them in key order. */
+  #tidy(): void {
+    let top = 0;
+    for (let slot = 0; slot < this.count; slot++) {
+      const record = this.#recordAt(slot);
+      const size = this.#recordWords(record);
+      copyWords(this.#words, record, scratch, top, size);
+      this.#words[this.#slotAt(slot) + 1] = (this.flags(slot) << 16) | top;
+      top += size;
+    }
+    copyWords(scratch, 0, this.#words, this.#base, top);
+    this.#top = top;
+  }
+}
+
+/** As a signed number of the same order. */
+function headOf(bytes: Uint8Array, at: number): number {
+  return ((bytes[at]! << 24) | (bytes[at + 1]! << 16) | (bytes[at + 2]! << 8) | bytes[at + 3]!) ^ SIGN;
+}
