@@ -34,7 +34,8 @@ export interface Limits {
 export class Machine {
   readonly #program: op.Program;
   readonly #registers: Int32Array;
-  #limits: Limits = { ticks: 0, stackBytes: 0 };
+  #mostBranches = 0;
+  #mostFrames = 0;
   #stack = new Int32Array(64 * FRAME);
   #height = 0;
   #branches = 0;
@@ -46,8 +47,9 @@ export class Machine {
   }
 
   /** A new budget, for all matches in one text. */
-  begin(limits: Limits): void {
-    this.#limits = limits;
+  begin({ ticks, stackBytes }: Limits): void {
+    this.#mostBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
+    this.#mostFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
     this.#branches = 0;
     this.#steps = 0;
     if (this.#stack.length > KEPT_FRAMES * FRAME) this.#stack = new Int32Array(KEPT_FRAMES * FRAME);
@@ -115,7 +117,7 @@ export class Machine {
           pc += 3;
           break;
         case op.POSITION:
-          ok = isAt(op.POSITIONS[a], text, at, { isUnix: b === 1, searchStart });
+          ok = isAt(op.POSITIONS[a], text, at, b === 1, searchStart);
           pc += 3;
           break;
         case op.REFERENCE:
@@ -235,8 +237,7 @@ export class Machine {
   /* ---------------------------------------------------------------- the stack */
 
   #push(tag: number, a: number, b: number, c: number): void {
-    const { stackBytes } = this.#limits;
-    if (stackBytes > 0 && this.#height * FRAME_BYTES > stackBytes) throw sqlErrors.regexpStackOverflow();
+    if (this.#height > this.#mostFrames) throw sqlErrors.regexpStackOverflow();
     const at = this.#height * FRAME;
     if (at + FRAME > this.#stack.length) {
       const larger = new Int32Array(2 * this.#stack.length);
@@ -253,8 +254,7 @@ export class Machine {
 
   /** `tag`: where to go on (with the position behind it), GIVE_BACK or TAKE_MORE. */
   #branch(tag: number, a: number, b: number, c: number): void {
-    const { ticks } = this.#limits;
-    if (++this.#branches > ticks * BRANCHES_PER_TICK && ticks > 0) throw sqlErrors.regexpTimeOut();
+    if (++this.#branches > this.#mostBranches) throw sqlErrors.regexpTimeOut();
     this.#push(tag, a, b, c);
   }
 
@@ -396,19 +396,16 @@ function matchReference(text: string, at: number, registers: Int32Array, group: 
   return text.startsWith(wanted, at) ? at + wanted.length : -1;
 }
 
-interface Place {
-  readonly isUnix: boolean;
-  readonly searchStart: number;
-}
-
 function isAt(
   position: (typeof op.POSITIONS)[number] | undefined,
   text: string,
   at: number,
-  { isUnix, searchStart }: Place,
+  isUnix: boolean,
+  searchStart: number,
 ): boolean {
   const lineEnds = isUnix ? 'unix' : 'all';
-  const isInsidePair = !isUnix && text.charCodeAt(at - 1) === 13 && text.charCodeAt(at) === 10;
+  const isInsidePair =
+    !isUnix && at > 0 && at < text.length && text.charCodeAt(at - 1) === 13 && text.charCodeAt(at) === 10;
   switch (position) {
     case 'text start':
       return at === 0;
