@@ -7,7 +7,7 @@ export type * from './ast-utility.ts';
 export { digestText, KEYWORD_FUNCTIONS } from './digest.ts';
 export { firstStatement, type TypedStatement } from './first-statement.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
-export { isLiteralKind } from './literals.ts';
+export { isLeafKind, isLiteralKind } from './literals.ts';
 export { markerOffsets } from './marker-offsets.ts';
 export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';
 export { type ParseOptions, parse, parseExpression, StatementText } from './parse.ts';

@@ -16,3 +16,8 @@ const KINDS: ReadonlySet<unknown> = new Set<Literal['kind']>([
 export function isLiteralKind(kind: unknown): boolean {
   return KINDS.has(kind);
 }
+
+/** Of an expression that holds no other. */
+export function isLeafKind(kind: unknown): boolean {
+  return kind === 'parameter' || kind === 'column' || KINDS.has(kind);
+}

@@ -15,6 +15,7 @@ import {
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
 import { compileKeyedOr } from './keyed-or.ts';
+import { compileLongIn } from './long-in.ts';
 import { findFunction } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
 
@@ -58,8 +59,10 @@ function compileNode(expression: Expression): CompiledNode {
     case 'parameter':
       return parameterNode(expression.type, expression.index);
     case 'call': {
-      const keyed = expression.name === 'or' ? compileKeyedOr(expression, compileNode) : undefined;
-      if (keyed !== undefined) return keyed;
+      const compileLong =
+        expression.name === 'or' ? compileKeyedOr : expression.name === 'in' ? compileLongIn : undefined;
+      const long = compileLong?.(expression, compileNode);
+      if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
       return definition.compile(expression, expression.args.map(compileNode));
     }

@@ -4,76 +4,103 @@
  */
 
 import type { Datum } from '../types/datum.ts';
-import { type CompiledNode, liftRows, NO_ROW } from './compiled-node.ts';
-import type { EvaluationContext } from './evaluation-context.ts';
+import { type CompiledNode, liftRows } from './compiled-node.ts';
 import { type CallExpression, type Expression, operandsOf } from './expression.ts';
+import { type Compile, compileFixed, isSameForAllRows } from './fixed-values.ts';
 import { compositeKey, groupKeyOf } from './group-key.ts';
 import { onceInExecution } from './once-in-execution.ts';
-import { findFunction } from './registry.ts';
 import { truthOf } from './truth.ts';
 
 /** Fewer are compared as fast one after the other. */
 const MANY_SIDES = 32;
-const KEYED_CLASSES: ReadonlySet<string> = new Set(['int', 'decimal', 'string', 'bytes', 'datetime']);
+const KEYED_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
 
-/** `column = value`, by the position of the column. */
-type Equalities = ReadonlyMap<number, readonly [column: Expression, value: Expression]>;
+/** `column = value`; `subject` is the same for the same column. */
+interface Equality {
+  readonly subject: number;
+  readonly column: Expression;
+  readonly value: Expression;
+}
+
+/** Numbers of sides. One with a NULL among its values has no key, and may be unknown for any row. */
+interface SidesByKey {
+  readonly byKey: ReadonlyMap<string, readonly number[]>;
+  readonly withNull: readonly number[];
+}
 
 /** Undefined for any other OR. */
-export function compileKeyedOr(
-  or: CallExpression,
-  compile: (expression: Expression) => CompiledNode,
-): CompiledNode | undefined {
+export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNode | undefined {
   const written = operandsOf('or', or);
   if (written.length < MANY_SIDES) return undefined;
-  const equalities = written.map(equalitiesOf);
-  const shared = [...equalities[0]!.keys()].filter((at) => equalities.every((side) => side.has(at)));
+  const { shared, isAll } = sharedEqualities(written);
   if (shared.length === 0) return undefined;
-  const sides = written.map(compile);
+  const columns = shared.map(({ column }) => compile(column));
+  // Sides that say nothing else are compiled when a row leads to them.
+  const sides: CompiledNode[] = isAll ? new Array(written.length) : written.map(compile);
   if (sides.some((side) => side.sequential)) return undefined;
-  const columns = shared.map((at) => compile(equalities[0]!.get(at)![0]));
   const keyers = columns.map(({ type }) => groupKeyOf(type));
   const keyOf = (values: readonly Datum[]): string | undefined =>
     values.includes(null) ? undefined : compositeKey(values.map((value, i) => keyers[i]!(value)));
-  const fixed = equalities.map((side) => shared.map((at) => side.get(at)![1]));
-  const valueIn = (context: EvaluationContext) => (value: Expression) => compile(value).row(NO_ROW, context);
-  const indexIn = onceInExecution(fixed.flat(), (context) =>
-    indexOf(
-      sides,
-      fixed.map((values) => keyOf(values.map(valueIn(context)))),
-    ),
-  );
-  return liftRows({ type: or.type, pure: true, quiet: true }, sides, (row, context) => {
+  const fixed = written.flatMap((side) => {
+    const own = equalitiesOf(side);
+    return shared.map(({ subject }) => about(subject, own)!.value);
+  });
+  const { quiet, valuesIn } = compileFixed(fixed, compile);
+  const sidesIn = onceInExecution(fixed, (context) => {
+    const values = valuesIn(context);
+    return byKeys(written.map((_, i) => keyOf(values.slice(i * shared.length, (i + 1) * shared.length))));
+  });
+  const traits = { type: or.type, pure: true, quiet };
+  return liftRows(traits, isAll ? columns : sides, (row, context) => {
     const key = keyOf(columns.map((column) => column.row(row, context)));
-    if (key === undefined) return anyOf(sides, row, context);
-    const { byKey, withNull } = indexIn(context);
-    return anyOf([...(byKey.get(key) ?? []), ...withNull], row, context);
+    let answer: Datum = 0;
+    for (const at of key === undefined ? written.keys() : candidates(sidesIn(context), key)) {
+      const side = (sides[at] ??= compile(written[at]!));
+      const truth = truthOf(side.type)(side.row(row, context));
+      if (truth === 1) return 1;
+      if (truth === null) answer = null;
+    }
+    return answer;
   });
 }
 
-/** A side with a NULL among its values has no key, and may be unknown for any row. */
-function indexOf(sides: readonly CompiledNode[], keys: readonly (string | undefined)[]) {
-  const byKey = new Map<string, CompiledNode[]>();
-  const withNull: CompiledNode[] = [];
+function byKeys(keys: readonly (string | undefined)[]): SidesByKey {
+  const byKey = new Map<string, number[]>();
+  const withNull: number[] = [];
   for (const [i, key] of keys.entries()) {
-    if (key !== undefined && !byKey.has(key)) byKey.set(key, []);
-    (key === undefined ? withNull : byKey.get(key)!).push(sides[i]!);
+    const others = key === undefined ? withNull : byKey.get(key);
+    if (others === undefined) byKey.set(key!, [i]);
+    else others.push(i);
   }
   return { byKey, withNull };
 }
 
-function anyOf(sides: readonly CompiledNode[], row: readonly Datum[], context: EvaluationContext): Datum {
-  let answer: Datum = 0;
-  for (const side of sides) {
-    const truth = truthOf(side.type)(side.row(row, context));
-    if (truth === 1) return 1;
-    if (truth === null) answer = null;
-  }
-  return answer;
+function candidates({ byKey, withNull }: SidesByKey, key: string): readonly number[] {
+  return [...(byKey.get(key) ?? []), ...withNull];
 }
 
-function equalitiesOf(side: Expression): Equalities {
-  const found = new Map<number, readonly [Expression, Expression]>();
+/** Those of the first side about whose columns each side has one; `isAll`: and no side has any other condition. */
+function sharedEqualities(sides: readonly Expression[]): {
+  readonly shared: readonly Equality[];
+  readonly isAll: boolean;
+} {
+  let shared = equalitiesOf(sides[0]!).filter((one, _, all) => about(one.subject, all) === one);
+  let mostConditions = 0;
+  for (const side of sides) {
+    const own = equalitiesOf(side);
+    shared = shared.filter(({ subject }) => about(subject, own) !== undefined);
+    if (shared.length === 0) break;
+    mostConditions = Math.max(mostConditions, operandsOf('and', side).length);
+  }
+  return { shared, isAll: mostConditions === shared.length };
+}
+
+function about(subject: number, equalities: readonly Equality[]): Equality | undefined {
+  return equalities.find((equality) => equality.subject === subject);
+}
+
+function equalitiesOf(side: Expression): readonly Equality[] {
+  const found: Equality[] = [];
   for (const part of operandsOf('and', side)) {
     if (part.kind !== 'call' || part.name !== '=') continue;
     const [column, value] = part.args as [Expression, Expression];
@@ -81,13 +108,17 @@ function equalitiesOf(side: Expression): Equalities {
     const isAlike =
       value.type.class === 'null' ||
       (value.type.class === kind && (kind !== 'string' || value.type.collation === collation));
-    if (column.kind === 'column' && KEYED_CLASSES.has(kind) && isAlike && isFixed(value))
-      found.set(column.index, [column, value]);
+    const subject = subjectOf(column);
+    if (subject !== undefined && KEYED_CLASSES.has(kind) && isAlike && isSameForAllRows(value))
+      found.push({ subject, column, value });
   }
   return found;
 }
 
-function isFixed(value: Expression): boolean {
-  if (value.kind !== 'call') return value.kind !== 'column';
-  return findFunction(value.name)?.pure === true && value.args.every(isFixed);
+/** The position of a column; its complement for an integer that is read as a double, which some drivers make of every number. */
+function subjectOf(compared: Expression): number | undefined {
+  if (compared.kind !== 'call') return compared.kind === 'column' ? compared.index : undefined;
+  const [column] = compared.args;
+  const isDouble = compared.name === 'cast' && compared.type.name === 'double';
+  return isDouble && column?.kind === 'column' && column.type.class === 'int' ? ~column.index : undefined;
 }

@@ -8,7 +8,8 @@ export function onceInExecution<T>(
   fixed: readonly Expression[],
   make: (context: EvaluationContext) => T,
 ): (context: EvaluationContext) => T {
-  const slots = fixed.flatMap(parametersOf);
+  const slots: number[] = [];
+  addChanging(fixed, slots);
   const all = new WeakMap<EvaluationContext, { readonly given: readonly unknown[]; readonly made: T }>();
   return (context) => {
     const { parameters } = context;
@@ -20,7 +21,10 @@ export function onceInExecution<T>(
   };
 }
 
-function parametersOf(expression: Expression): readonly number[] {
-  if (expression.kind === 'call') return expression.args.flatMap(parametersOf);
-  return expression.kind === 'parameter' ? [expression.index] : [];
+/** What the client has given for markers stays as it is. */
+function addChanging(expressions: readonly Expression[], slots: number[]): void {
+  for (const expression of expressions) {
+    if (expression.kind === 'call') addChanging(expression.args, slots);
+    else if (expression.kind === 'parameter' && expression.origin !== 'marker') slots.push(expression.index);
+  }
 }

@@ -5,8 +5,9 @@ import { findCharset } from '../charset/charset.ts';
 import type { Charset, Collation } from '../charset/collation.ts';
 import { binaryCollation, findCollation } from '../charset/collations.ts';
 import type { FieldType, TypeClass, TypeName } from '../types/field-type.ts';
+import { withNullable } from '../types/field-types.ts';
 
-export { binaryCollation };
+export { binaryCollation, withNullable };
 
 const binaryCharset = charsetOf(binaryCollation);
 
@@ -123,10 +124,6 @@ export function stringType(length: number, collation: Collation): FieldType {
 
 export function bytesType(length: number): FieldType {
   return stringType(length, binaryCollation);
-}
-
-export function withNullable(type: FieldType, nullable: boolean): FieldType {
-  return type.nullable === nullable ? type : { ...type, nullable };
 }
 
 /** Bytes that a value of the type needs as text. */

@@ -16,19 +16,24 @@ function charsetOf(collation: Collation): Charset {
 
 const binaryCharset = charsetOf(binaryCollation);
 
-const plain: Omit<FieldType, 'name' | 'class'> = {
-  unsigned: false,
-  zerofill: false,
-  nullable: true,
-  length: -1,
-  scale: 0,
-  charset: binaryCharset,
-  collation: binaryCollation,
-  elements: [],
-};
+const NO_ELEMENTS: readonly string[] = [];
 
-function make(name: TypeName, typeClass: TypeClass, parts: Partial<FieldType> = {}): FieldType {
-  return { ...plain, ...parts, name, class: typeClass };
+type Parts = Partial<Omit<FieldType, 'name' | 'class' | 'nullable' | 'geometry' | 'inDigits'>>;
+
+/** Without a spread, which takes twenty times as long: a statement may have a type made for each of many thousand values. */
+function make(name: TypeName, typeClass: TypeClass, parts: Parts, nullable = true): FieldType {
+  return {
+    name,
+    class: typeClass,
+    unsigned: parts.unsigned ?? false,
+    zerofill: parts.zerofill ?? false,
+    nullable,
+    length: parts.length ?? -1,
+    scale: parts.scale ?? 0,
+    charset: parts.charset ?? binaryCharset,
+    collation: parts.collation ?? binaryCollation,
+    elements: parts.elements ?? NO_ELEMENTS,
+  };
 }
 
 export interface NumberOptions {
@@ -175,12 +180,17 @@ function real(
   });
 }
 
+export function withNullable(type: FieldType, nullable: boolean): FieldType {
+  if (type.nullable === nullable) return type;
+  return 'geometry' in type || 'inDigits' in type ? { ...type, nullable } : make(type.name, type.class, type, nullable);
+}
+
 export function notNull(type: FieldType): FieldType {
-  return type.nullable ? { ...type, nullable: false } : type;
+  return withNullable(type, false);
 }
 
 export function asNullable(type: FieldType): FieldType {
-  return type.nullable ? type : { ...type, nullable: true };
+  return withNullable(type, true);
 }
 
 /** Characters as MySQL counts them: code points. */

@@ -43,6 +43,6 @@ function addCalls(part: unknown, names: Set<string>): void {
   else if (node.kind === 'call') {
     names.add(String(node.name));
     addCalls(node.args, names);
-  } else if (node.kind !== 'constant')
+  } else if (node.kind !== 'constant' && node.kind !== 'parameter' && node.kind !== 'column')
     for (const [name, value] of Object.entries(part)) if (!WITHOUT_CALLS.has(name)) addCalls(value, names);
 }

@@ -14,6 +14,7 @@ import {
   isPure,
   MATCH,
   needsRestoredData,
+  operandsOf,
   resolveCast,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -163,17 +164,13 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
 const MAX_MERGED = 2;
 const MAX_SIDES = 16;
 
-function sidesOf(condition: Expression): readonly Expression[] {
-  return condition.kind === 'call' && condition.name === 'or' ? condition.args.flatMap(sidesOf) : [condition];
-}
-
 /** Index merge: one for each OR whose sides all have a key, and not the same one. */
 function mergedPaths(source: DataSource): readonly AccessPath[] {
   const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
   if (alternatives.length === 0) return [];
   const keys = [undefined, ...usableIndexes(source).filter(isOrderedIndex)];
   return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
-    const sides = sidesOf(condition);
+    const sides = operandsOf('or', condition);
     if (keys.length === 1 || sides.length > MAX_SIDES) return [];
     const others = source.conditions.filter((other) => !alternatives.includes(other));
     const merged: AccessPath[] = [];

@@ -28,7 +28,7 @@ import { bindWindowCall } from './bind-window.ts';
 import type { AggregateCollector, Block, EnclosingClause, PendingApply, WindowCollector } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { rowItems } from './compare-rows.ts';
-import { columnOf, columnUids, coveredBy } from './expressions.ts';
+import { columnUids, coveredBy } from './expressions.ts';
 import { describeOperands, temporalOperands } from './marker-types.ts';
 import { quoteIdentifier } from './quoting.ts';
 import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
@@ -315,7 +315,13 @@ export class ExpressionBinder implements EnclosingClause {
 
   #columnOf(found: ScopeColumn): Expression {
     this.context.needsColumn(found);
-    const column = { ...columnOf(found), source: sourceOf(found) };
+    const column: Expression = {
+      kind: 'column',
+      index: found.uid,
+      type: found.type,
+      name: found.name,
+      source: sourceOf(found),
+    };
     return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
   }
 
@@ -380,9 +386,18 @@ export class ExpressionBinder implements EnclosingClause {
   }
 }
 
-function sourceOf({ relation, name }: ScopeColumn): string {
-  return [relation.database, relation.alias, name]
-    .filter((part) => part !== '')
-    .map(quoteIdentifier)
-    .join('.');
+const sources = new WeakMap<ScopeColumn, string>();
+
+/** A long condition names the same columns again and again. */
+function sourceOf(column: ScopeColumn): string {
+  let source = sources.get(column);
+  if (source === undefined) {
+    const parts = [column.relation.database, column.relation.alias, column.name];
+    source = parts
+      .filter((part) => part !== '')
+      .map(quoteIdentifier)
+      .join('.');
+    sources.set(column, source);
+  }
+  return source;
 }

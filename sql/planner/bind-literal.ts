@@ -4,6 +4,7 @@
  */
 
 import {
+  asNullable,
   type Charset,
   type Collation,
   type ConstantExpression,
@@ -37,7 +38,7 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
     context.usedSlots.add(node.index);
     const given = context.environment.parameterTypes[node.index];
     const type = given === undefined ? unknownParameterType(context) : markerType(given, context);
-    return { kind: 'parameter', index: node.index, type: { ...type, nullable: true }, origin: 'marker' };
+    return { kind: 'parameter', index: node.index, type: asNullable(type), origin: 'marker' };
   }
   if ('slot' in node && node.slot >= 0) {
     if (!fixed && !negative && isParameterisable(node)) {
@@ -78,7 +79,7 @@ function unknownParameterType(context: BindContext): FieldType {
 function literalType(node: ast.Literal, context: BindContext): FieldType {
   switch (node.kind) {
     case 'integer':
-      return BigInt(node.value) > MAX_SIGNED ? fieldTypes.bigint({ unsigned: true }) : fieldTypes.bigint();
+      return fieldTypes.bigint({ unsigned: typeof node.value !== 'number' && node.value > MAX_SIGNED });
     case 'float':
       return fieldTypes.double();
     default:

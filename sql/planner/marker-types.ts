@@ -4,7 +4,7 @@
  * keep the types they are bound with.
  */
 
-import { type Expression, type FieldType, fieldTypes, resolveCast } from '../../engine/index.ts';
+import { asNullable, type Expression, type FieldType, fieldTypes, resolveCast } from '../../engine/index.ts';
 import type { BindContext } from './bind-context.ts';
 
 const COMPARISONS: ReadonlySet<string> = new Set(
@@ -17,7 +17,7 @@ const DOUBLE: FieldType = { ...fieldTypes.double(), length: 23 };
 
 /** Every integer, whatever its size. */
 function integer(unsigned: boolean): FieldType {
-  return { ...fieldTypes.bigint({ unsigned }), length: SIGNED_DIGITS };
+  return fieldTypes.bigint({ unsigned, length: SIGNED_DIGITS });
 }
 
 /** The widest type of the class: a parameter may be any value that fits there. */
@@ -52,7 +52,7 @@ function isMarker(expression: Expression): boolean {
 
 function describe(context: BindContext, expression: Expression, type: FieldType | undefined): void {
   if (expression.kind !== 'parameter' || !isMarker(expression) || type === undefined) return;
-  context.environment.describeMarker?.(expression.index, { ...type, nullable: true });
+  context.environment.describeMarker?.(expression.index, asNullable(type));
 }
 
 /** The arguments of a call. */
@@ -95,7 +95,8 @@ export function temporalOperands(name: string, args: readonly Expression[]): rea
 
 /** Hands `value` on, which a column of `type` is to take. */
 export function valueFor(context: BindContext, type: FieldType | undefined, value: Expression): Expression {
-  if (value.kind === 'parameter') describe(context, value, type && widest(type));
+  if (value.kind === 'parameter' && context.environment.describeMarker !== undefined)
+    describe(context, value, type && widest(type));
   return value;
 }
 

@@ -2,7 +2,7 @@
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { isLiteralKind } from '../../parser/index.ts';
+import { isLeafKind } from '../../parser/index.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 import { mergeableSelect, tablesIn } from './updatable-view.ts';
 
@@ -33,7 +33,7 @@ export function checkTargetNotRead(nodes: readonly unknown[], write: Write, envi
     }
     if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
     const kind = 'kind' in value ? value.kind : undefined;
-    if (kind === 'derived-table' || isLiteralKind(kind)) return;
+    if (kind === 'derived-table' || isLeafKind(kind)) return;
     if (kind === 'table' && insideQuery) checkTable(value as ast.BaseTable, write, environment);
     for (const item of Object.values(value)) visit(item, insideQuery || kind === 'query');
   };

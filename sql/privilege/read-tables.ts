@@ -2,7 +2,7 @@
 
 import {
   type BaseTable,
-  isLiteralKind,
+  isLeafKind,
   type QueryExpression,
   type TableName,
   type TableQuery,
@@ -48,14 +48,14 @@ export function tablesNamed(node: unknown, database: string | null): readonly Na
       for (const item of value) visit(item, scope);
       return;
     }
-    if (!isNode(value) || isLiteralKind(value['kind'])) return;
+    if (!isNode(value) || isLeafKind(value['kind'])) return;
     if (value['kind'] === 'table' || value['kind'] === 'table-query') {
       add(value as unknown as BaseTable | TableQuery, scope);
       return;
     }
     const inner = 'with' in value ? visitWith(value as unknown as QueryExpression, scope, visit) : scope;
     if ('from' in value) visit(value['from'], inner);
-    for (const [name, child] of Object.entries(value)) if (name !== 'from' && name !== 'with') visit(child, inner);
+    for (const name in value) if (name !== 'from' && name !== 'with') visit(value[name], inner);
   };
   visit(node, NOTHING);
   return found;

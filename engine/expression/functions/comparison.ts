@@ -384,6 +384,16 @@ const between: FunctionDefinition = {
   },
 };
 
+/** Tells for most long lists, without casting anything, that the value meets each item in the same way. */
+function meetsAllAlike(value: Expression, items: readonly Expression[]): boolean {
+  const meet = (item: Expression): Meeting =>
+    isTemporal(value.type.class) || isTemporal(item.type.class)
+      ? commonMeeting([value, item], ' IN ')
+      : meetingOf(value, item, false);
+  const first = meet(items[0]!);
+  return items.every((item) => item.type.class === 'null' || meet(item) === first);
+}
+
 /** `first IN (others …)`. */
 const inList: FunctionDefinition = {
   name: 'in',
@@ -395,7 +405,7 @@ const inList: FunctionDefinition = {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);
     const areAlike = args.every(({ type }) => isTextual(type.class)) || args.some(({ type }) => type.class === 'json');
-    if (areAlike) return call('in', listComparable(args, ' IN ', options));
+    if (areAlike || meetsAllAlike(value, items)) return call('in', listComparable(args, ' IN ', options));
     const pairs = items.map((item) => listComparable([value, item], ' IN ', options));
     const classes = new Set(pairs.filter((_, i) => items[i]!.type.class !== 'null').map(([left]) => left!.type.class));
     if (classes.size > 1)

@@ -4,16 +4,15 @@ import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, kernel2, liftRows, NO_ROW } from '../compiled-node.ts';
 import type { CallExpression } from '../expression.ts';
-import { groupKeyOf } from '../group-key.ts';
+import { type GroupKey, groupKeyOf } from '../group-key.ts';
 import { onceInExecution } from '../once-in-execution.ts';
 
-/** For fewer a set is not worth making, nor for fewer rows at a time, unless the list is long. */
+/** For fewer a set is not worth making, nor for fewer rows at a time. */
 const FEW_ITEMS = 4;
 const FEW_ROWS = 8;
-const MANY_ITEMS = 64;
 
 /** What IN answers for a value. */
-type Membership = (value: Datum) => Datum;
+export type Membership = (value: Datum) => Datum;
 
 export function compileIn(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {
   const [value, ...items] = args as [CompiledNode, ...CompiledNode[]];
@@ -36,12 +35,10 @@ export function compileIn(node: CallExpression, args: readonly CompiledNode[]): 
       items.map((item) => item.row(NO_ROW, context)),
     ),
   );
-  const isLong = items.length >= MANY_ITEMS;
   return {
     ...compared,
-    row: isLong ? (row, context) => membershipIn(context)(value.row(row, context)) : compared.row,
     values: (batch, context) =>
-      isLong || batch.length >= FEW_ROWS
+      batch.length >= FEW_ROWS
         ? value.values(batch, context).map(membershipIn(context))
         : compared.values(batch, context),
   };
@@ -63,9 +60,10 @@ function oneByOne(node: CallExpression, args: readonly CompiledNode[]): Compiled
   });
 }
 
-function membership(node: CallExpression, list: readonly Datum[]): Membership {
+export function membership(node: CallExpression, list: readonly Datum[]): Membership {
   const key = groupKeyOf(node.args[0]!.type);
-  const members = new Set(list.filter((item) => item !== null).map(key));
+  const members = new Set<GroupKey>();
+  for (const item of list) if (item !== null) members.add(key(item));
   const otherwise = list.includes(null) ? null : 0;
   return (value) => (value === null ? null : members.has(key(value)) ? 1 : otherwise);
 }

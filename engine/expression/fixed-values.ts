@@ -1,0 +1,35 @@
+/** Operands that are the same for all rows, of which one condition may have many thousands. */
+
+import type { Datum } from '../types/datum.ts';
+import { type CompiledNode, NO_ROW } from './compiled-node.ts';
+import type { EvaluationContext } from './evaluation-context.ts';
+import type { Expression } from './expression.ts';
+import { findFunction } from './registry.ts';
+
+export type Compile = (expression: Expression) => CompiledNode;
+
+export function isSameForAllRows(value: Expression): boolean {
+  if (value.kind !== 'call') return value.kind !== 'column';
+  return findFunction(value.name)?.pure === true && value.args.every(isSameForAllRows);
+}
+
+export interface FixedValues {
+  /** None of them can warn or throw. */
+  readonly quiet: boolean;
+  readonly valuesIn: (context: EvaluationContext) => Datum[];
+}
+
+/** What computes nothing gets no closures: they would take longer to make than all else. */
+export function compileFixed(values: readonly Expression[], compile: Compile): FixedValues {
+  const compiled = values.map((value) => (value.kind === 'call' ? compile(value) : undefined));
+  return {
+    quiet: compiled.every((node) => node?.quiet !== false),
+    valuesIn: (context) =>
+      values.map((value, i) => {
+        if (value.kind === 'constant') return value.value;
+        return value.kind === 'parameter'
+          ? (context.parameters[value.index] as Datum)
+          : compiled[i]!.row(NO_ROW, context);
+      }),
+  };
+}
