@@ -4,11 +4,13 @@
  * Sources: the reference manual's chapter on language structure, checked against a server.
  */
 
+import { sqlErrors } from '../engine/index.ts';
 import { EXTENSION_WORDS, NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 import { endOfQuoted } from './literal-text.ts';
 import { PlainRows } from './plain-rows.ts';
 import { codeAt } from './source.ts';
 import { type ParserMode, VERSION_COMMENT_LIMIT } from './sql-mode.ts';
+import { tokenMemory } from './token-memory.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
 const WORD_CHAR = 1;
@@ -74,16 +76,22 @@ const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c)
 );
 
 /**
- * Reads the statement that begins at `from`. Never throws: what can't be read becomes an `invalid` token, and so does a `?`
- * where nothing will give it a value.
+ * Reads the statement that begins at `from`. What can't be read becomes an `invalid` token, and so does a `?` where nothing
+ * will give it a value. Throws 3170 where it would take more than `maxMemoryBytes`.
  */
-export function tokenize(source: string, from: number, mode: ParserMode, acceptsParameters = true): TokenList {
-  return new Lexer(newTokens(source), from, mode, acceptsParameters).run();
+export function tokenize(
+  source: string,
+  from: number,
+  mode: ParserMode,
+  acceptsParameters = true,
+  maxMemoryBytes?: number,
+): TokenList {
+  return new Lexer(newTokens(source, maxMemoryBytes), from, mode, acceptsParameters).run();
 }
 
 /** The same for a text that is run as it is; the plain rows of an INSERT become one token. */
-export function tokenizeToRun(source: string, from: number, mode: ParserMode): TokenList {
-  return new Lexer(newTokens(source), from, mode, false).run(true);
+export function tokenizeToRun(source: string, from: number, mode: ParserMode, maxMemoryBytes?: number): TokenList {
+  return new Lexer(newTokens(source, maxMemoryBytes), from, mode, false).run(true);
 }
 
 /** Goes on behind the semicolon that ends `tokens`, which becomes one of them: compound statements have several. */
@@ -95,7 +103,7 @@ export function tokenizeOn(tokens: TokenList, mode: ParserMode): void {
   new Lexer(tokens, tokens.nextStatement, mode, false).run();
 }
 
-function newTokens(source: string): TokenList {
+function newTokens(source: string, maxMemoryBytes = Number.POSITIVE_INFINITY): TokenList {
   return {
     source,
     types: [],
@@ -104,6 +112,8 @@ function newTokens(source: string): TokenList {
     symbols: [],
     removed: [],
     plainRows: undefined,
+    memoryBytes: 0,
+    maxMemoryBytes,
     statementEnd: source.length,
     nextStatement: source.length,
     isInComment: false,
@@ -172,6 +182,13 @@ class Lexer {
   /** Answers the token's end. */
   #push(type: number, start: number, end: number, symbol: string): number {
     const tokens = this.#tokens;
+    tokens.memoryBytes += tokenMemory(type, symbol);
+    if (tokens.memoryBytes > tokens.maxMemoryBytes)
+      throw sqlErrors.capacityExceeded(
+        tokens.maxMemoryBytes,
+        'parser_max_mem_size',
+        'Parser bailed out for this query.',
+      );
     tokens.types.push(type);
     tokens.starts.push(start);
     tokens.ends.push(end);

@@ -21,6 +21,8 @@ export interface ParseOptions {
   readonly acceptsParameters?: boolean | undefined;
   /** For such a text, too: many rows of literals in an INSERT become trees only when they are asked for. */
   readonly passesPlainRows?: boolean | undefined;
+  /** What its tree and its plan may take, by an estimate; 3170 beyond. */
+  readonly maxMemoryBytes?: number | undefined;
 }
 
 export type QueryParserFunction = (
@@ -36,6 +38,8 @@ export interface ParsedStatement {
   readonly end: number;
   /** Byte offset at which the next statement begins; the length of the text when there is none. */
   readonly next: number;
+  /** What its tree and its plan will take, roughly. */
+  readonly memoryBytes: number;
 }
 
 /**
@@ -43,11 +47,19 @@ export interface ParsedStatement {
  * for an empty statement, 1436 for too deep nesting.
  */
 export function parse(text: Uint8Array | string, options: ParseOptions = {}): Statement {
+  return parseMeasured(text, options).statement;
+}
+
+/** The same, for those who keep it. */
+export function parseMeasured(
+  text: Uint8Array | string,
+  options: ParseOptions,
+): { readonly statement: Statement; readonly memoryBytes: number } {
   const source = sourceOf(text);
-  const { statement, next } = parseSource(source, 0, options);
+  const { statement, next, memoryBytes } = parseSource(source, 0, options);
   if (statement === undefined) throw emptyQuery();
   expectNothing(source, next, options);
-  return statement;
+  return { statement, memoryBytes };
 }
 
 /** A text of many statements, made readable once for all of them. */
@@ -75,12 +87,12 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
   const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
   const tokens =
     options.passesPlainRows === true
-      ? tokenizeToRun(source, from, mode)
-      : tokenize(source, from, mode, options.acceptsParameters);
+      ? tokenizeToRun(source, from, mode, options.maxMemoryBytes)
+      : tokenize(source, from, mode, options.acceptsParameters, options.maxMemoryBytes);
   if (tokens.types[0] === TOKEN.end) return parseNothing(source, from, tokens.statementEnd);
   const statement = parseTokens(tokens, mode, options);
-  const { statementEnd: end, nextStatement: next } = tokens;
-  return { statement, end, next: isLeftOver(source, next) ? source.length : next };
+  const { statementEnd: end, nextStatement: next, memoryBytes } = tokens;
+  return { statement, end, next: isLeftOver(source, next) ? source.length : next, memoryBytes };
 }
 
 /** White space and comments; semicolons may be left over at the end of a text only. */
@@ -88,7 +100,7 @@ function parseNothing(source: string, from: number, end: number): ParsedStatemen
   if (!isLeftOver(source, end)) throw syntaxError(source, end);
   const hasComment = /\S/.test(source.slice(from, end));
   const statement: Statement | undefined = hasComment ? { kind: 'comment', start: from, end } : undefined;
-  return { statement, end, next: source.length };
+  return { statement, end, next: source.length, memoryBytes: 0 };
 }
 
 function isLeftOver(source: string, from: number): boolean {
@@ -107,7 +119,7 @@ function parseTokens(tokens: TokenList, mode: ParserMode, options: ParseOptions)
 /** After a statement MySQL lets pass comments, and white space and semicolons at the end. */
 function expectNothing(source: string, from: number, options: ParseOptions): void {
   if (isLeftOver(source, from)) return;
-  const tokens = tokenize(source, from, options.sqlMode ?? DEFAULT_PARSER_MODE);
+  const tokens = tokenize(source, from, options.sqlMode ?? DEFAULT_PARSER_MODE, true, options.maxMemoryBytes);
   if (tokens.types[0] !== TOKEN.end) throw syntaxError(source, tokens.starts[0]!);
   parseNothing(source, from, tokens.statementEnd);
 }

@@ -43,6 +43,9 @@ export interface TokenList {
   readonly removed: number[];
   /** Rows of an INSERT that were passed over. */
   plainRows: PlainRows | undefined;
+  /** By `tokenMemory`, and how much it may become. */
+  memoryBytes: number;
+  readonly maxMemoryBytes: number;
   /** Offset of the terminating `;` or the end of the text, and where the next statement begins. */
   statementEnd: number;
   nextStatement: number;

@@ -20,6 +20,9 @@ export interface MemoryShares {
   readonly statementBytes: number;
   /** What caches of stored data may hold together. */
   readonly cacheBytes: number;
+  /** One statement's tree and plan; and what is kept of them for later, by the texts of queries and of prepared statements each. */
+  readonly planBytes: number;
+  readonly keptPlansBytes: number;
   /** The longest single value or packet that can be worked with: several copies of it are there at a time. */
   readonly valueBytes: number;
 }
@@ -35,6 +38,8 @@ export function memoryShares({
     statementsBytes,
     statementBytes: Math.floor(statementsBytes * 0.75),
     cacheBytes: Math.floor(shared * 0.2),
+    planBytes: Math.floor(shared * 0.35),
+    keptPlansBytes: Math.floor(shared * 0.08),
     valueBytes: Math.floor(shared / 12),
   };
 }

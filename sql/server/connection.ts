@@ -8,6 +8,7 @@
 
 import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { nestingTooDeep } from '../../parser/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import { admit } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
@@ -391,6 +392,8 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (error instanceof SqlError) return error;
     if (error instanceof MalformedPacketError) return sqlErrors.malformedPacket();
     this.#host.internalError(error, this.connectionId);
+    // Thousands of subqueries side by side make a plan as deep.
+    if (error instanceof RangeError && error.message.includes('call stack')) return nestingTooDeep();
     return sqlErrors.unknownError(error instanceof Error ? error.message : String(error));
   }
 

@@ -4,7 +4,7 @@ import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { inTurn, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { CommandConnection } from './command-dispatcher.ts';
 import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
-import { type ParameterType, readParameters } from './protocol/bound-parameters.ts';
+import { type ParameterTypes, readParameters } from './protocol/bound-parameters.ts';
 import { clientCharset } from './protocol/client-charset.ts';
 import { type Cursor, CursorWriter } from './protocol/cursor.ts';
 import { parameterColumns } from './protocol/parameter-columns.ts';
@@ -16,7 +16,7 @@ import { PayloadReader } from './wire/payload-reader.ts';
 interface Statement {
   readonly parameterCount: number;
   /** As of the last execution that sent them. */
-  types: readonly ParameterType[] | undefined;
+  types: ParameterTypes | undefined;
   longData: Map<number, Buffer[]> | undefined;
   longDataBytes: number;
   /** What is wrong with the long data; reported by the next execution, as the command itself has no answer. */

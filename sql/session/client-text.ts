@@ -168,6 +168,6 @@ class Converter {
 }
 
 /** For statements that are run as they are written. */
-export function textOptions({ sqlMode }: Pick<ParseOptions, 'sqlMode'>): ParseOptions {
-  return { sqlMode, acceptsParameters: false, passesPlainRows: true };
+export function textOptions({ sqlMode, maxMemoryBytes }: ParseOptions): ParseOptions {
+  return { sqlMode, maxMemoryBytes, acceptsParameters: false, passesPlainRows: true };
 }

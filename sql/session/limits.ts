@@ -12,6 +12,9 @@ export const OWN_CONNECTION = 0;
 /** MySQL takes longer timeouts for none at all. */
 export const MAX_WAIT_MS = 2 ** 31 - 1;
 
+/** From here on parsing and planning take tens of milliseconds each, and others get a turn between them. */
+export const LONG_STATEMENT_BYTES = 64 * 1024;
+
 export const MAX_SAVEPOINTS = 10_000;
 
 /** Attempts of one statement that meets write conflicts; then the deadlock error. */
@@ -26,6 +29,9 @@ export const MAX_PREPARED_STATEMENTS = 16_382;
 /** Texts of prepared statements whose plans sessions share, and bytes of one. */
 export const MAX_SHARED_TEXTS = 4_096;
 export const MAX_SHARED_TEXT_BYTES = 4_096;
+
+/** Plans that a session with temporary tables keeps for itself. */
+export const OWN_PLANS_BYTES = 4 * 1024 * 1024;
 
 /** Branches of distributed transactions behind XA PREPARE, 1401 beyond. */
 export const MAX_PREPARED_BRANCHES = 4_096;

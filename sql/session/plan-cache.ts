@@ -4,7 +4,7 @@
  * (`fixedSlots`), their values too.
  *
  * A plan is kept when its text comes the second time, so that texts that come once cost no memory. Two generations bound
- * the size: what was not used while the younger one filled up is dropped.
+ * the size, in plans and in bytes: what was not used while the younger one filled up is dropped.
  */
 
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
@@ -24,6 +24,8 @@ export interface CachedStatement {
   readonly plan: ExecutablePlan;
   readonly kind: StatementKind;
   readonly ignore: boolean;
+  /** What the plan takes, roughly. */
+  readonly memoryBytes: number;
 }
 
 interface Entry extends CachedStatement {
@@ -50,8 +52,14 @@ export class PlanCache {
   #old = new Map<number, Entry[]>();
   /** Hashes of texts without a plan that came once. */
   readonly #seenOnce = new Set<number>();
+  readonly #generationBytes: number;
+  #youngBytes = 0;
   hits = 0;
   misses = 0;
+
+  constructor(limitBytes: number) {
+    this.#generationBytes = limitBytes / 2;
+  }
 
   find(
     normalized: Normalized,
@@ -98,9 +106,12 @@ export class PlanCache {
   }
 
   #put(hash: number, entries: Entry[]): void {
-    if (this.#young.size >= GENERATION_SIZE) {
+    const bytes = memoryOf(entries);
+    this.#youngBytes += bytes - memoryOf(this.#young.get(hash) ?? []);
+    if (this.#young.size >= GENERATION_SIZE || this.#youngBytes > this.#generationBytes) {
       this.#old = this.#young;
       this.#young = new Map();
+      this.#youngBytes = bytes;
     }
     this.#young.set(hash, entries);
   }
@@ -121,6 +132,7 @@ export class PlanCache {
     schemaVersion: number,
     statement: CachedStatement,
   ): void {
+    if (statement.memoryBytes > this.#generationBytes / 2) return;
     const entry: Entry = {
       ...statement,
       skeleton: key.skeleton,
@@ -131,8 +143,13 @@ export class PlanCache {
       fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
     };
     const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
-    this.#put(key.hash, [entry, ...known].slice(0, MAX_VARIANTS));
+    const variants = Math.min(MAX_VARIANTS, this.#generationBytes / statement.memoryBytes);
+    this.#put(key.hash, [entry, ...known].slice(0, variants));
   }
+}
+
+function memoryOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
 }
 
 function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boolean {

@@ -5,7 +5,7 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors } from '../../engine/index.ts';
-import { type LoadData, parse, type Statement } from '../../parser/index.ts';
+import { type LoadData, parseMeasured, type Statement } from '../../parser/index.ts';
 import type { LoadBatch } from '../executor/load-rows.ts';
 import type { ReplaySettings } from '../executor/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
@@ -81,10 +81,12 @@ export class PlannedStatements {
   #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
     const { normalizer, plans, planner } = this.#session.server;
     const { state } = this.#session;
-    const parsed = (): Statement =>
-      parse(text, { sqlMode: state.sqlMode, acceptsParameters: false, literalSlots: normalizer });
+    const { sqlMode, maxMemoryBytes } = this.#session.parsing;
+    const parsed = () =>
+      parseMeasured(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
-    const statement = tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as Statement);
+    const { statement, memoryBytes } =
+      tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as ReturnType<typeof parsed>);
     if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {
       return this.#runParsed(text, answer.writer);
     }
@@ -99,7 +101,7 @@ export class PlannedStatements {
       const kind = statementKindOf(statement);
       const ignore = isIgnore(statement);
       if (key !== undefined && ready.cacheable && request.fitsKey()) {
-        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore });
+        plans.keep(key, literals, state.planSettings, version, { plan: ready, kind, ignore, memoryBytes });
       }
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done) ? this.#orAgain(done, () => this.runText(text, answer.writer)) : done;

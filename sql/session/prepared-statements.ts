@@ -4,6 +4,7 @@ import { type Datum, type FieldType, sqlErrors } from '../../engine/index.ts';
 import type { ParserMode, Statement } from '../../parser/index.ts';
 import type { BoundParameter } from '../server/session-port.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
+import type { KeptStatement } from './kept-trees.ts';
 import { MAX_PREPARED_STATEMENTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 import type { SharedPlans } from './shared-plans.ts';
@@ -105,8 +106,8 @@ function otherPlans(
 }
 
 export class PreparedStatements {
-  readonly #byId = new Map<number, PreparedStatement>();
-  readonly #byName = new Map<string, PreparedStatement>();
+  readonly #byId = new Map<number, KeptStatement>();
+  readonly #byName = new Map<string, KeptStatement>();
   #nextId = 1;
 
   #checkCount(): void {
@@ -116,12 +117,11 @@ export class PreparedStatements {
   }
 
   /** `shared`: what other sessions know of the same text. */
-  add(prepared: PreparedStatement, shared?: SharedPlans): number {
+  add(prepared: KeptStatement, shared?: SharedPlans): number {
     this.#checkCount();
     const id = this.#nextId++;
     this.#byId.set(id, prepared);
-    shared?.join();
-    prepared.shared = shared;
+    prepared.keep(shared);
     return id;
   }
 
@@ -133,14 +133,15 @@ export class PreparedStatements {
   }
 
   delete(id: number): void {
-    this.#byId.get(id)?.shared?.leave();
+    this.#byId.get(id)?.release();
     this.#byId.delete(id);
   }
 
   /** PREPARE, which has forgotten the former statement of that name. */
-  addNamed(name: string, prepared: PreparedStatement): void {
+  addNamed(name: string, prepared: KeptStatement): void {
     this.#checkCount();
     this.#byName.set(name.toLowerCase(), prepared);
+    prepared.keep(undefined);
   }
 
   /** Throws 1243. */
@@ -158,12 +159,14 @@ export class PreparedStatements {
 
   /** Whether there is one or not. Throws 1444 for a statement that has called the procedure which asks. */
   forgetNamed(name: string): void {
-    if (this.#byName.get(name.toLowerCase())?.isRunning === true) throw sqlErrors.psNoRecursion();
+    const prepared = this.#byName.get(name.toLowerCase());
+    if (prepared?.isRunning === true) throw sqlErrors.psNoRecursion();
+    prepared?.release();
     this.#byName.delete(name.toLowerCase());
   }
 
   clear(): void {
-    for (const { shared } of this.#byId.values()) shared?.leave();
+    for (const prepared of [...this.#byId.values(), ...this.#byName.values()]) prepared.release();
     this.#byId.clear();
     this.#byName.clear();
   }

@@ -15,6 +15,7 @@ import type { ClusterLocks } from './cluster-locks.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
 import type { GatewayGroup } from './gateway-group.ts';
+import type { KeptTrees } from './kept-trees.ts';
 import type { LogSettings } from './log-variables.ts';
 import type { ServerLogs } from './logs/server-logs.ts';
 import type { MemoryAccount } from './memory-account.ts';
@@ -65,6 +66,9 @@ export interface ServerContext {
   readonly temporaryMemory: MemoryQuota;
   /** What all running statements hold together. */
   readonly memory: MemoryAccount;
+  /** What the tree and the plan of one statement may take. */
+  readonly planBytes: number;
+  readonly keptTrees: KeptTrees;
   /** Keys and values that one transaction may write. */
   readonly transactionBytes: number;
   /** What one of them may hold; 1037 beyond. */

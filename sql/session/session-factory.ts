@@ -27,6 +27,7 @@ import { ClusterLocks } from './cluster-locks.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
 import { GatewayGroup } from './gateway-group.ts';
+import { KeptTrees } from './kept-trees.ts';
 import { MAX_TRANSACTION_BYTES, OWN_CONNECTION } from './limits.ts';
 import { computedLogVariables, fixedLogVariables, LogSettings } from './log-variables.ts';
 import { defaultLogFiles, ServerLogs } from './logs/server-logs.ts';
@@ -166,7 +167,9 @@ export async function openServerContext(
           if (name === 'innodb_thread_concurrency') resources.limitStatements(Number(taken));
         },
       }),
-    plans: new PlanCache(),
+    plans: new PlanCache(shares.keptPlansBytes),
+    planBytes: shares.planBytes,
+    keptTrees: new KeptTrees(shares.keptPlansBytes),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,
     temporaryMemory: {

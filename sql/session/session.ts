@@ -24,8 +24,8 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../engine/index.ts';
-import type { LoadData, Statement } from '../../parser/index.ts';
-import { parse, StatementText, withoutSecrets } from '../../parser/index.ts';
+import type { LoadData, ParseOptions, Statement } from '../../parser/index.ts';
+import { parse, parseMeasured, StatementText, withoutSecrets } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../executor/load-rows.ts';
@@ -68,14 +68,21 @@ import { dumpLog, registerReplica } from './dump-log.ts';
 import { isPlannedEarly } from './early-look.ts';
 import { GtidNext, runUnderGtid } from './gtid-next.ts';
 import type { HeldLocks } from './held-locks.ts';
-import { MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION, TRANSACTION_MEMORY_SHARE } from './limits.ts';
+import { KeptStatement } from './kept-trees.ts';
+import {
+  LONG_STATEMENT_BYTES,
+  MAX_SHOWN_STATEMENT_CHARACTERS,
+  OWN_CONNECTION,
+  OWN_PLANS_BYTES,
+  TRANSACTION_MEMORY_SHARE,
+} from './limits.ts';
 import type { LogReader } from './log-reader.ts';
 import { SessionLog } from './logs/session-log.ts';
 import { PlanCache } from './plan-cache.ts';
 import { PlanRunner } from './plan-runner.ts';
 import { PlannedStatements } from './planned-statements.ts';
 import type { Branch } from './prepared-branches.ts';
-import { countParameters, type PreparedStatement, PreparedStatements, summaryOf } from './prepared-statements.ts';
+import { type PreparedStatement, PreparedStatements, summaryOf } from './prepared-statements.ts';
 import type { Process, ProcessCommand } from './process-list.ts';
 import { SessionPrograms } from './programs/session-programs.ts';
 import { readOnlyServerError, refuseInReadOnlyModes } from './read-only-modes.ts';
@@ -282,7 +289,8 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = this.parsePrepared(text);
     const isShared = this.server === this.#shared && isPlannedEarly(prepared.statement);
     const shared = isShared ? this.server.plans.prepared.get(text, this.state.planSettings) : undefined;
-    return chain(describePrepared(this, prepared, shared), ({ parameterTypes, columns }) => ({
+    const described = chain(this.#pauseBehind(prepared.statement), () => describePrepared(this, prepared, shared));
+    return chain(described, ({ parameterTypes, columns }) => ({
       statementId: this.prepared.add(prepared, shared),
       parameterTypes,
       columns,
@@ -290,12 +298,20 @@ export class Session implements SqlSession, RunningSession, Process {
     }));
   }
 
-  /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1064 and 1065. */
-  parsePrepared(text: Buffer): PreparedStatement {
-    const statement = parse(text, { sqlMode: this.state.sqlMode });
+  /** How its texts are read. */
+  get parsing(): ParseOptions {
+    const maxMemoryBytes = Math.min(this.server.planBytes, this.state.number('parser_max_mem_size'));
+    return { sqlMode: this.state.sqlMode, maxMemoryBytes };
+  }
+
+  /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1064, 1065 and 3170. */
+  parsePrepared(text: Buffer): KeptStatement {
+    const { parsing } = this;
+    const prepared = new KeptStatement(text, () => parseMeasured(text, parsing), this.server.keptTrees);
+    const { statement } = prepared;
     this.restraints?.checkPassword(statement);
     if (isPlanned(statement)) this.#authorize(statement);
-    return { statement, source: text, parameterCount: countParameters(statement), plan: undefined };
+    return prepared;
   }
 
   execute(id: number, parameters: readonly BoundParameter[], writer: ResultWriter): ValueOrPromise<void> {
@@ -560,7 +576,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   #runStatements(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
     if (!this.#multiStatements) {
-      return this.runStatement(parse(text, textOptions(this.state)), text, { writer, more: false });
+      return this.#runParsed(parse(text, textOptions(this.parsing)), text, { writer, more: false });
     }
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
@@ -569,11 +585,21 @@ export class Session implements SqlSession, RunningSession, Process {
 
   /** One statement of several; the answer says that more results follow where more text does. */
   #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
-    const { statement, next } = statements.next(from, textOptions(this.state));
+    const { statement, next } = statements.next(from, textOptions(this.parsing));
     if (statement === undefined) throw sqlErrors.emptyQuery();
     this.log.piece = text.subarray(from, next);
     this.#ownText = () => trimmedText(text.subarray(from, next));
-    return { done: this.runStatement(statement, text, { writer, more: next < text.length }), next };
+    return { done: this.#runParsed(statement, text, { writer, more: next < text.length }), next };
+  }
+
+  #runParsed(statement: Statement, text: Buffer, answer: Answer): ValueOrPromise<void> {
+    return chain(this.#pauseBehind(statement), () => this.runStatement(statement, text, answer));
+  }
+
+  /** Once it is parsed. Two turns: the first comes before sockets are looked at again. */
+  #pauseBehind({ start, end }: Statement): Promise<void> | undefined {
+    const { timers } = this.env;
+    return end - start < LONG_STATEMENT_BYTES ? undefined : untilNextTurn(timers).then(() => untilNextTurn(timers));
   }
 
   async #runOthers(
@@ -659,7 +685,7 @@ export class Session implements SqlSession, RunningSession, Process {
       const tables = await TemporaryTables.open(server.temporaryMemory, env);
       this.temporary = tables;
       this.transaction.joinTemporary(new RoutedStorage(server.storage, tables.storage));
-      this.server = { ...server, planner: server.planner.withTemporary(tables), plans: new PlanCache() };
+      this.server = { ...server, planner: server.planner.withTemporary(tables), plans: new PlanCache(OWN_PLANS_BYTES) };
     }
     return this.temporary;
   }
@@ -718,7 +744,7 @@ export class Session implements SqlSession, RunningSession, Process {
     this.#runner.ignoreTimeLimit();
     const source = Buffer.from(sql);
     if (this.unbound.length === 0)
-      return this.planned.runStatement(parse(source, textOptions(this.state)), source, answer);
+      return this.planned.runStatement(parse(source, textOptions(this.parsing)), source, answer);
     const prepared = this.parsePrepared(source);
     const parameters = this.unbound.slice(0, prepared.parameterCount);
     this.unbound = this.unbound.slice(prepared.parameterCount);

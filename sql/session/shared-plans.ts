@@ -32,8 +32,10 @@ export class SharedPlans {
     this.#key = key;
   }
 
-  join(): void {
+  /** Whether the session is the first. */
+  join(): boolean {
     if (this.#sessions++ === 0 && this.#known.size < MAX_SHARED_TEXTS) this.#known.set(this.#key, this);
+    return this.#sessions === 1;
   }
 
   leave(): void {

@@ -19,22 +19,18 @@ import type { BoundParameter } from '../session-port.ts';
 import { WireType } from '../wire/constants.ts';
 import { MalformedPacketError, type PayloadReader } from '../wire/payload-reader.ts';
 
-const UNSIGNED = 0x8000;
+const UNSIGNED = 0x80;
 
-/** One parameter type as sent: code and flags. */
-export interface ParameterType {
-  readonly code: number;
-  readonly unsigned: boolean;
-}
+/** As sent: two bytes for each parameter, its code and its flags. */
+export type ParameterTypes = Uint8Array;
 
 export interface ParameterSet {
   /** Undefined while none were sent: a client may leave them out where every value is NULL. */
-  readonly types: readonly ParameterType[] | undefined;
+  readonly types: ParameterTypes | undefined;
   readonly values: readonly BoundParameter[];
 }
 
-const NO_TYPES: readonly ParameterType[] = [];
-const NO_PARAMETERS: ParameterSet = { types: NO_TYPES, values: [] };
+const NO_PARAMETERS: ParameterSet = { types: undefined, values: [] };
 const NULL_PARAMETER: BoundParameter = { value: null, type: fieldTypes.null() };
 
 const BIGINT = fieldTypes.bigint();
@@ -52,14 +48,14 @@ const BINARY = fieldTypes.longblob();
 export function readParameters(
   reader: PayloadReader,
   count: number,
-  types: readonly ParameterType[] | undefined,
+  types: ParameterTypes | undefined,
   longData: ReadonlyMap<number, readonly Buffer[]> | undefined,
   charset: Charset,
 ): ParameterSet {
   if (count === 0) return NO_PARAMETERS;
   const nulls = reader.bytes((count + 7) >> 3);
   const newTypes = reader.u8() === 1;
-  const bound = newTypes ? readTypes(reader, count) : types;
+  const bound = newTypes ? new Uint8Array(reader.bytes(2 * count)) : types;
   const values: BoundParameter[] = [];
   for (let i = 0; i < count; i++) {
     const long = longData?.get(i);
@@ -67,21 +63,12 @@ export function readParameters(
       values.push(NULL_PARAMETER);
       continue;
     }
-    const type = bound?.[i];
-    if (type === undefined) throw new MalformedPacketError('a value of unknown type');
-    if (long !== undefined) values.push(longValue(Buffer.concat(long), type.code, charset));
-    else values.push(readValue(reader, type.code, type.unsigned, charset));
+    if (bound === undefined) throw new MalformedPacketError('a value of unknown type');
+    const code = bound[2 * i]!;
+    if (long !== undefined) values.push(longValue(Buffer.concat(long), code, charset));
+    else values.push(readValue(reader, code, (bound[2 * i + 1]! & UNSIGNED) !== 0, charset));
   }
   return { types: bound, values };
-}
-
-function readTypes(reader: PayloadReader, count: number): readonly ParameterType[] {
-  const types: ParameterType[] = [];
-  for (let i = 0; i < count; i++) {
-    const word = reader.u16();
-    types.push({ code: word & 0xff, unsigned: (word & UNSIGNED) !== 0 });
-  }
-  return types;
 }
 
 function readValue(reader: PayloadReader, code: number, unsigned: boolean, charset: Charset): BoundParameter {
