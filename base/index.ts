@@ -94,5 +94,6 @@ export { Opened } from './opened.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
+export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';
 export { build, version } from './version.ts';

@@ -176,6 +176,7 @@ export {
   resolveWindowFunction,
   type WindowDescriptor,
 } from './expression/window/window-function.ts';
+export { requireRoom } from './expression/working-memory.ts';
 export { prefixName, SearchedRow, type SearchFigures } from './fulltext/relevance.ts';
 export { parseSearch, type SearchNode } from './fulltext/search-query.ts';
 export { STOPWORDS, type Words, wordsOf } from './fulltext/words.ts';

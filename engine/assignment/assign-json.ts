@@ -33,7 +33,7 @@ function columnPath({ column }: Site): string {
 /** The same faults as JSON functions report, but naming the column (3140). */
 function parse(text: string, site: Site): JsonNode {
   try {
-    return parseJsonText(text, 1, '');
+    return parseJsonText(text, 1, '', site.context.memory);
   } catch (error) {
     if (!(error instanceof SqlError) || error.errno !== INVALID_TEXT_IN_PARAMETER) throw error;
     const detail = /: "(.*)" at position (\d+)\.$/s.exec(error.message);

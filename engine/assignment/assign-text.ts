@@ -1,5 +1,6 @@
 /** Into character strings and byte strings. */
 
+import { TextBuilder } from '../../base/index.ts';
 import { inWholeUnits } from '../charset/charset.ts';
 import { shownBytes, validPrefixBytes } from '../charset/valid-prefix.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
@@ -79,12 +80,17 @@ export function acceptingBytes(from: FieldType, to: FieldType, ofText: Assignmen
 /** Characters that the column's set lacks are refused, or become '?'. */
 function representable(text: string, to: FieldType, site: Site): string {
   if (to.charset.name === 'utf8mb4' || to.charset.canEncode(text)) return text;
-  for (const [index, character] of [...text].entries()) {
-    if (to.charset.canEncode(character)) continue;
-    reportBadString(Buffer.from([...text].slice(index).join('')), site);
-    break;
+  const result = new TextBuilder();
+  let isReported = false;
+  let at = 0;
+  for (const character of text) {
+    const fits = to.charset.canEncode(character);
+    if (!fits && !isReported) reportBadString(Buffer.from(text.slice(at)), site);
+    isReported ||= !fits;
+    result.add(fits ? character : '?');
+    at += character.length;
   }
-  return [...text].map((character) => (to.charset.canEncode(character) ? character : '?')).join('');
+  return result.toString();
 }
 
 function reportBadString(bytes: Uint8Array, site: Site): void {

@@ -1,6 +1,7 @@
 /** MySQL's character sets: conversion between JS strings and their bytes. */
 
 import iconv from 'iconv-lite';
+import { TextBuilder } from '../../base/index.ts';
 import type { Charset } from './collation.ts';
 import { charsetRows, singleByteCharacters } from './data/charsets.ts';
 import { ownCharacter, withOwnCodes } from './own-codes.ts';
@@ -49,21 +50,21 @@ function utf16(bigEndian: boolean, basicPlaneOnly: boolean): Codec {
 
 const utf32: Codec = {
   encode: (text) => {
-    const codePoints = [...text];
-    const bytes = Buffer.alloc(4 * codePoints.length);
-    for (const [i, character] of codePoints.entries()) bytes.writeUInt32BE(character.codePointAt(0) ?? 0, 4 * i);
-    return bytes;
+    const bytes = Buffer.alloc(4 * text.length);
+    let at = 0;
+    for (const character of text) at = bytes.writeUInt32BE(character.codePointAt(0) ?? 0, at);
+    return bytes.subarray(0, at);
   },
   decode: (bytes) => {
     if (bytes.byteLength % 4 !== 0) return undefined;
     const view = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-    const parts: string[] = [];
+    const text = new TextBuilder();
     for (let at = 0; at < view.length; at += 4) {
       const codePoint = view.readUInt32BE(at);
       if (codePoint > 0x10ffff) return undefined;
-      parts.push(String.fromCodePoint(codePoint));
+      text.add(String.fromCodePoint(codePoint));
     }
-    return parts.join('');
+    return text.toString();
   },
   canEncode: () => true,
 };
@@ -84,18 +85,22 @@ function singleByte(name: string, base64: string): Codec {
   const known = (character: string): boolean => character !== '\uffff' && bytes.has(character);
   return {
     encode: (text) => {
-      const encoded = Buffer.alloc([...text].length);
+      const encoded = Buffer.alloc(text.length);
       let at = 0;
       for (const character of text)
         encoded[at++] = known(character) ? (bytes.get(character) ?? QUESTION_MARK) : QUESTION_MARK;
-      return encoded;
+      return at === text.length ? encoded : encoded.subarray(0, at);
     },
     decode: (encoded) => {
-      let text = '';
-      for (const byte of encoded) text += characters[byte];
+      const built = new TextBuilder();
+      for (const byte of encoded) built.add(characters[byte]!);
+      const text = built.toString();
       return text.includes('\uffff') ? undefined : text;
     },
-    canEncode: (text) => [...text].every(known),
+    canEncode: (text) => {
+      for (const character of text) if (!known(character)) return false;
+      return true;
+    },
   };
 }
 

@@ -4,6 +4,7 @@
  * ASCII text takes a fast path: one weight per character from a 128-entry table, no allocation while comparing.
  */
 
+import { TextBuilder } from '../../base/index.ts';
 import { type TextHead, weightedHead } from './text-heads.ts';
 import type { Weights } from './weight-table.ts';
 
@@ -140,19 +141,18 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   };
 
   const sortKeySlowly = (text: string): string => {
-    const parts: string[] = [];
+    const key = new TextBuilder();
     levels.forEach((weightsOf, i) => {
-      if (i > 0) parts.push(encodeWeight(0, weightBytes));
+      if (i > 0) key.add(encodeWeight(0, weightBytes));
       const cursor = new WeightCursor(text, weightsOf);
-      for (let weight = cursor.next(); weight >= 0; weight = cursor.next())
-        parts.push(encodeWeight(weight, weightBytes));
+      for (let weight = cursor.next(); weight >= 0; weight = cursor.next()) key.add(encodeWeight(weight, weightBytes));
     });
-    return parts.join('');
+    return key.toString();
   };
 
   const sortKey = (text: string): string => {
     const trimmed = padSpace ? trimEndSpaces(text) : text;
-    if (!isSingleLevel) return sortKeySlowly(trimmed);
+    if (!isSingleLevel || trimmed.length > SCRATCH_BYTES) return sortKeySlowly(trimmed);
     const table = ascii ?? fillAscii();
     const { length } = trimmed;
     if (length >= LONG_TEXT && length * weightBytes <= SCRATCH_BYTES) return longSortKey(trimmed, table);
@@ -236,12 +236,12 @@ function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolea
   const any = (text: string): string => {
     if (!isFilled) fill();
     const cursor = new WeightCursor(padSpace ? trimEndSpaces(text) : text, weightsOf);
-    let key = '';
+    const key = new TextBuilder();
     for (let weight = cursor.next(); weight >= 0; weight = cursor.next()) {
       const standIn = standInOf.get(weight);
-      key += standIn === undefined ? OTHER_WEIGHT + String.fromCharCode(weight) : String.fromCharCode(standIn);
+      key.add(standIn === undefined ? OTHER_WEIGHT + String.fromCharCode(weight) : String.fromCharCode(standIn));
     }
-    return key;
+    return key.toString();
   };
 
   return { ascii, any };

@@ -18,6 +18,7 @@ import { compileKeyedOr } from './keyed-or.ts';
 import { compileLongIn } from './long-in.ts';
 import { findFunction } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
+import { withRoomFor } from './working-memory.ts';
 
 export interface CompiledExpression {
   readonly type: FieldType;
@@ -64,7 +65,8 @@ function compileNode(expression: Expression): CompiledNode {
       const long = compileLong?.(expression, compileNode);
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
-      return definition.compile(expression, expression.args.map(compileNode));
+      const args = expression.args.map((arg, i) => withRoomFor(expression.name, i, compileNode(arg)));
+      return definition.compile(expression, args);
     }
     default:
       return assertNever(expression);

@@ -88,7 +88,7 @@ export class JsonTable implements Operator {
   }
 
   open(): void {
-    const root = documentOf(this.#document());
+    const root = documentOf(this.#document(), this.#context);
     this.#row = new Array<Datum>(this.output.length).fill(null);
     this.#rows = root === undefined ? undefined : rowsOf(this.#table, root, this.#row, strictly(this.#context));
   }
@@ -109,10 +109,10 @@ export class JsonTable implements Operator {
 }
 
 /** Undefined for NULL. */
-function documentOf(value: Datum): JsonNode | undefined {
+function documentOf(value: Datum, { memory }: EvaluationContext): JsonNode | undefined {
   if (value === null) return undefined;
   if (value instanceof Json) return value.root;
-  if (typeof value === 'string') return parseJsonText(value, 1, FUNCTION_NAME);
+  if (typeof value === 'string') return parseJsonText(value, 1, FUNCTION_NAME, memory);
   if (value instanceof Uint8Array) throw sqlErrors.invalidJsonCharset('binary');
   throw sqlErrors.invalidTypeForJson(1, FUNCTION_NAME);
 }

@@ -228,8 +228,9 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
   if (plain !== undefined) return { value: plain, length: text.length };
   const match = /^[ \t\n\v\f\r]*([+-]?)(?:(\d+)(?:\.(\d*))?|\.(\d+))(?:[eE]([+-]?\d+))?/.exec(text);
   if (match === null) return { value: undefined, length: 0 };
-  const [whole, sign, integer = '', afterInteger = '', bare = '', exponentText] = match;
-  const fraction = afterInteger === '' ? bare : afterInteger;
+  const [whole, sign, written = '', afterInteger = '', bare = '', exponentText] = match;
+  const integer = written.replace(/^0+/, '').slice(0, TELLING_DIGITS);
+  const fraction = (afterInteger === '' ? bare : afterInteger).slice(0, TELLING_DIGITS);
   const exponent = exponentText === undefined ? 0 : Math.max(-1000, Math.min(1000, Number(exponentText)));
   const digits = integer + fraction;
   let coefficient = digits.length <= 15 ? Number(digits) : canonicalInt(BigInt(digits));
@@ -237,6 +238,9 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
   const value = applyExponent(coefficient, fraction.length - exponent);
   return { value, length: whole.length };
 }
+
+/** On either side of the point. Whatever the exponent, more are rounded away, or the number is too large without them. */
+const TELLING_DIGITS = 1300;
 
 /** As files and clients write most numbers: a few digits, perhaps with a minus and a point, and nothing else. */
 function plainDecimal(text: string): Decimal | undefined {

@@ -15,6 +15,7 @@ import {
   prefixName,
   RowStore,
   recordRange,
+  requireRoom,
   SearchedRow,
   type SearchFigures,
   type SearchNode,
@@ -24,6 +25,9 @@ import type { PhysicalTextSearch } from '../planner/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+
+/** Of what is searched for, as a tree of words. */
+const BYTES_PER_CHARACTER = 100;
 
 const PAGE = 1024;
 /** Tables of up to so many rows are counted; of larger ones the statistics are good enough. */
@@ -76,9 +80,10 @@ class TextSearchOperator implements Operator {
   async next(): Promise<Batch | null> {
     if (this.#isDone) return null;
     this.#isDone = true;
-    const text = this.#against() ?? '';
+    const text = String(this.#against() ?? '');
+    requireRoom(this.#context.evaluation.memory, BYTES_PER_CHARACTER * text.length);
     const { mode, table, index } = this.#plan;
-    let nodes = parseSearch(String(text), mode === 'boolean', this.#words);
+    let nodes = parseSearch(text, mode === 'boolean', this.#words);
     await this.#look(nodes);
     let handles = candidates(nodes, this.#postings);
     if (mode === 'expansion') {

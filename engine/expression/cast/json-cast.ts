@@ -25,7 +25,7 @@ export function jsonConverter(source: Expression): Converter {
   const from = source.type;
   if (from.class === 'json') return (_context, value) => value;
   if (from.class === 'string') {
-    return (_context, value) => new Json(parseJsonText(value as string, 1, 'cast_as_json'));
+    return (context, value) => new Json(parseJsonText(value as string, 1, 'cast_as_json', context.memory));
   }
   const toNode = jsonNodeOf(source);
   return (_context, value) => new Json(toNode(value));

@@ -89,7 +89,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
         const read = new Array<JsonArgument>(values.length).fill(undefined);
         for (let i = 0; i < values.length; i++) {
           const value = values[i] as Datum;
-          if (value !== null || refusals[i]) read[i] = readers[i]?.(value);
+          if (value !== null || refusals[i]) read[i] = readers[i]?.(value, context);
           else if (spec.nullPropagates) return null;
         }
         const given = new JsonArguments();
@@ -108,7 +108,7 @@ export function refuseNonText([argument]: readonly Expression[], functionName: s
     throw sqlErrors.incorrectArgumentType(1, functionName);
 }
 
-type Reader = (value: Datum) => JsonArgument;
+type Reader = (value: Datum, context: EvaluationContext) => JsonArgument;
 
 /** Refused whatever its value, NULL too. */
 function isNoDocument({ type }: Expression): boolean {
@@ -134,7 +134,7 @@ function documentReader(argument: Expression, position: number, functionName: st
     case 'json':
       return (value) => (value as Json).root;
     case 'string':
-      return lastParsed((text) => parseJsonText(text, position, functionName));
+      return lastParsed((text, { memory }) => parseJsonText(text, position, functionName, memory));
     case 'enum':
     case 'set': {
       const text = textFunction(argument.type);
@@ -158,12 +158,12 @@ function pathReader(): Reader {
 }
 
 /** The same text as in the row before needs no second parse. */
-function lastParsed<T extends JsonArgument>(parse: (text: string) => T): Reader {
+function lastParsed<T extends JsonArgument>(parse: (text: string, context: EvaluationContext) => T): Reader {
   let text: string | undefined;
   let parsed: T;
-  return (value) => {
+  return (value, context) => {
     if (value !== text) {
-      parsed = parse(value as string);
+      parsed = parse(value as string, context);
       text = value as string;
     }
     return parsed;

@@ -336,9 +336,9 @@ const jsonValidByType: FunctionDefinition = {
   compile: (call, args) => {
     const [argument] = call.args;
     const { class: typeClass } = argument?.type ?? { class: 'null' };
-    return lift1({ type: call.type, pure: true, quiet: true }, args[0] as CompiledNode, (_context, value: Datum) => {
+    return lift1({ type: call.type, pure: true, quiet: true }, args[0] as CompiledNode, (context, value: Datum) => {
       if (typeClass === 'json') return 1;
-      return typeClass === 'string' && tryParseJson(value as string) !== undefined ? 1 : 0;
+      return typeClass === 'string' && tryParseJson(value as string, context.memory) !== undefined ? 1 : 0;
     });
   },
 };

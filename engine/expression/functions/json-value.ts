@@ -11,6 +11,7 @@ import { castToText } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { strictly } from '../derived-evaluation.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { parseJsonPath, selectJson } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
@@ -19,7 +20,8 @@ import { jsonTextCollation } from './json-arguments.ts';
 
 const NAME = 'json_value';
 const DEFAULT_LENGTH = 512;
-const INVALID_PATH = 3143;
+/** ON ERROR does not speak of a wrong path, nor of memory that is short. */
+const ALWAYS_ERRORS: ReadonlySet<number> = new Set([3143, 1037]);
 const RESPONSES = { null: 0, error: 1, default: 2 } as const;
 
 export interface JsonValueOptions {
@@ -90,10 +92,10 @@ export const jsonValue: FunctionDefinition = {
       const strict = strictly(context);
       let found: readonly JsonNode[];
       try {
-        found = selectJson(rootOf(document as Datum), parseJsonPath(path as string));
+        found = selectJson(rootOf(document as Datum, context), parseJsonPath(path as string));
         if (found.length > 1) throw sqlErrors.multipleJsonValues(NAME);
       } catch (error) {
-        if (!(error instanceof SqlError) || onError.kind === 'error' || error.errno === INVALID_PATH) throw error;
+        if (!(error instanceof SqlError) || onError.kind === 'error' || ALWAYS_ERRORS.has(error.errno)) throw error;
         return onError.kind === 'null' ? null : read(strict, onError.value);
       }
       return read(strict, found[0]);
@@ -101,8 +103,8 @@ export const jsonValue: FunctionDefinition = {
   },
 };
 
-function rootOf(value: Datum): JsonNode {
+function rootOf(value: Datum, { memory }: EvaluationContext): JsonNode {
   if (value instanceof Json) return value.root;
-  if (typeof value === 'string') return parseJsonText(value, 1, NAME);
+  if (typeof value === 'string') return parseJsonText(value, 1, NAME, memory);
   throw sqlErrors.invalidTypeForJson(1, NAME);
 }

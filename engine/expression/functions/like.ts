@@ -10,6 +10,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
+import { needsRoom } from '../working-memory.ts';
 
 type Matcher = (text: string) => boolean;
 
@@ -176,7 +177,7 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   const mark = call.args[2];
   const escapeIsConstant = mark === undefined || mark.kind === 'constant';
   const constantEscape = escapeIsConstant ? escapeOf(mark?.kind === 'constant' ? mark.value : undefined) : '';
-  if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant) {
+  if (pattern.kind === 'constant' && pattern.value !== null && escapeIsConstant && !needsRoom(pattern.type)) {
     const matches = likeMatcher(plain(pattern.value), constantEscape, collation);
     return lift1(traits, args[0]!, (_context, text: Datum) => (matches(plain(text)) ? 1 : 0));
   }

@@ -1,5 +1,6 @@
 /** REGEXP and the REGEXP_ functions over the patterns of `regex/`. */
 
+import { TextBuilder } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -217,17 +218,17 @@ function replaceMatches(subject: Subject, replacement: string, from: number, occ
   const { text, regex, search } = subject;
   if (text === '') return '';
   const wanted = occurrence === undefined ? 0 : Number(occurrence) < 0 ? 1 : Number(occurrence);
-  let result = text.slice(0, from);
-  let at = from;
+  const result = new TextBuilder();
+  let at = 0;
   let count = 0;
   let replace: ReturnType<typeof replacementOf> | undefined;
   for (let found = search.find(from); found !== undefined; found = search.find(behind(text, found))) {
     count++;
     if (wanted > 0 && count !== wanted) continue;
     replace ??= replacementOf(replacement, regex);
-    result += text.slice(at, found.start) + replace(found.groups);
+    result.add(text.slice(at, found.start) + replace(found.groups));
     at = found.end;
     if (wanted > 0) break;
   }
-  return result + text.slice(at);
+  return result.toString() + text.slice(at);
 }

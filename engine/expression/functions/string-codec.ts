@@ -1,7 +1,9 @@
 /** Strings as codes and codes as strings: HEX, BASE64, CHAR, digests, UUIDs, addresses, FORMAT, SOUNDEX, WEIGHT_STRING. */
 
+import { TextBuilder } from '../../../base/index.ts';
 import { findCharset } from '../../charset/charset.ts';
 import type { Collation } from '../../charset/collation.ts';
+import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -27,6 +29,7 @@ import {
 } from '../result-types.ts';
 import { scalar, variadicWithNulls } from '../scalar.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
+import { codePointLength } from '../text/code-points.ts';
 import { ENGLISH_MARKS, type NumberMarks, numberMarksIn, withMarks } from '../text/number-marks.ts';
 import { numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
@@ -107,12 +110,24 @@ const toBase64 = scalar({
   },
 });
 
+/** Piece by piece: `replace` holds all of its matches at once. */
+function withoutSpaces(text: string): string {
+  const step = 1 << 16;
+  let compact = '';
+  for (let at = 0; at < text.length; at += step)
+    compact += text
+      .slice(at, at + step)
+      .split(/\s+/)
+      .join('');
+  return compact;
+}
+
 const fromBase64 = scalar({
   name: 'from_base64',
   args: ['text'],
   result: ({ originals }) => nullableBytes(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
   evaluate: (_context, text) => {
-    const compact = text.replace(/\s+/g, '');
+    const compact = withoutSpaces(text);
     if (compact.length % 4 !== 0 || !/^[A-Za-z0-9+/]*={0,2}$/.test(compact)) return null;
     return Buffer.from(compact, 'base64');
   },
@@ -489,8 +504,8 @@ const soundsLike = scalar({
 /** The weights of a text of `length` characters: where spaces at the end are no difference they weigh, too. */
 function weightsOf(text: string, collation: Collation, length: number): string {
   const { name, charset, padSpace, isBinary } = collation;
-  const trimmed = padSpace ? text.replace(/ +$/, '') : text;
-  const spaces = padSpace ? Math.max(0, length - [...trimmed].length) : 0;
+  const trimmed = padSpace ? trimEndSpaces(text) : text;
+  const spaces = padSpace ? Math.max(0, length - codePointLength(trimmed)) : 0;
   if (!name.endsWith('_bin') || name.includes('_0900_') || isBinary) {
     const [space, whole] = [collation.sortKey('a'), collation.sortKey(' a')];
     return collation.sortKey(trimmed) + whole.slice(0, whole.length - space.length).repeat(spaces);
@@ -498,10 +513,12 @@ function weightsOf(text: string, collation: Collation, length: number): string {
   const padded = trimmed + ' '.repeat(spaces);
   // Those of Unicode have three bytes a character.
   if (!/^utf(?:8|16|32)/.test(charset)) return binaryStringOf(findCharset(charset)?.encode(padded) ?? new Uint8Array());
-  return Array.from(padded, (character) => {
+  const weights = new TextBuilder();
+  for (const character of padded) {
     const code = character.codePointAt(0) ?? 0;
-    return String.fromCharCode(code >> 16, (code >> 8) & 255, code & 255);
-  }).join('');
+    weights.add(String.fromCharCode(code >> 16, (code >> 8) & 255, code & 255));
+  }
+  return weights.toString();
 }
 
 /** Eight bytes that are in the order of the numbers. */
@@ -549,7 +566,7 @@ const weightOfText = scalar({
       bytesOfBinaryString(
         typeClass === 'bytes'
           ? text
-          : weightsOf(text, collation, length === undefined ? [...text].length : Number(length)),
+          : weightsOf(text, collation, length === undefined ? codePointLength(text) : Number(length)),
       );
   },
 });

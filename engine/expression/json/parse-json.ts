@@ -2,6 +2,8 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type JsonNode, jsonObject, MAX_JSON_DEPTH } from '../../types/json.ts';
+import type { MemoryTracker } from '../evaluation-context.ts';
+import { requireRoom } from '../working-memory.ts';
 
 /** What a parser found wrong, and where (a character offset). */
 class JsonSyntaxError extends Error {
@@ -12,10 +14,13 @@ class JsonSyntaxError extends Error {
   }
 }
 
-/** Throws SqlError 3141 naming argument `argument` of `functionName`, 3157 for too deep a document. */
-export function parseJsonText(text: string, argument: number, functionName: string): JsonNode {
+/**
+ * Throws SqlError 3141 naming argument `argument` of `functionName`, 3157 for too deep a document, and what `memory` does where
+ * it has no room for the tree, which may take seventy times as much as its text.
+ */
+export function parseJsonText(text: string, argument: number, functionName: string, memory?: MemoryTracker): JsonNode {
   try {
-    return new Parser(text).document();
+    return new Parser(text, memory).document();
   } catch (error) {
     if (!(error instanceof JsonSyntaxError)) throw error;
     throw sqlErrors.invalidJsonTextInParam(argument, functionName, error.message, error.position);
@@ -23,14 +28,19 @@ export function parseJsonText(text: string, argument: number, functionName: stri
 }
 
 /** The document, or undefined when `text` is not JSON. */
-export function tryParseJson(text: string): JsonNode | undefined {
+export function tryParseJson(text: string, memory?: MemoryTracker): JsonNode | undefined {
   try {
-    return new Parser(text).document();
+    return new Parser(text, memory).document();
   } catch (error) {
     if (error instanceof JsonSyntaxError) return undefined;
     throw error;
   }
 }
+
+/** What values take as nodes, and after how many more bytes room is asked for. */
+const VALUE_BYTES = 40;
+const CONTAINER_BYTES = 200;
+const STEP_BYTES = 1 << 20;
 
 const NUMBER = /-?(?:0|[1-9]\d*)(?:\.\d+)?(?:[eE][+-]?\d+)?/y;
 const NOT_WHOLE = /[.eE]/;
@@ -52,10 +62,14 @@ function isSpace(code: number): boolean {
 
 class Parser {
   readonly #text: string;
+  readonly #memory: MemoryTracker | undefined;
   #at = 0;
+  #sizeBytes = 0;
+  #roomBytes = STEP_BYTES;
 
-  constructor(text: string) {
+  constructor(text: string, memory: MemoryTracker | undefined) {
     this.#text = text;
+    this.#memory = memory;
   }
 
   document(): JsonNode {
@@ -76,6 +90,8 @@ class Parser {
   #value(depth: number): JsonNode {
     if (depth > MAX_JSON_DEPTH) throw sqlErrors.jsonDocumentTooDeep();
     const character = this.#text[this.#at];
+    this.#sizeBytes += character === '{' || character === '[' ? CONTAINER_BYTES : VALUE_BYTES;
+    if (this.#sizeBytes > this.#roomBytes) this.#askForRoom();
     switch (character) {
       case '{':
         return this.#object(depth);
@@ -92,6 +108,11 @@ class Parser {
       default:
         return this.#number();
     }
+  }
+
+  #askForRoom(): void {
+    if (this.#memory !== undefined) requireRoom(this.#memory, this.#sizeBytes);
+    this.#roomBytes += STEP_BYTES;
   }
 
   #word<T extends JsonNode>(word: string, value: T): T {
