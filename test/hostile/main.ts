@@ -1,8 +1,8 @@
 /**
  * `npm run test:hostile [-- --heap-mb 256] [--only WORD]`
  *
- * Statements that ordinary clients send and that need far more memory than the server has, against a server with a small heap.
- * Each has to answer, or fail as MySQL would, with the server alive and quick for others.
+ * Statements that ordinary clients send and that need far more memory than the server has, and bad input, against a server with a
+ * small heap. Each has to answer, or fail as MySQL would, with the server alive and quick for others.
  */
 
 import { once } from 'node:events';
@@ -10,6 +10,7 @@ import { setTimeout as delay } from 'node:timers/promises';
 import { parseArgs } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
+import { badInput } from './bad-input.ts';
 import { type Hostile, hostileStatements } from './statements.ts';
 import { loadTables } from './tables.ts';
 
@@ -62,7 +63,7 @@ async function isAlive(server: ServerProcess): Promise<boolean> {
 
 let server = await startServer({ nodeArguments: [`--max-old-space-size=${flags['heap-mb']}`] });
 await loadTables(server);
-for (const hostile of hostileStatements) {
+for (const hostile of [...hostileStatements, ...badInput]) {
   if (!hostile.name.includes(flags.only)) continue;
   const startedAt = performance.now();
   const { good, text } = await outcomeOf(server, hostile);

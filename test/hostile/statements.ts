@@ -20,7 +20,7 @@ export interface Hostile {
 }
 
 /** Out of memory or of disk space for temporary files, as far as MySQL says so with the same settings. */
-const EXHAUSTED = [1037, 1038, 1041, 1114];
+export const EXHAUSTED = [1037, 1038, 1041, 1114];
 
 type Value = string | number | null;
 
@@ -29,7 +29,7 @@ async function settings(connection: Connection, ...statements: readonly string[]
 }
 
 /** The only value of the only row. */
-function answers(
+export function answers(
   name: string,
   sql: string,
   expected: Value,
@@ -49,7 +49,7 @@ function answers(
 }
 
 /** The connection with callbacks below the one with promises: it can stream rows. */
-function underlying(connection: Connection): CallbackConnection {
+export function underlying(connection: Connection): CallbackConnection {
   return (connection as unknown as { readonly connection: CallbackConnection }).connection;
 }
 
@@ -196,5 +196,14 @@ export const hostileStatements: readonly Hostile[] = [
       return (rows as readonly unknown[]).length === ROWS ? undefined : 'rows are missing';
     },
   },
+  answers(
+    'an UPDATE of 200,000 rows',
+    'SELECT SUM(k) FROM many',
+    200_000,
+    [],
+    'CREATE TABLE many (id INT PRIMARY KEY, k INT NOT NULL, c CHAR(120) NOT NULL, KEY (k))',
+    'INSERT INTO many SELECT 5 * a.id + b.id, 0, LEFT(a.c, 120) FROM t a JOIN t b ON b.id < 5',
+    'UPDATE many SET k = k + 1',
+  ),
   streams('locked rows', 'SELECT * FROM t WHERE id < 20000 FOR UPDATE', 20_000),
 ];
