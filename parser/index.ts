@@ -10,7 +10,14 @@ export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';
 export { markerOffsets } from './marker-offsets.ts';
 export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';
-export { type ParseOptions, parse, parseExpression, parseMeasured, StatementText } from './parse.ts';
+export {
+  type MeasuredStatement,
+  type ParseOptions,
+  parse,
+  parseExpression,
+  parseMeasured,
+  StatementText,
+} from './parse.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export { plainQuery, plainSelect, queryOf } from './plain-query.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';

@@ -42,6 +42,10 @@ export interface ParsedStatement {
   readonly memoryBytes: number;
 }
 
+export interface MeasuredStatement extends Pick<ParsedStatement, 'memoryBytes'> {
+  readonly statement: Statement;
+}
+
 /**
  * The one statement in `text` (UTF-8), with at most a semicolon behind it. Throws SqlError 1064 with MySQL's wording, 1065
  * for an empty statement, 1436 for too deep nesting.
@@ -51,10 +55,7 @@ export function parse(text: Uint8Array | string, options: ParseOptions = {}): St
 }
 
 /** The same, for those who keep it. */
-export function parseMeasured(
-  text: Uint8Array | string,
-  options: ParseOptions,
-): { readonly statement: Statement; readonly memoryBytes: number } {
+export function parseMeasured(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
   const source = sourceOf(text);
   const { statement, next, memoryBytes } = parseSource(source, 0, options);
   if (statement === undefined) throw emptyQuery();

@@ -20,7 +20,7 @@ export interface MemoryShares {
   readonly statementBytes: number;
   /** What caches of stored data may hold together. */
   readonly cacheBytes: number;
-  /** One statement's tree and plan; and what is kept of them for later, by the texts of queries and of prepared statements each. */
+  /** Trees and plans of running statements; and what is kept of them for later, by the texts of queries and of prepared statements each. */
   readonly planBytes: number;
   readonly keptPlansBytes: number;
   /** The longest single value or packet that can be worked with: several copies of it are there at a time. */

@@ -3,18 +3,12 @@
  * thousands: of those that were not used for longest only the text stays, and is parsed again when it is.
  */
 
-import type { Statement } from '../../parser/index.ts';
+import type { MeasuredStatement, Statement } from '../../parser/index.ts';
 import { countParameters, type PlanFor, type PreparedStatement } from './prepared-statements.ts';
 import type { SharedPlans } from './shared-plans.ts';
 
 /** Of a statement's memory, where its plan is another's. */
 const TREE_SHARE = 1 / 4;
-
-interface Parsed {
-  readonly statement: Statement;
-  /** With its plan. */
-  readonly memoryBytes: number;
-}
 
 export class KeptTrees {
   readonly #limitBytes: number;
@@ -51,24 +45,24 @@ export class KeptTrees {
 export class KeptStatement implements PreparedStatement {
   readonly source: Buffer;
   readonly parameterCount: number;
+  readonly memoryBytes: number;
   plan: PlanFor | undefined = undefined;
   shared: SharedPlans | undefined = undefined;
   isRunning = false;
   /** Since it was last spared. */
   wasUsed = false;
   readonly #trees: KeptTrees;
-  readonly #parse: () => Parsed;
-  readonly #memoryBytes: number;
+  readonly #parse: () => MeasuredStatement;
   #statement: Statement | undefined;
 
   /** `parse` makes the same of `source` each time; what it throws the first time is thrown here. */
-  constructor(source: Buffer, parse: () => Parsed, trees: KeptTrees) {
+  constructor(source: Buffer, parse: () => MeasuredStatement, trees: KeptTrees) {
     const { statement, memoryBytes } = parse();
     this.source = source;
     this.parameterCount = countParameters(statement);
     this.#trees = trees;
     this.#parse = parse;
-    this.#memoryBytes = memoryBytes;
+    this.memoryBytes = memoryBytes;
     this.#statement = statement;
   }
 
@@ -76,7 +70,7 @@ export class KeptStatement implements PreparedStatement {
     this.wasUsed = true;
     if (this.#statement === undefined) {
       this.#statement = this.#parse().statement;
-      this.#trees.add(this, this.#memoryBytes);
+      this.#trees.add(this, this.memoryBytes);
     }
     return this.#statement;
   }
@@ -85,7 +79,7 @@ export class KeptStatement implements PreparedStatement {
   keep(shared: SharedPlans | undefined): void {
     const hasOthers = shared?.join() === false;
     this.shared = shared;
-    this.#trees.add(this, hasOthers ? this.#memoryBytes * TREE_SHARE : this.#memoryBytes);
+    this.#trees.add(this, hasOthers ? this.memoryBytes * TREE_SHARE : this.memoryBytes);
   }
 
   /** Nothing but the text stays. */

@@ -5,7 +5,7 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors } from '../../engine/index.ts';
-import { type LoadData, parseMeasured, type Statement } from '../../parser/index.ts';
+import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../parser/index.ts';
 import type { LoadBatch } from '../executor/load-rows.ts';
 import type { ReplaySettings } from '../executor/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
@@ -82,11 +82,11 @@ export class PlannedStatements {
     const { normalizer, plans, planner } = this.#session.server;
     const { state } = this.#session;
     const { sqlMode, maxMemoryBytes } = this.#session.parsing;
-    const parsed = () =>
+    const parsed = (): MeasuredStatement =>
       parseMeasured(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
-      tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as ReturnType<typeof parsed>);
+      tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
     if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {
       return this.#runParsed(text, answer.writer);
     }

@@ -126,7 +126,7 @@ export class PreparedStatements {
   }
 
   /** Throws 1243. */
-  get(id: number): PreparedStatement {
+  get(id: number): KeptStatement {
     const prepared = this.#byId.get(id);
     if (prepared === undefined) throw sqlErrors.unknownStatementHandler(String(id), 'mysqld_stmt_execute');
     return prepared;

@@ -25,6 +25,7 @@ import type { PreparedBranches } from './prepared-branches.ts';
 import type { ProcessList } from './process-list.ts';
 import type { ReplicaList } from './replica-list.ts';
 import type { ResourceControl } from './resources/resource-control.ts';
+import type { RunningTrees } from './running-trees.ts';
 import type { ServerFiles } from './server-files.ts';
 import type { ServerStatus } from './server-status.ts';
 import type { StatementPlanner } from './statement-planner.ts';
@@ -66,8 +67,7 @@ export interface ServerContext {
   readonly temporaryMemory: MemoryQuota;
   /** What all running statements hold together. */
   readonly memory: MemoryAccount;
-  /** What the tree and the plan of one statement may take. */
-  readonly planBytes: number;
+  readonly runningTrees: RunningTrees;
   readonly keptTrees: KeptTrees;
   /** Keys and values that one transaction may write. */
   readonly transactionBytes: number;

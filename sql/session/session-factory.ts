@@ -40,6 +40,7 @@ import { ReplicaList } from './replica-list.ts';
 import { GroupStore } from './resources/group-store.ts';
 import { ResourceControl } from './resources/resource-control.ts';
 import { roleSettings } from './role-settings.ts';
+import { RunningTrees } from './running-trees.ts';
 import type { ServerContext } from './server-context.ts';
 import { ServerFiles } from './server-files.ts';
 import { ServerStatus } from './server-status.ts';
@@ -168,7 +169,7 @@ export async function openServerContext(
         },
       }),
     plans: new PlanCache(shares.keptPlansBytes),
-    planBytes: shares.planBytes,
+    runningTrees: new RunningTrees(shares.planBytes),
     keptTrees: new KeptTrees(shares.keptPlansBytes),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,

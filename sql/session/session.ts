@@ -24,7 +24,7 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../engine/index.ts';
-import type { LoadData, ParseOptions, Statement } from '../../parser/index.ts';
+import type { LoadData, MeasuredStatement, ParseOptions, Statement } from '../../parser/index.ts';
 import { parse, parseMeasured, StatementText, withoutSecrets } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
@@ -289,7 +289,9 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = this.parsePrepared(text);
     const isShared = this.server === this.#shared && isPlannedEarly(prepared.statement);
     const shared = isShared ? this.server.plans.prepared.get(text, this.state.planSettings) : undefined;
-    const described = chain(this.#pauseBehind(prepared.statement), () => describePrepared(this, prepared, shared));
+    const described = this.server.runningTrees.hold(prepared.memoryBytes, () =>
+      chain(this.#pauseBehind(prepared.statement), () => describePrepared(this, prepared, shared)),
+    );
     return chain(described, ({ parameterTypes, columns }) => ({
       statementId: this.prepared.add(prepared, shared),
       parameterTypes,
@@ -300,7 +302,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   /** How its texts are read. */
   get parsing(): ParseOptions {
-    const maxMemoryBytes = Math.min(this.server.planBytes, this.state.number('parser_max_mem_size'));
+    const maxMemoryBytes = Math.min(this.server.runningTrees.limitBytes, this.state.number('parser_max_mem_size'));
     return { sqlMode: this.state.sqlMode, maxMemoryBytes };
   }
 
@@ -318,7 +320,10 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = this.prepared.get(id);
     this.#begin('Execute', prepared.source);
     this.planned.summary = summaryOf(prepared, this.server.summaries, this.state);
-    const run = (): ValueOrPromise<void> => this.runPrepared(prepared, parameters, { writer, more: false });
+    const run = (): ValueOrPromise<void> =>
+      this.server.runningTrees.hold(prepared.memoryBytes, () =>
+        this.runPrepared(prepared, parameters, { writer, more: false }),
+      );
     return this.#whole(() => (isWatching(this.server) ? watched(this, prepared.source, run) : run()));
   }
 
@@ -576,7 +581,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   #runStatements(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
     if (!this.#multiStatements) {
-      return this.#runParsed(parse(text, textOptions(this.parsing)), text, { writer, more: false });
+      return this.#runParsed(parseMeasured(text, textOptions(this.parsing)), text, { writer, more: false });
     }
     const statements = new StatementText(text);
     const first = this.#runNext(statements, 0, text, writer);
@@ -585,15 +590,16 @@ export class Session implements SqlSession, RunningSession, Process {
 
   /** One statement of several; the answer says that more results follow where more text does. */
   #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
-    const { statement, next } = statements.next(from, textOptions(this.parsing));
+    const { statement, next, memoryBytes } = statements.next(from, textOptions(this.parsing));
     if (statement === undefined) throw sqlErrors.emptyQuery();
     this.log.piece = text.subarray(from, next);
     this.#ownText = () => trimmedText(text.subarray(from, next));
-    return { done: this.#runParsed(statement, text, { writer, more: next < text.length }), next };
+    return { done: this.#runParsed({ statement, memoryBytes }, text, { writer, more: next < text.length }), next };
   }
 
-  #runParsed(statement: Statement, text: Buffer, answer: Answer): ValueOrPromise<void> {
-    return chain(this.#pauseBehind(statement), () => this.runStatement(statement, text, answer));
+  #runParsed({ statement, memoryBytes }: MeasuredStatement, text: Buffer, answer: Answer): ValueOrPromise<void> {
+    const run = (): ValueOrPromise<void> => this.runStatement(statement, text, answer);
+    return this.server.runningTrees.hold(memoryBytes, () => chain(this.#pauseBehind(statement), run));
   }
 
   /** Once it is parsed. Two turns: the first comes before sockets are looked at again. */

@@ -2,7 +2,7 @@
 
 import { once } from 'node:events';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
-import { answers, EXHAUSTED, type Hostile, underlying } from './statements.ts';
+import { answers, EXHAUSTED, type Hostile, together, underlying } from './statements.ts';
 import { ROWS } from './tables.ts';
 
 const STORM_CONNECTIONS = 2000;
@@ -135,6 +135,12 @@ export const badInput: readonly Hostile[] = [
     ROWS / 2,
     [TOO_LARGE_TO_PLAN],
   ),
+  {
+    name: 'long conditions of 12 clients at once',
+    errors: EXHAUSTED,
+    run: ({ server }) =>
+      together(server, 12, `SELECT id FROM t WHERE id < 200 AND (${repeated('k < -1', 25_000, ' OR ')})`, 0),
+  },
   answers('2,000 subqueries', `SELECT COALESCE(${repeated('(SELECT id)', 2000, ',')}) FROM t LIMIT 1`, 0, [TOO_DEEP]),
   answers(
     'JSON of two million objects',

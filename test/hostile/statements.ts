@@ -72,7 +72,7 @@ function streams(name: string, sql: string, expected: number, errors: readonly n
   };
 }
 
-async function together(
+export async function together(
   server: ServerProcess,
   count: number,
   sql: string,
