@@ -6,7 +6,7 @@
 import { bufferOver } from '../../base/index.ts';
 
 /** Few enough that a record which outlives the others does not hold much. */
-export const SHARED_BUFFER_BYTES = 4096;
+const SHARED_BUFFER_BYTES = 4096;
 
 export class RecordSpace {
   readonly #sharedBytes: number;

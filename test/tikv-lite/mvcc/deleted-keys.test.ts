@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KeyRange, keyOf, nextKey, SeededRandom } from '../../../base/index.ts';
-import { packedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
+import { type KeyRange, type KvPair, keyOf, nextKey, SeededRandom } from '../../../base/index.ts';
+import { PackedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { type PackedScanPage, readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
@@ -11,6 +11,16 @@ import { KeySpace, ts } from './key-space.ts';
 
 function name(row: number): string {
   return `row${String(row).padStart(5, '0')}`;
+}
+
+function packedPairs(pairs: readonly KvPair[]): PackedPairs {
+  const packed = new PackedPairs();
+  for (const { key, value } of pairs) {
+    const bytes = Buffer.concat([Buffer.from(key, 'latin1'), value]);
+    const at = packed.append(bytes, 0, bytes.length);
+    packed.add(at, at + key.length, at + key.length, at + bytes.length);
+  }
+  return packed;
 }
 
 class Table {

@@ -3,7 +3,7 @@
  * or one log they are places in its bytes; else they are copied into a buffer of the page's own.
  */
 
-import { bytesOfPairs, type Key, type KvPair } from '../../../base/index.ts';
+import type { Key, KvPair } from '../../../base/index.ts';
 import { type Entries, PLACES } from './entries.ts';
 import type { Segment } from './segment.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
@@ -181,18 +181,4 @@ export class PackedPairs {
     }
     return pairs;
   }
-}
-
-/** A copy of pairs, as one buffer. */
-export function packedPairs(pairs: readonly KvPair[]): PackedPairs {
-  const packed = new PackedPairs();
-  let at = packed.reserve(bytesOfPairs(pairs));
-  const { bytes } = packed;
-  for (const { key, value } of pairs) {
-    const valueStart = at + bytes.write(key, at, 'latin1');
-    bytes.set(value, valueStart);
-    packed.add(at, valueStart, valueStart, valueStart + value.length);
-    at = valueStart + value.length;
-  }
-  return packed;
 }
