@@ -52,7 +52,8 @@ await level.flush();
 const before = process.memoryUsage().rss;
 const cached = new CachedEngine(level, { cachedRange: { start: 'd' as Key, end: 'e' as Key }, quotaBytes: 256 << 20 });
 await measure('LevelDB', level, 100_000, 2000);
-await cached.scan({ start: 'd' as Key, end: 'e' as Key }, ROWS, false);
+// Larger pages do not fill it.
+for (let row = 0; row < ROWS; row += 500) await cached.scan({ start: keys[row] as Key, end: 'e' as Key }, 500, false);
 await measure('range cache', cached, 100_000, 20_000);
 const grown = process.memoryUsage().rss - before;
 process.stdout.write(`cache: ${cached.cacheStatistics.sizeBytes >> 20} MB counted, ${grown >> 20} MB more in memory\n`);
