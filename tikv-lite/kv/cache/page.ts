@@ -10,6 +10,7 @@
  */
 
 import { type Key, readBinary } from '../../../base/index.ts';
+import { compareBytes } from '../files/entries.ts';
 import type { PackedPairs } from '../files/packed-pairs.ts';
 import type { Probe } from './probe.ts';
 import { copyOut, copyWords, wordsFor } from './words.ts';
@@ -275,15 +276,9 @@ export class Page {
 
   /** The entry's key against one that has the prefix, too. */
   #compare(slot: number, probe: Probe): number {
-    const record = this.#recordAt(slot);
-    const length = this.#words[record]! & LOW_HALF;
-    const start = 4 * (record + HEADER_WORDS);
-    const shorter = Math.min(length, probe.length);
-    for (let i = this.#prefixLength; i < shorter; i++) {
-      const difference = this.#bytes[start + i]! - probe.bytes[i]!;
-      if (difference !== 0) return difference;
-    }
-    return length - probe.length;
+    const start = 4 * (this.#recordAt(slot) + HEADER_WORDS);
+    const from = this.#prefixLength;
+    return compareBytes(this.#bytes, start + from, start + this.keyLength(slot), probe.bytes, from, probe.length);
   }
 
   #fitPrefix(probe: Probe): void {
