@@ -71,19 +71,16 @@ export class PageTree {
     if (page.count === 0) this.#drop(page);
   }
 
-  /** Makes one of the page and a neighbour where there is room. Answers whether the page is still there. */
-  join(page: Page): boolean {
+  /** Makes one of the page and a neighbour where there is room. */
+  join(page: Page): void {
     const { previous, next } = page;
     if (previous !== undefined && previous.fill + page.fill <= JOINED_FILL) {
       page.moveTo(previous, 0);
       this.#drop(page);
-      return false;
-    }
-    if (next !== undefined && next.fill + page.fill <= JOINED_FILL) {
+    } else if (next !== undefined && next.fill + page.fill <= JOINED_FILL) {
       next.moveTo(page, 0);
       this.#drop(next);
     }
-    return true;
   }
 
   /** The page of the level below to which the greatest key up to the probe's leads. There is always one: the empty key. */

@@ -4,7 +4,7 @@ import { type Key, readBinary, writeBinary } from '../../../base/index.ts';
 import { ABOVE_ALL_KEYS } from '../key-tree.ts';
 
 /** Longer keys are not cached. */
-export const LONGEST_KEY_BYTES = 1024;
+const LONGEST_KEY_BYTES = 1024;
 /** So much of a longer key tells its place among all that are. */
 const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
 

@@ -328,14 +328,14 @@ export class RangeCache {
    */
   #dropUnread(page: Page, mostHits: number): boolean {
     for (let slot = 0; slot < page.count; ) {
-      let behind = slot;
-      while (behind < page.count && Math.min(page.flags(behind) & HITS, mostHits) === 0) behind++;
-      if (behind === slot)
-        page.setFlags(slot, (page.flags(slot) & ~HITS) | (Math.min(page.flags(slot) & HITS, mostHits) - HIT));
-      if (behind === slot || (mostHits > 0 && isLiveBoundary(page, slot))) {
+      const hits = hitsOf(page, slot, mostHits);
+      if (hits > 0) page.setFlags(slot, (page.flags(slot) & ~HITS) | (hits - HIT));
+      if (hits > 0 || (mostHits > 0 && isLiveBoundary(page, slot))) {
         slot++;
         continue;
       }
+      let behind = slot + 1;
+      while (behind < page.count && hitsOf(page, behind, mostHits) === 0) behind++;
       const isAll = behind - slot === page.count;
       forgetGapBefore(page, slot);
       this.#remove(page, slot, behind);
@@ -350,6 +350,10 @@ function touch(page: Page, slot: number): number {
   const flags = page.flags(slot);
   if ((flags & HITS) !== HITS) page.setFlags(slot, flags + HIT);
   return flags;
+}
+
+function hitsOf(page: Page, slot: number, mostHits: number): number {
+  return Math.min(page.flags(slot) & HITS, mostHits);
 }
 
 function isLiveBoundary(page: Page, slot: number): boolean {
