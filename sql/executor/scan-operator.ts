@@ -148,7 +148,7 @@ class ScanOperator implements Operator {
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
       const packed = this.#readsBytes ? scanner.nextPacked?.(this.#batchSize) : undefined;
-      const batch = isPromise(packed) ? packed.then((rows) => this.#read(rows, scanner)) : this.#read(packed, scanner);
+      const batch = chain(packed, (rows) => this.#read(rows, scanner));
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
     }
@@ -164,8 +164,7 @@ class ScanOperator implements Operator {
   /** The next page, which came as `rows` or is asked for now; undefined when no row of it passes, or the range is at its end. */
   #read(rows: PackedRows | undefined, scanner: Scanner): ValueOrPromise<Batch | undefined> {
     if (rows !== undefined) return this.#takePacked(rows);
-    const pairs = scanner.next(this.#batchSize);
-    return isPromise(pairs) ? pairs.then((page) => this.#take(page)) : this.#take(pairs);
+    return chain(scanner.next(this.#batchSize), (page) => this.#take(page));
   }
 
   #takePacked(rows: PackedRows): ValueOrPromise<Batch | undefined> {
