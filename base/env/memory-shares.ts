@@ -1,6 +1,6 @@
 /**
  * How a server divides the memory that its process has. Values are held several times on their way (as read, as computed, as
- * garbage), so the shares add up to about half of the heap; the rest is for code, plans and the collector.
+ * garbage), so statements and caches get about half of the heap. Plans have shares in the rest, beside code and the collector.
  */
 
 import type { Host } from './env.ts';

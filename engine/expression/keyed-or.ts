@@ -79,7 +79,7 @@ function candidates({ byKey, withNull }: SidesByKey, key: string): readonly numb
   return [...(byKey.get(key) ?? []), ...withNull];
 }
 
-/** Those of the first side about whose columns each side has one; `isAll`: and no side has any other condition. */
+/** The equalities of the first side whose column has one in every side. `isAll` where the sides consist of nothing else. */
 function sharedEqualities(sides: readonly Expression[]): {
   readonly shared: readonly Equality[];
   readonly isAll: boolean;

@@ -20,7 +20,7 @@ const NO_ELEMENTS: readonly string[] = [];
 
 type Parts = Partial<Omit<FieldType, 'name' | 'class' | 'nullable' | 'geometry' | 'inDigits'>>;
 
-/** Without a spread, which takes twenty times as long: a statement may have a type made for each of many thousand values. */
+/** Without a spread, which is slow: a statement may have a type made for each of many thousand values. */
 function make(name: TypeName, typeClass: TypeClass, parts: Parts, nullable = true): FieldType {
   return {
     name,

@@ -386,12 +386,12 @@ const between: FunctionDefinition = {
 
 /** Tells for most long lists, without casting anything, that the value meets each item in the same way. */
 function meetsAllAlike(value: Expression, items: readonly Expression[]): boolean {
-  const meet = (item: Expression): Meeting =>
+  const meetingWith = (item: Expression): Meeting =>
     isTemporal(value.type.class) || isTemporal(item.type.class)
       ? commonMeeting([value, item], ' IN ')
       : meetingOf(value, item, false);
-  const first = meet(items[0]!);
-  return items.every((item) => item.type.class === 'null' || meet(item) === first);
+  const first = meetingWith(items[0]!);
+  return items.every((item) => item.type.class === 'null' || meetingWith(item) === first);
 }
 
 /** `first IN (others …)`. */
