@@ -49,6 +49,17 @@ export async function checkAccounts(connection: Connection, transfers: readonly 
   assert.deepEqual(await ask(connection, 'SELECT money FROM account ORDER BY id'), expected);
 }
 
+/** False where the gateway has died. */
+async function rollBack(connection: Connection): Promise<boolean> {
+  try {
+    await run(connection, 'ROLLBACK');
+    return true;
+  } catch (error) {
+    if (error instanceof Error && 'fatal' in error && error.fatal === true) return false;
+    throw error;
+  }
+}
+
 /** Ends with the connection when its gateway dies. Answers the transfers that were committed. */
 export async function transfer({ gateway, database, count, first, tries = 1 }: Errand): Promise<Transfer[]> {
   const connection = await gateway.connect(database);
@@ -69,7 +80,7 @@ export async function transfer({ gateway, database, count, first, tries = 1 }: E
         break;
       } catch (error) {
         if (!(error instanceof Error && 'errno' in error && RETRYABLE.has(Number(error.errno)))) return done;
-        await run(connection, 'ROLLBACK');
+        if (!(await rollBack(connection))) return done;
       }
     }
   }
