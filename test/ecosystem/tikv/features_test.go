@@ -432,11 +432,19 @@ func TestPlacementDriver(t *testing.T) {
 	splitAt(t, client, "driver/", "1", "2")
 	pd := client.GetPDClient()
 	var region *router.Region
+	// The driver may hear of a split after it has been answered, and of one part before the others.
 	eventually(t, func() (err error) {
-		if region, err = pd.GetRegion(ctx, []byte("driver/")); err == nil && region == nil {
-			err = errors.New("the region of a key is not known")
+		parts := map[uint64]bool{}
+		for _, key := range []string{"driver/2", "driver/1", "driver/"} {
+			if region, err = pd.GetRegion(ctx, []byte(key)); err != nil {
+				return err
+			}
+			if region == nil || parts[region.Meta.GetId()] {
+				return errors.New("the region of a key is not known")
+			}
+			parts[region.Meta.GetId()] = true
 		}
-		return err
+		return nil
 	})
 	byID, err := pd.GetRegionByID(ctx, region.Meta.GetId())
 	must(t, err)
