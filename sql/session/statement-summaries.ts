@@ -76,7 +76,8 @@ export class StatementSummary extends StatementTotals {
     this.errors++;
     own.errors++;
     const isSecret = this.text === null || SECRETS.test(this.text);
-    this.lastFailure = isSecret ? { errno: failure.errno, message: '' } : failure;
+    // An error holds on to all that was on its stack, and its message to the texts that it was cut from.
+    this.lastFailure = { errno: failure.errno, message: isSecret ? '' : Buffer.from(failure.message).toString() };
   }
 
   /** What `share` of them took at most. */
