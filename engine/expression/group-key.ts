@@ -45,6 +45,8 @@ function datetimeKey(value: DateTime): GroupKey {
 
 /** Entries of the memory below. When it is full and was seldom of use, it is given up. */
 const REMEMBERED_TEXTS = 16_384;
+/** No statement is charged for it. */
+const MAX_REMEMBERED_LENGTH = 128;
 
 /** ASCII text is cheap; keys of other texts that come again and again are remembered, until texts hardly repeat. */
 function textKey(collation: Collation): (value: Datum) => GroupKey {
@@ -55,7 +57,8 @@ function textKey(collation: Collation): (value: Datum) => GroupKey {
     const text = value as string;
     const ascii = collation.asciiGroupKey(text);
     if (ascii !== undefined) return ascii;
-    if (misses >= REMEMBERED_TEXTS && hits < misses) return collation.groupKey(text);
+    const isInVain = misses >= REMEMBERED_TEXTS && hits < misses;
+    if (isInVain || text.length > MAX_REMEMBERED_LENGTH) return collation.groupKey(text);
     const remembered = known.get(text);
     if (remembered !== undefined) {
       hits++;
