@@ -205,6 +205,10 @@ class Compiler {
       this.#atomic({ kind: 'repeat', body, min, max, mode: 'greedy' });
       return;
     }
+    if (mode === 'greedy' && min <= 1 && most === ENDLESS && widthOf(body).min > 0) {
+      this.#uncounted(body, min === 1);
+      return;
+    }
     const counter = this.#registers++;
     const start = this.#registers++;
     this.#add(SET, counter, 0);
@@ -212,6 +216,16 @@ class Compiler {
     this.emit(body);
     this.#add(REPEAT, start, loop);
     this.#code[loop + 6] = this.#here;
+  }
+
+  /** `*` and `+` over what always moves on: neither the rounds nor their starts need registers. */
+  #uncounted(body: Pattern, isNeededOnce: boolean): void {
+    const loop = this.#here;
+    if (isNeededOnce) this.emit(body);
+    const split = this.#add(SPLIT, 0);
+    if (!isNeededOnce) this.emit(body);
+    this.#add(JUMP, loop);
+    this.#code[split + 1] = this.#here;
   }
 
   #atomic(body: Pattern): void {

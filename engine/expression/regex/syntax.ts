@@ -76,7 +76,7 @@ export function widthOf(pattern: Pattern): { readonly min: number; readonly max:
     }
     case 'choice': {
       const widths = pattern.branches.map(widthOf);
-      return { min: Math.min(...widths.map(({ min }) => min)), max: Math.max(...widths.map(({ max }) => max)) };
+      return widths.reduce((all, { min, max }) => ({ min: Math.min(all.min, min), max: Math.max(all.max, max) }));
     }
     case 'capture':
     case 'atomic':
