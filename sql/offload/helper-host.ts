@@ -161,6 +161,7 @@ export class HelperHost implements QueryHost {
       return;
     }
     if (isEnd) this.#forget(number, query);
+    if (this.load === 0) this.isTaken = false;
     query.receive(frame);
   }
 

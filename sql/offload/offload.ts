@@ -34,8 +34,9 @@ export class Offload implements PlanOffload {
     writer: ResultWriter,
   ): ValueOrPromise<StatementOutcome> | undefined {
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
-    const { isEndless: isAlone, hasPatterns } = unslicedCalls(plan.physical);
-    const mustGo = isAlone || this.#isForced || (hasPatterns && mayMatchLong(run));
+    const { isEndless, hasPatterns } = unslicedCalls(plan.physical);
+    const isAlone = isEndless || (hasPatterns && mayMatchLong(run));
+    const mustGo = isAlone || this.#isForced;
     if (!mustGo && !this.#isHeavy(plan, run.parameters)) return undefined;
     const relay = relayOf({ plan, run, session, writer });
     if (relay === undefined) return undefined;

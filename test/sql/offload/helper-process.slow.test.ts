@@ -90,7 +90,7 @@ describe('queries in a helper process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
-  it('takes patterns once their time limit is lifted', async () => {
+  it('takes patterns once their time limit is lifted, and lets nobody wait behind them', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect(), await plain.connect()];
     try {
@@ -101,6 +101,8 @@ describe('queries in a helper process', () => {
       assert.deepEqual(await rowsOf(first, "select 'ab' regexp 'b$' as n"), [{ n: 1 }]);
       const interrupted = assert.rejects(first.query(pattern), { errno: 1317 });
       while (Number(plain.sql.offload?.queries) < 2) await other.query('select 1');
+      assert.equal(plain.sql.offload?.helpers.processIds.length, 1);
+      assert.deepEqual(await rowsOf(other, "select 'ab' regexp 'a$' as n"), [{ n: 0 }]);
       await other.query(`kill query ${first.threadId}`);
       await interrupted;
     } finally {
