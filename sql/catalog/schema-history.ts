@@ -67,7 +67,7 @@ export function putDiff(
   jobId: number | undefined,
   touched: TouchedSchema,
 ): void {
-  const diff: SchemaDiff = {
+  const head: Omit<SchemaDiff, 'tables'> = {
     version,
     ...(jobId === undefined ? {} : { jobId }),
     startTs: String(transaction.startTs),
@@ -75,13 +75,15 @@ export function putDiff(
       id,
       before: before === undefined ? null : toJson(encodeDatabase(before)),
     })),
-    tables: [...touched.tables].map(([id, { databaseId, before }]) => ({
-      databaseId,
-      id,
-      before: before === undefined ? null : toJson(encodeTable(before)),
-    })),
   };
-  transaction.put(schemaDiffKey(version), fromJson(diff));
+  // Joined as bytes: as one tree and one text, the tables of a large database would fill the heap.
+  const tables = [...touched.tables].flatMap(([id, { databaseId, before }], i) => [
+    Buffer.from(`${i === 0 ? '' : ','}{"databaseId":${databaseId},"id":${id},"before":`),
+    before === undefined ? Buffer.from('null') : encodeTable(before),
+    Buffer.from('}'),
+  ]);
+  const opening = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"tables":[`);
+  transaction.put(schemaDiffKey(version), Buffer.concat([opening, ...tables, Buffer.from(']}')]));
 }
 
 /** Forgets versions that nobody needs any more, together with the jobs that ended in them. */
