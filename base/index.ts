@@ -38,6 +38,7 @@ export type {
   Timers,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
+export { hasHeapRoom, relieveHeap } from './env/heap-room.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { type MemoryShares, memoryShares } from './env/memory-shares.ts';
@@ -93,6 +94,7 @@ export { type Counter, type Gauge, type Histogram, Metrics } from './metrics.ts'
 export { Opened } from './opened.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
+export { SoftMap } from './soft-map.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

@@ -22,6 +22,8 @@ export interface Host {
   readonly heapLimitBytes: number;
   /** What the heap holds now, garbage included. */
   heapUsedBytes(): number;
+  /** All of it, before the call returns. */
+  collectGarbage?(): void;
   /** Memory of the machine, or of the container where that has less. */
   readonly memoryBytes: number;
   /** For files that nobody misses after a restart. */

@@ -1,5 +1,6 @@
 /** The syntax trees of stored programs, parsed when they are first needed. */
 
+import { SoftMap } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { type CreateProgram, type ParserMode, parse } from '../../parser/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
@@ -11,7 +12,7 @@ export interface ParsedProgram {
   readonly source: Buffer;
 }
 
-const parsed = new WeakMap<ProgramInfo, ParsedProgram>();
+const parsed = new SoftMap<ProgramInfo, ParsedProgram>();
 
 /** Those flags of a stored sql_mode that change how text is read. */
 export function readingMode(sqlMode: string): ParserMode {

@@ -1,10 +1,11 @@
 /** Programs ready to run: compiled when they are first needed, and again when their table has become another one. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Host, SoftMap, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../engine/index.ts';
 import type { CreateProgram, RoutineParameter, Statement } from '../../parser/index.ts';
 import { declaredType } from '../planner/bind-stored-call.ts';
 import { parsedProgram } from '../planner/parsed-program.ts';
+import { requireHeap } from '../statement/heap-room.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { TriggeredRow } from '../statement/statement-context.ts';
 import { Activation, type Code } from './activation.ts';
@@ -61,14 +62,19 @@ export function compileDefinition(
   return { code: compiler.finish(), parameters, rows: [...(rows?.used.values() ?? [])] };
 }
 
-const compiled = new WeakMap<
+const compiled = new SoftMap<
   ProgramInfo,
   { readonly program: CompiledProgram; readonly table: TableInfo | undefined }
 >();
 
-export function compiledProgram(info: ProgramInfo, table?: TableInfo): CompiledProgram {
+/** Tree and steps of a body, for each of its characters. */
+const BYTES_PER_CHARACTER = 200;
+
+/** Throws 1037. */
+export function compiledProgram(host: Host, info: ProgramInfo, table?: TableInfo): CompiledProgram {
   const known = compiled.get(info);
   if (known !== undefined && known.table === table) return known.program;
+  requireHeap(host, info.body.length * BYTES_PER_CHARACTER);
   const { statement, source } = parsedProgram(info);
   const program = { info, ...compileDefinition(statement, source, info, table) };
   compiled.set(info, { program, table });

@@ -96,7 +96,6 @@ export class PlannedStatements {
     this.#session.server.status.queries++;
     state.startDiagnostics();
     const request = { ...this.#session.plans.request(literals.types), parameterValues: literals.values };
-    const plan = this.#session.plans.made(request, () => planner.plan(statement, text, request));
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       const kind = statementKindOf(statement);
       const ignore = isIgnore(statement);
@@ -106,7 +105,12 @@ export class PlannedStatements {
       const done = this.#runner.run(ready, literals.values, kind, ignore, answer);
       return isPromise(done) ? this.#orAgain(done, () => this.runText(text, answer.writer)) : done;
     };
-    return isPromise(plan) ? plan.then(run) : run(plan);
+    const planAndRun = (): ValueOrPromise<void> =>
+      chain(
+        this.#session.plans.made(request, () => planner.plan(statement, text, request)),
+        run,
+      );
+    return this.#session.server.runningTrees.hold(memoryBytes, planAndRun);
   }
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {

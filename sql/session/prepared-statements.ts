@@ -145,7 +145,7 @@ export class PreparedStatements {
   }
 
   /** Throws 1243. */
-  named(name: string, command: 'EXECUTE' | 'DEALLOCATE PREPARE'): PreparedStatement {
+  named(name: string, command: 'EXECUTE' | 'DEALLOCATE PREPARE'): KeptStatement {
     const prepared = this.#byName.get(name.toLowerCase());
     if (prepared === undefined) throw sqlErrors.unknownStatementHandler(name, command);
     return prepared;

@@ -169,7 +169,7 @@ export async function openServerContext(
         },
       }),
     plans: new PlanCache(shares.keptPlansBytes),
-    runningTrees: new RunningTrees(shares.planBytes),
+    runningTrees: new RunningTrees(shares.planBytes, env.host),
     keptTrees: new KeptTrees(shares.keptPlansBytes),
     normalizer: new Normalizer(),
     systemTimeZone: findTimeZone(options.systemTimeZone) ?? findTimeZone('+00:00') ?? FALLBACK_ZONE,

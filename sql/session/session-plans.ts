@@ -1,8 +1,10 @@
 /** Makes the plans of a session's statements, in its settings and as of the time that its transaction reads. */
 
-import { isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, relieveHeap, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
+import { requireHeap } from '../statement/heap-room.ts';
+import { mayEnlargeSchema } from '../statement/schema-changes.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
 import { LogBehind } from './log-variables.ts';
 import { requestPlan } from './plan-settings.ts';
@@ -10,15 +12,20 @@ import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
 import type { OlderTransaction, PlanRequest } from './statement-planner.ts';
 
+/** Of one statement in a stored program, roughly. */
+const PROGRAM_PLAN_BYTES = 8192;
+
+/** What the schema leaves of the heap, for statements that use it and for those that make it smaller. */
+const SCHEMA_RESERVE_BYTES = 16 * 1024 * 1024;
+
+type PlanningSession = Pick<Session, 'access' | 'functions' | 'programs' | 'server' | 'state'>;
+
 export class SessionPlans {
-  readonly #session: Pick<Session, 'access' | 'functions' | 'server' | 'state'>;
+  readonly #session: PlanningSession;
   readonly #temporaryTables: PlanRequest['temporaryTables'];
 
   /** `temporaryTables` opens them where there are none yet. */
-  constructor(
-    session: Pick<Session, 'access' | 'functions' | 'server' | 'state'>,
-    temporaryTables: PlanRequest['temporaryTables'],
-  ) {
+  constructor(session: PlanningSession, temporaryTables: PlanRequest['temporaryTables']) {
     this.#session = session;
     this.#temporaryTables = temporaryTables;
   }
@@ -37,6 +44,7 @@ export class SessionPlans {
   }
 
   plan(statement: Statement, source: Buffer, types: PlanRequest['parameterTypes']): ValueOrPromise<ExecutablePlan> {
+    if (mayEnlargeSchema(statement)) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
     const request = this.request(types);
     return this.made(request, () => this.#session.server.planner.plan(statement, source, request));
   }
@@ -48,7 +56,10 @@ export class SessionPlans {
       throw error;
     };
     try {
-      const { tracer } = this.#session.server.env;
+      const { host, tracer } = this.#session.server.env;
+      // The plans of a program add up while it runs.
+      if (this.#session.programs.running.length > 0) requireHeap(host, PROGRAM_PLAN_BYTES);
+      else relieveHeap(host);
       const made = tracer === undefined ? this.withLog(plan) : tracer.span('plan', {}, () => this.withLog(plan));
       return isPromise(made) ? made.catch(refused) : made;
     } catch (error) {

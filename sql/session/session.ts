@@ -270,6 +270,7 @@ export class Session implements SqlSession, RunningSession, Process {
     this.#begin('Query', text);
     let done: ValueOrPromise<void>;
     try {
+      this.server.runningTrees.admit(text.length);
       const run = (): ValueOrPromise<void> => this.planned.runText(text, writer);
       done = isWatching(this.server) ? watched(this, text, run) : run();
     } catch (error) {
@@ -306,9 +307,10 @@ export class Session implements SqlSession, RunningSession, Process {
     return { sqlMode: this.state.sqlMode, maxMemoryBytes };
   }
 
-  /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1064, 1065 and 3170. */
+  /** Parses a text for PREPARE and COM_STMT_PREPARE; `text` must be the caller's own copy. Throws 1037, 1064, 1065 and 3170. */
   parsePrepared(text: Buffer): KeptStatement {
     const { parsing } = this;
+    this.server.runningTrees.admit(text.length);
     const prepared = new KeptStatement(text, () => parseMeasured(text, parsing), this.server.keptTrees);
     const { statement } = prepared;
     this.restraints?.checkPassword(statement);
@@ -320,10 +322,12 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = this.prepared.get(id);
     this.#begin('Execute', prepared.source);
     this.planned.summary = summaryOf(prepared, this.server.summaries, this.state);
-    const run = (): ValueOrPromise<void> =>
-      this.server.runningTrees.hold(prepared.memoryBytes, () =>
+    const run = (): ValueOrPromise<void> => {
+      this.server.runningTrees.admitValues(parameters);
+      return this.server.runningTrees.hold(prepared.memoryBytes, () =>
         this.runPrepared(prepared, parameters, { writer, more: false }),
       );
+    };
     return this.#whole(() => (isWatching(this.server) ? watched(this, prepared.source, run) : run()));
   }
 

@@ -5,9 +5,14 @@
 
 import type { Env } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
+import { requireHeap } from './heap-room.ts';
 
 /** How long a statement may hold the event loop before others get a turn. */
 const SLICE_MS = 1;
+
+/** The heap is asked for room each time a statement has taken so much more, or has run for so long: not all that it holds is charged. */
+const HEAP_LOOK_BYTES = 1024 * 1024;
+const HEAP_LOOK_SLICES = 2;
 
 /** Statements inside statements; 1436 beyond. */
 const MAX_DEPTH = 128;
@@ -38,6 +43,8 @@ export class Frame implements MemoryTracker {
   #deadlineMs: number;
   #memoryBytes = 0;
   #sliceStartMs = 0;
+  /** Since the heap was last asked. */
+  #slices = 0;
 
   /** Throws 1436. */
   constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
@@ -58,6 +65,7 @@ export class Frame implements MemoryTracker {
     const nowMs = clock.monotonicMs();
     if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
     if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
+    this.#slices++;
     const turn = this.#host.nextTurn?.();
     if (turn !== undefined) {
       return turn.then(() => {
@@ -74,7 +82,15 @@ export class Frame implements MemoryTracker {
 
   checkInterrupted(): void {
     this.#host.checkKilled();
-    for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) frame.#checkTime();
+    for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
+      frame.#checkTime();
+      if (frame.#slices >= HEAP_LOOK_SLICES) frame.#checkHeap();
+    }
+  }
+
+  #checkHeap(): void {
+    this.#slices = 0;
+    requireHeap(this.#host.env.host, HEAP_LOOK_BYTES);
   }
 
   #checkTime(): void {
@@ -102,6 +118,7 @@ export class Frame implements MemoryTracker {
     if (this.parent === undefined) {
       const { memory, statementMemoryBytes } = this.#host.server;
       if (this.#memoryBytes + bytes > statementMemoryBytes) throw sqlErrors.outOfMemory(bytes);
+      if ((this.#memoryBytes % HEAP_LOOK_BYTES) + bytes >= HEAP_LOOK_BYTES) requireHeap(this.#host.env.host, bytes);
       memory.consume(bytes);
     } else this.parent.consume(bytes);
     this.#memoryBytes += bytes;

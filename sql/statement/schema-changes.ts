@@ -30,6 +30,11 @@ export function isSchemaChange(statement: Statement): statement is SchemaChange 
   return Object.hasOwn(KINDS, statement.kind);
 }
 
+/** The whole schema is in the heap of every server. */
+export function mayEnlargeSchema(statement: Statement): boolean {
+  return isSchemaChange(statement) && (statement.kind.startsWith('create-') || statement.kind === 'alter-table');
+}
+
 /** Whether what is open commits before the statement: not for temporary tables that come and go. */
 export function commitsBefore(statement: Statement): boolean {
   return isSchemaChange(statement) && !('temporary' in statement && statement.temporary);

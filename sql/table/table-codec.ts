@@ -1,6 +1,6 @@
 /** Encoders and decoders of one table at one schema version, made once and shared by all plans and sessions. */
 
-import { encodeUint64, type Key, type TableId, type Ts } from '../../base/index.ts';
+import { encodeUint64, type Key, SoftMap, type TableId, type Ts } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -172,7 +172,7 @@ function hasEntries(table: TableInfo, index: IndexInfo): boolean {
   return !(index.primary && (table.pkIsHandle || table.isCommonHandle));
 }
 
-const codecs = new WeakMap<TableInfo, TableCodec>();
+const codecs = new SoftMap<TableInfo, TableCodec>();
 
 export function tableCodec(table: TableInfo): TableCodec {
   let codec = codecs.get(table);

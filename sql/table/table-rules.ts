@@ -1,5 +1,6 @@
 /** What a table's definition says about the values of a row: defaults, generated columns, checks. Compiled once per schema version. */
 
+import { SoftMap } from '../../base/index.ts';
 import {
   type ColumnInfo,
   columnAssigner,
@@ -56,7 +57,7 @@ export interface TableRules {
   readonly onUpdateNow: readonly GeneratedColumn[];
 }
 
-const rulesByTable = new WeakMap<TableInfo, TableRules>();
+const rulesByTable = new SoftMap<TableInfo, TableRules>();
 
 export function tableRules(table: TableInfo, bind: RowBinder): TableRules {
   let rules = rulesByTable.get(table);

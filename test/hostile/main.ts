@@ -11,6 +11,7 @@ import { parseArgs } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { badInput } from './bad-input.ts';
+import { fullHeap } from './full-heap.ts';
 import { type Hostile, hostileStatements } from './statements.ts';
 import { loadTables } from './tables.ts';
 
@@ -63,7 +64,7 @@ async function isAlive(server: ServerProcess): Promise<boolean> {
 
 let server = await startServer({ nodeArguments: [`--max-old-space-size=${flags['heap-mb']}`] });
 await loadTables(server);
-for (const hostile of [...hostileStatements, ...badInput]) {
+for (const hostile of [...hostileStatements, ...badInput, ...fullHeap]) {
   if (!hostile.name.includes(flags.only)) continue;
   const startedAt = performance.now();
   const { good, text } = await outcomeOf(server, hostile);

@@ -81,7 +81,8 @@ export function runExecute(session: Session, statement: ExecuteStatement, answer
   if (prepared.isRunning === true) throw sqlErrors.psNoRecursion();
   prepared.isRunning = true;
   return whateverComes(
-    () => session.runPrepared(prepared, parameters, answer),
+    () =>
+      session.server.runningTrees.hold(prepared.memoryBytes, () => session.runPrepared(prepared, parameters, answer)),
     () => {
       prepared.isRunning = false;
     },

@@ -43,7 +43,7 @@ export async function callProcedure(
   options: HostOptions,
 ): Promise<void> {
   const { info, fullName } = findProcedure(session, procedure);
-  const program = compiledProgram(info);
+  const program = compiledProgram(session.env.host, info);
   await insideProgram(session, info, () => runProcedure(program, new BodyHost(session, options), fullName, args));
 }
 

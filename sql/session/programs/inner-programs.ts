@@ -48,7 +48,7 @@ export function callFunction(
   info: ProgramInfo,
   args: readonly TypedValue[],
 ): ValueOrPromise<Datum> {
-  const program = compiledProgram(info);
+  const program = compiledProgram(session.env.host, info);
   return inside(session, outer, info, (host) => runFunction(program, host, args));
 }
 
@@ -60,7 +60,7 @@ export function fireTriggers(
   row: TriggeredRow,
 ): ValueOrPromise<void> {
   return triggers.reduce<ValueOrPromise<void>>((before, info) => {
-    const program = compiledProgram(info, table);
+    const program = compiledProgram(session.env.host, info, table);
     return chain(before, () => inside(session, outer, info, (host) => runTrigger(program, host, row)));
   }, undefined);
 }

@@ -14,5 +14,7 @@ class UnseenWriter extends CapturingWriter {
 
 export function runEvent(session: Session, info: ProgramInfo): Promise<void> {
   const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
-  return insideProgram(session, info, () => runEventBody(compiledProgram(info), new BodyHost(session, host)));
+  return insideProgram(session, info, () =>
+    runEventBody(compiledProgram(session.env.host, info), new BodyHost(session, host)),
+  );
 }

@@ -1,0 +1,43 @@
+/** The machine and the heap as Node tells of them. */
+
+import { cpus, tmpdir, totalmem } from 'node:os';
+import { getHeapStatistics, setFlagsFromString } from 'node:v8';
+import { runInNewContext } from 'node:vm';
+import type { Host } from '../env.ts';
+import { YOUNG_BYTES } from '../heap-room.ts';
+
+/** 0 or more than any machine has where no container limits it. */
+function memoryBytes(): number {
+  const constrained = process.constrainedMemory();
+  return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
+}
+
+/** V8's limit includes the young generation, for which Node 24 takes 192 MB however small the old one is told to be. */
+function heapLimitBytes(): number {
+  const flags = `${process.env['NODE_OPTIONS'] ?? ''} ${process.execArgv.join(' ')}`;
+  const oldMb = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);
+  const limitBytes = getHeapStatistics().heap_size_limit;
+  return oldMb > 0 ? Math.min(limitBytes, oldMb * 1024 * 1024 + YOUNG_BYTES) : limitBytes;
+}
+
+let collect: NodeJS.GCFunction | undefined = globalThis.gc;
+
+/** Only contexts that are made under the flag have the function; those of a program around the database stay without it. */
+function collectGarbage(): void {
+  if (collect === undefined) {
+    setFlagsFromString('--expose-gc');
+    collect = runInNewContext('gc') as NodeJS.GCFunction;
+    setFlagsFromString('--no-expose-gc');
+  }
+  collect();
+}
+
+export const realHost: Host = {
+  heapLimitBytes: heapLimitBytes(),
+  heapUsedBytes: () => getHeapStatistics().used_heap_size,
+  collectGarbage,
+  memoryBytes: memoryBytes(),
+  temporaryDirectory: tmpdir(),
+  processors: cpus().length,
+  idleMs: () => performance.nodeTiming.idleTime,
+};

@@ -1,0 +1,34 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { hasHeapRoom, realEnv, relieveHeap, SoftMap } from '../../../base/index.ts';
+
+const MB = 1024 * 1024;
+
+/** The real heap, with a limit so far above what lives in it. */
+function hostWithRoom(roomMb: number): typeof realEnv.host {
+  realEnv.host.collectGarbage?.();
+  return { ...realEnv.host, heapLimitBytes: 48 * MB + (realEnv.host.heapUsedBytes() + roomMb * MB) / 0.7 };
+}
+
+function filled(megabytes: number): number[][] {
+  return Array.from({ length: megabytes }, () => new Array<number>(MB / 8).fill(0.5));
+}
+
+test('what lives takes the room, garbage does not', () => {
+  const host = hostWithRoom(100);
+  const held = filled(80);
+  assert.equal(hasHeapRoom(host, 10 * MB), true);
+  assert.equal(hasHeapRoom(host, 60 * MB), false);
+  held.fill([]);
+  assert.equal(hasHeapRoom(host, 60 * MB), true);
+});
+
+test('soft maps are forgotten where room is short, and only there', () => {
+  const host = hostWithRoom(100);
+  const [map, key] = [new SoftMap<object, unknown>(), {}];
+  map.set(key, filled(80));
+  relieveHeap(host);
+  assert.notEqual(map.get(key), undefined);
+  assert.equal(hasHeapRoom(host, 60 * MB), true);
+  assert.equal(map.get(key), undefined);
+});
