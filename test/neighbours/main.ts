@@ -4,12 +4,17 @@
  * max_execution_time any SELECT.
  */
 
+import { Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
+/** Of the next size, by the time that the last one took. */
+const AIMED_MS = 2800;
+const MAX_GROWTH = 16;
+const MAX_SIZE = 1024;
 const ROUNDS = 20;
 const MAX_KILL_MS = 1000;
 /** Enough to be past planning, and a small part of the shortest statement that is killed. */
@@ -64,13 +69,14 @@ class Neighbours {
     console.log(`${isRight ? 'ok  ' : 'FAIL'} ${name}: ${found}`);
   }
 
-  /** In the smallest size that takes long enough. */
+  /** In growing sizes, until the statement goes on alone for long enough behind the small ones. */
   async beside(work: Work): Promise<void> {
-    for (let size = 0; ; size++) {
+    for (let size = 1; ; ) {
       const startedAtMs = performance.now();
       const [heavy, small] = [await this.connect(), await this.connect()];
       await heavy.query('USE neighbour');
-      const ended = ending(heavy.query(work.sql(size)));
+      const infileStreamFactory = (): Readable => work.file?.(size) ?? Readable.from([]);
+      const ended = ending(heavy.query({ sql: work.sql(size), infileStreamFactory }));
       let isOver = false;
       void ended.then(() => {
         isOver = true;
@@ -79,14 +85,19 @@ class Neighbours {
       for (; answered < ROUNDS && !isOver; answered++) for (const sql of SMALL) await small.query(sql);
       const isBeside = !isOver;
       const answeredMs = performance.now() - startedAtMs;
-      if (work.isEndless === true) await small.query(`KILL QUERY ${heavy.threadId}`);
+      if (work.isEndless === true)
+        await setTimeout(MIN_HEAVY_MS + 1).then(() => small.query(`KILL QUERY ${heavy.threadId}`));
       const { atMs, code } = await ended;
       await Promise.all([heavy.end(), small.end()]);
       const heavyMs = atMs - startedAtMs;
-      if (!isBeside && heavyMs < MIN_HEAVY_MS && work.sql(size + 1) !== work.sql(size)) continue;
       const isExpected = work.isEndless === true ? code === 'ER_QUERY_INTERRUPTED' : code === undefined;
+      const isLong = heavyMs - (isBeside ? answeredMs : 0) >= MIN_HEAVY_MS;
+      if (isExpected && !isLong && size < MAX_SIZE) {
+        size = Math.min(MAX_SIZE, Math.max(size + 1, Math.ceil(size * Math.min(MAX_GROWTH, AIMED_MS / heavyMs))));
+        continue;
+      }
       const found = `${answered} of each in ${answeredMs.toFixed(0)} ms, the statement took ${heavyMs.toFixed(0)} ms`;
-      this.#report(`beside ${work.name}`, isBeside && isExpected, isExpected ? found : `${found}: ${code}`);
+      this.#report(`beside ${work.name}`, isBeside && isLong && isExpected, isExpected ? found : `${found}: ${code}`);
       return;
     }
   }

@@ -1,22 +1,26 @@
 /** Statements that take long, each in a size that can grow until it takes long enough on the machine at hand. */
 
+import { Readable } from 'node:stream';
 import type { Connection } from 'mysql2/promise';
 
 export const ROWS = 50_000;
+const HUGE_ROWS = 1_000_000;
 const ROWS_PER_INSERT = 1000;
 const FILL = 'lorem ipsum dolor sit amet consectetur adipiscing elit sed do eiusmod tempor incididunt ut labore';
 
 export interface Work {
   readonly name: string;
-  /** The statement in its first, second, third … size. */
+  /** The statement in a size of 1 or more, to which its time is about proportional. Sizes only grow. */
   readonly sql: (size: number) => string;
+  /** What it loads. */
+  readonly file?: (size: number) => Readable;
   /** Runs until it is killed. */
   readonly isEndless?: boolean;
 }
 
 /** `big`; `copies`, with which it is read several times; `huge`, whose change takes seconds on any machine. */
 export async function makeTables(connection: Connection): Promise<void> {
-  await connection.query(`CREATE DATABASE neighbour; USE neighbour;
+  await connection.query(`SET GLOBAL local_infile = 1; CREATE DATABASE neighbour; USE neighbour;
     CREATE TABLE point (id INT PRIMARY KEY, v INT); INSERT INTO point VALUES (7, 1);
     CREATE TABLE changed (id INT PRIMARY KEY, v INT); INSERT INTO changed VALUES (7, 1);
     CREATE TABLE copies (id INT PRIMARY KEY); INSERT INTO copies VALUES (1);
@@ -30,25 +34,46 @@ export async function makeTables(connection: Connection): Promise<void> {
     await connection.query('INSERT INTO big VALUES ?', [rows]);
   }
   await connection.query(`CREATE TABLE huge LIKE big;
-    INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= 8`);
+    INSERT INTO huge SELECT b.id + ${ROWS} * (copies.id - 1), b.k, b.c FROM big b JOIN copies ON copies.id <= ${HUGE_ROWS / ROWS}`);
 }
 
 /** So many times the rows of `big`. */
 function times(size: number): string {
-  return `big b JOIN copies ON copies.id <= ${4 ** size}`;
+  return `big b JOIN copies ON copies.id <= ${size}`;
+}
+
+function* lines(count: number): Generator<Buffer> {
+  for (let first = 0; first < count; first += ROWS_PER_INSERT) {
+    yield Buffer.from(Array.from({ length: ROWS_PER_INSERT }, (_, i) => `${first + i}\t${i}\t${FILL}\n`).join(''));
+  }
+}
+
+function newIndexes(size: number): string {
+  return Array.from({ length: size }, (_, i) => `ADD INDEX (c(${size + i + 4}))`).join(', ');
 }
 
 export const WORKS: readonly Work[] = [
-  { name: 'count', sql: (size) => `SELECT COUNT(*) FROM ${times(size)} WHERE b.c <> ''` },
+  { name: 'count', sql: (size) => `SELECT COUNT(*) FROM ${times(size)} WHERE b.c <> '' AND b.k + copies.id > 0` },
   { name: 'group', sql: (size) => `SELECT b.k, COUNT(*), MAX(b.c) FROM ${times(size)} GROUP BY b.k` },
   { name: 'order', sql: (size) => `SELECT b.* FROM ${times(size)} ORDER BY b.c, copies.id LIMIT 10` },
   { name: 'dump', sql: (size) => `SELECT b.* FROM ${times(size)}` },
-  { name: 'update', sql: (size) => `UPDATE big SET k = k + 1 WHERE id <= ${Math.min(ROWS, 12_500 * 4 ** size)}` },
   {
     name: 'insert-select',
     sql: (size) => `CREATE TABLE copy${size} (id INT, k INT, KEY (k)) SELECT b.id, b.k FROM ${times(size)}`,
   },
-  { name: 'delete', sql: () => 'DELETE FROM big' },
+  {
+    name: 'load',
+    sql: (size) => `CREATE TABLE load${size} LIKE big; LOAD DATA LOCAL INFILE 'rows' INTO TABLE load${size}`,
+    file: (size) => Readable.from(lines(size * ROWS)),
+  },
+  { name: 'update', sql: (size) => `UPDATE huge SET k = k + 1 WHERE id <= ${size * ROWS}` },
+  { name: 'add-index', sql: (size) => `ALTER TABLE huge ${newIndexes(size)}` },
+  { name: 'delete', sql: (size) => `DELETE FROM huge LIMIT ${size * ROWS}` },
+  {
+    name: 'pattern',
+    sql: () => `SET GLOBAL regexp_time_limit = 0; SELECT CONCAT(REPEAT('a', 60), '!') REGEXP '^(a+)+$'`,
+    isEndless: true,
+  },
   { name: 'benchmark', sql: () => "SELECT BENCHMARK(1000000000000, SHA2('a', 256))", isEndless: true },
   {
     name: 'cross-join',
