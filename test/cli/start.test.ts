@@ -6,7 +6,7 @@ import { createServer } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { createConnection } from 'mysql2/promise';
+import { createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
@@ -114,6 +114,19 @@ test('a clean stop and a start on the same directory keep the data', async () =>
   const [rows] = await again.query('SELECT * FROM kept.t');
   assert.deepEqual(rows, [{ id: 1, v: 'one' }]);
   await again.end();
+});
+
+test('a stop does not wait for statements without end', async () => {
+  const [busy, asking] = [await createConnection(server.url), await createConnection(server.url)];
+  for (const connection of [busy, asking]) connection.on('error', () => undefined);
+  const endless = assert.rejects(busy.query("SELECT BENCHMARK(1000000000000, SHA2('a', 256))"));
+  const running = `SELECT 1 FROM information_schema.processlist WHERE id = ${busy.threadId} AND command = 'Query'`;
+  while ((await asking.query<RowDataPacket[]>(running))[0].length === 0);
+  const exited = once(server.child, 'exit');
+  server.child.kill('SIGTERM');
+  assert.deepEqual(await exited, [0, null]);
+  await endless;
+  server = await startServer({ dataDirectory });
 });
 
 test('a directory of a newer format is refused', async () => {
