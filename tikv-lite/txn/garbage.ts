@@ -3,7 +3,7 @@
  * Whatever is garbage has a record there, so data without old versions costs nothing.
  */
 
-import { type Key, type KeyRange, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, MAX_TS, NO_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import { gcKeys } from '../mvcc/commands/gc.ts';
 import {
@@ -15,8 +15,9 @@ import {
   versionedUserKey,
 } from '../mvcc/keys.ts';
 import type { MvccReader } from '../mvcc/reader.ts';
-import { decodeStatus } from '../mvcc/version.ts';
+import { commitTsOf, decodeStatus } from '../mvcc/version.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
+import type { WalkedSlice } from './garbage-due.ts';
 import type { GcCursor, GcSlice } from './region-service.ts';
 
 /** Records looked at per slice; bounds the time one turn takes. */
@@ -33,16 +34,21 @@ export async function collectSlice(
   safePoint: Ts,
   cursor: GcCursor,
   run: RunLatched,
-): Promise<GcSlice> {
+): Promise<GcSlice & WalkedSlice> {
   const family: Family = cursor.startsWith(STATUS_FAMILY) ? STATUS_FAMILY : HISTORY_FAMILY;
   const whole = familyRange(family, region);
   const start = cursor === '' ? whole.start : cursor;
   const page = await kv.read().scan({ start, end: whole.end }, SLICE_RECORDS, false);
   const keys = new Set<Key>();
+  let dueTs = MAX_TS;
+  const awaits = (ts: Ts): void => {
+    if (ts > safePoint && ts < dueTs) dueTs = ts;
+  };
   for (const { key, value } of page) {
     const commitTs = family === HISTORY_FAMILY ? versionedTs(key) : decodeStatus(value).commitTs;
     const ts = commitTs === NO_TS ? versionedTs(key) : commitTs;
     if (ts <= safePoint) keys.add(versionedUserKey(key));
+    else awaits(ts);
   }
   let removedRecords = 0;
   const distinct = [...keys];
@@ -50,11 +56,18 @@ export async function collectSlice(
     await run(distinct, (reader) => {
       const changes = gcKeys(reader, distinct, safePoint);
       removedRecords = changes.operations.length;
+      // An old version that stays goes when the safe point passes the one above it.
+      for (const key of removedRecords === 0 ? distinct : []) {
+        const newest = reader.newest(key);
+        if (newest !== undefined) awaits(commitTsOf(newest));
+      }
       return { changes };
     });
   }
+  // Of a key with very many versions some may be left.
+  if (removedRecords > 0) dueTs = NO_TS;
   const last = page[SLICE_RECORDS - 1];
-  if (last !== undefined) return { next: `${last.key}\0` as Key, removedRecords };
+  if (last !== undefined) return { next: `${last.key}\0` as Key, removedRecords, dueTs };
   const next = family === HISTORY_FAMILY ? familyRange(STATUS_FAMILY, region).start : undefined;
-  return { next, removedRecords };
+  return { next, removedRecords, dueTs };
 }

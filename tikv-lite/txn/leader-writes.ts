@@ -13,6 +13,7 @@ import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
 import { MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
+import { GarbageDue } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
@@ -63,6 +64,7 @@ export interface WriteHooks {
 
 export class LeaderWrites {
   readonly newest = new NewestWrites();
+  readonly garbage = new GarbageDue();
   readonly #parts: LeaderWritesParts;
   /** Proposals whose outcome is open. */
   #inFlight = 0;
@@ -203,6 +205,7 @@ export class LeaderWrites {
     const onApplied = (): void => {
       hooks?.onApplied();
       this.applyLocks(changes);
+      this.garbage.written(changes.newestTs);
     };
     if (changes.operations.length === 0) {
       onApplied();

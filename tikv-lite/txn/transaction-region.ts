@@ -328,6 +328,7 @@ export class TransactionRegion implements RegionService {
       () => {
         if (load !== this.#loads) return;
         this.#locks.retain(this.range);
+        this.#writes.garbage.forget();
         this.#isLoaded = true;
         this.#announceServing();
       },
@@ -606,9 +607,16 @@ export class TransactionRegion implements RegionService {
   // Housekeeping.
 
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice> {
+    const { garbage } = this.#writes;
+    if (this.#isLoaded && !this.#isClosed && !garbage.isReached(safePoint))
+      return { next: undefined, removedRecords: 0 };
+    const walked = garbage.begin(safePoint, cursor);
     return collectSlice(this.#kv, this.range, safePoint, cursor, (keys, command) =>
       this.#writes.command(keys, command, (result) => result),
-    );
+    ).then((slice) => {
+      walked(slice);
+      return { next: slice.next, removedRecords: slice.removedRecords };
+    });
   }
 
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]> {

@@ -41,6 +41,8 @@ export class MemoryRegion implements RegionKv {
   appliesFailed = false;
   /** Scans answer with promises, as an engine on disk does. */
   asyncScans = false;
+  /** Of those that were not answered at once. */
+  scans = 0;
   proposals = 0;
 
   constructor(id: number, range: KeyRange, engine: KvEngine) {
@@ -54,7 +56,10 @@ export class MemoryRegion implements RegionKv {
     if (!this.asyncScans) return this.#engine;
     return {
       get: (key) => this.#engine.get(key),
-      scan: (range, limit, reverse) => Promise.resolve().then(() => this.#engine.scan(range, limit, reverse)),
+      scan: (range, limit, reverse) => {
+        this.scans++;
+        return Promise.resolve().then(() => this.#engine.scan(range, limit, reverse));
+      },
     };
   }
 

@@ -58,6 +58,24 @@ test('deleted keys leave nothing behind, even those that never existed', async (
   assert.equal((await cluster.regions[0]!.read().scan({ start: key('') }, 100, false)).length, 0);
 });
 
+test('history is not walked again before the safe point has passed a write', async () => {
+  const cluster = await openCluster();
+  const region = cluster.regions[0]!;
+  const collect = (safePoint: Ts): Promise<number> => cluster.world.settle(cluster.storage.collectGarbage(safePoint));
+  await write(cluster, { a: '1' });
+  const [early, later] = [await cluster.now(), await cluster.now()];
+  await write(cluster, { a: '2' });
+  region.asyncScans = true;
+  assert.equal(await collect(early), 0);
+  const { scans } = region;
+  assert.equal(await collect(later), 0);
+  assert.equal(region.scans, scans);
+  assert.equal(await collect(await cluster.now()), 1, 'what the first walk saw coming');
+  assert.equal(await collect(await cluster.now()), 0);
+  await write(cluster, { a: '3' });
+  assert.equal(await collect(await cluster.now()), 1, 'what was written behind the last walk');
+});
+
 test('the locks of dead transactions below the safe point are settled first', async () => {
   const cluster = await openCluster({ splits: ['m'] });
   cluster.regions[0]!.failures.push(undefined, 'store-failed');
