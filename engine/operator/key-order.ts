@@ -1,6 +1,6 @@
 /**
  * The order of rows by key columns. The first key of a row has a head: a number that never contradicts the order, so that most
- * comparisons are one of numbers, and sorting is mostly done by the native sort of typed arrays. Rows of equal heads are
+ * comparisons are one of numbers, and sorting is mostly done within typed arrays. Rows of equal heads are
  * compared in full.
  */
 
@@ -13,6 +13,7 @@ import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { newFloat64s, newUint32s } from '../vector/small-arrays.ts';
+import { radixSort } from './radix-sort.ts';
 
 export interface KeyColumn {
   /** Its place in the rows. */
@@ -24,6 +25,9 @@ export interface KeyColumn {
 /** Rows that are sorted at once at most: the row number has its place beside the head in one double. */
 export const MAX_SORTED_ROWS = 65_536;
 const HEAD_LEVELS = 2 ** 53 / MAX_SORTED_ROWS;
+
+/** Fewer are sorted faster by comparing. */
+const MIN_COUNTED_ROWS = 1024;
 
 const SECONDS_PER_DAY = 86_400;
 const MICROS_PER_SECOND = 1_000_000;
@@ -115,7 +119,8 @@ export class KeyOrder {
     assert(heads.length <= MAX_SORTED_ROWS, 'a run has few enough rows');
     const range = rangeOf(heads);
     const packed = packHeads(heads, range);
-    packed.sort();
+    if (packed.length < MIN_COUNTED_ROWS) packed.sort();
+    else radixSort(packed, MAX_SORTED_ROWS);
     const order = newUint32s(packed.length);
     for (let i = 0; i < order.length; i++) order[i] = packed[i]! - levelOf(packed[i]!) * MAX_SORTED_ROWS;
     if (this.#isExact && range.isWhole) return order;

@@ -1,0 +1,36 @@
+/** Sorting by counting, digit by digit from the last: for thousands of numbers several times as fast as comparing them. */
+
+const DIGITS = 1 << 11;
+
+/**
+ * Sorts safe integers from 0 on by `number / unit`, rounded down; those that are equal in it stay in their order. `unit` is a
+ * power of two.
+ */
+export function radixSort(numbers: Float64Array, unit: number): void {
+  let from = numbers;
+  let to: Float64Array = new Float64Array(numbers.length);
+  const greatest = greatestOf(numbers);
+  for (let place = unit; place <= greatest; place *= DIGITS) {
+    distribute(from, to, 1 / place, startsOf(from, 1 / place));
+    [from, to] = [to, from];
+  }
+  if (from !== numbers) numbers.set(from);
+}
+
+function greatestOf(numbers: Float64Array): number {
+  let greatest = 0;
+  for (let i = 0; i < numbers.length; i++) if (numbers[i]! > greatest) greatest = numbers[i]!;
+  return greatest;
+}
+
+/** Where the numbers with each digit begin. */
+function startsOf(numbers: Float64Array, factor: number): Uint32Array {
+  const starts = new Uint32Array(DIGITS + 1);
+  for (let i = 0; i < numbers.length; i++) starts[((numbers[i]! * factor) & (DIGITS - 1)) + 1]!++;
+  for (let digit = 1; digit < DIGITS; digit++) starts[digit]! += starts[digit - 1]!;
+  return starts;
+}
+
+function distribute(from: Float64Array, to: Float64Array, factor: number, starts: Uint32Array): void {
+  for (let i = 0; i < from.length; i++) to[starts[(from[i]! * factor) & (DIGITS - 1)]!++] = from[i]!;
+}
