@@ -46,6 +46,7 @@ export {
 export { type PackedAppender, packedAppender } from './encoding/packed-appender.ts';
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
+  appendIntHandles,
   decodeHandle,
   type HandleLayout,
   handleLayoutOf,

@@ -10,10 +10,13 @@
 
 import { type Key, type KvPair, nextKey, readBinary, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import {
+  appendIntHandles,
   type Batch,
   columnExpressions,
   type Datum,
+  decodeIntHandle,
   type EvaluationContext,
+  encodeIntHandle,
   type FieldType,
   fieldTypes,
   type Handle,
@@ -34,7 +37,7 @@ import { TableWriter } from '../table/table-writer.ts';
 /** Rows that are read together. */
 const PAGE_ROWS = 1024;
 /** Entries that are written together, and how many such pieces are on their way to the log. */
-const PIECE = 256;
+const PIECE = 1024;
 const PIECE_BYTES = 256 * 1024;
 const MAX_UNDER_WAY = 4;
 
@@ -74,7 +77,7 @@ export async function loadIndex(load: IndexLoad, table: TableInfo, index: IndexI
   }
 }
 
-/** What the entries of an index are made of: the columns that `offsets` name, and the handle of the row behind them. */
+/** What the entries of an index are made of: the columns that `offsets` name, and the handle of the row behind them, as a number where it is one. */
 class IndexedRows implements Operator {
   readonly output: readonly FieldType[];
   readonly #scanner: Scanner;
@@ -84,7 +87,10 @@ class IndexedRows implements Operator {
 
   constructor(snapshot: Snapshot, codec: TableCodec, offsets: readonly number[], evaluation: EvaluationContext) {
     const { table } = codec;
-    this.output = [...offsets.map((offset) => table.columns[offset]!.type), fieldTypes.longtext()];
+    this.output = [
+      ...offsets.map((offset) => table.columns[offset]!.type),
+      table.isCommonHandle ? fieldTypes.longtext() : fieldTypes.bigint(),
+    ];
     this.#scanner = snapshot.scan(recordRange(table.id), {});
     this.#codec = codec;
     this.#decoder = codec.decoder(offsets);
@@ -95,6 +101,7 @@ class IndexedRows implements Operator {
 
   async next(): Promise<Batch | null> {
     const { timeZone } = this.#evaluation;
+    const { isCommonHandle } = this.#codec.table;
     const columns: Datum[][] = this.output.map(() => []);
     const handles = columns[columns.length - 1]!;
     const packed = await this.#scanner.nextPacked?.(PAGE_ROWS);
@@ -102,14 +109,16 @@ class IndexedRows implements Operator {
       this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
       const { bytes, places, count } = packed;
       const start = this.#codec.recordPrefix.length;
-      for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
+      if (!isCommonHandle) appendIntHandles(handles, packed);
+      else
+        for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
       packed.release?.();
     } else {
       for (const { key, value } of await this.#scanner.next(PAGE_ROWS)) {
         const handle = this.#codec.handleOf(key);
         const values = this.#decoder.decode(handle, value, timeZone);
         for (let i = 0; i < values.length; i++) columns[i]!.push(values[i]!);
-        handles.push(handle);
+        handles.push(isCommonHandle ? handle : decodeIntHandle(handle));
       }
     }
     if (handles.length === 0) return null;
@@ -161,10 +170,11 @@ class IndexLoader {
   /** Rows of `IndexedRows`, in the order of the index. */
   async add({ length, columns }: Batch): Promise<void> {
     const { timeZone } = this.#load.evaluation;
-    const handles = columns[columns.length - 1]!.values as Handle[];
+    const handles = columns[columns.length - 1]!.values as (Handle | number | bigint)[];
     for (let row = 0; row < length; row++) {
       for (let i = 0; i < this.#offsets.length; i++) this.#values[this.#offsets[i]!] = columns[i]!.values[row]!;
-      const handle = handles[row]!;
+      const read = handles[row]!;
+      const handle = typeof read === 'string' ? read : encodeIntHandle(read);
       const { key, value, distinct } = this.codec.encode(this.#values, handle, timeZone);
       // Where only the beginning of a column counts, others may stand between two equal ones.
       if (distinct && (key === this.#lastKey || this.#piece.handles?.has(key) === true))
