@@ -40,9 +40,11 @@ export class NewKeys {
   note(key: Key): void {
     if (this.#greatestOld !== undefined && key <= this.#greatestOld) return;
     const hash = hashOf(key);
-    if (this.#mayHold(hash)) return;
+    const bits = bitsOf(hash);
+    // Each filter that is asked is a miss in the processor's cache: a key that only an older one has enters once more.
+    if (holds(this.#filters[0]!, hash, bits)) return;
     const filter = this.#filterWithRoom();
-    filter[hash & (filter.length - 1)]! |= bitsOf(hash);
+    filter[hash & (filter.length - 1)]! |= bits;
     this.#count++;
   }
 
@@ -56,9 +58,13 @@ export class NewKeys {
 
   #mayHold(hash: number): boolean {
     const bits = bitsOf(hash);
-    for (const filter of this.#filters) if ((filter[hash & (filter.length - 1)]! & bits) === bits) return true;
+    for (const filter of this.#filters) if (holds(filter, hash, bits)) return true;
     return false;
   }
+}
+
+function holds(filter: Int32Array, hash: number, bits: number): boolean {
+  return (filter[hash & (filter.length - 1)]! & bits) === bits;
 }
 
 /** Two bytes at a time. */
