@@ -43,7 +43,7 @@ export class DeletePlan {
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial);
+    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial, this.#bound.plan.plan);
     return chain(opened, (context) => this.#read(statement, context));
   }
 

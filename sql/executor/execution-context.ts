@@ -93,8 +93,11 @@ export function withEvaluation(context: ExecutionContext, evaluation: Evaluation
   return new Execution(context.statement, evaluation, context.reader, context.locks, context);
 }
 
-/** What a statement does with the rows that it reads. FOR SHARE locks them in a read-only transaction, too. */
-export type RowAccess = 'read' | 'share' | 'write';
+/**
+ * What a statement does with the rows that it reads. FOR SHARE locks them in a read-only transaction, too. 'write-one': it
+ * reads one key, and does nothing where no row is.
+ */
+export type RowAccess = 'read' | 'share' | 'write' | 'write-one';
 
 /** Opens the reader that the statement needs: a consistent one, or a current one that can lock. */
 export function openExecution(
@@ -117,7 +120,9 @@ export function openExecution(
   return chain(access === 'share' ? own.lockable() : own.writable(), (transaction) =>
     chain(own.forUpdateTs(), (forUpdateTs) => {
       const reader = transaction.currentReader(forUpdateTs);
-      const { lockWaitTimeoutMs: waitTimeoutMs, locksMissingKeys } = own;
+      const waitTimeoutMs = own.lockWaitTimeoutMs;
+      // A lock that ends at once keeps nobody from anything.
+      const locksMissingKeys = !(access === 'write-one' && own.isAutocommit) && own.locksMissingKeys;
       const locks = { transaction, forUpdateTs, waitTimeoutMs, locksMissingKeys, evaluation };
       return new Execution(statement, evaluation, reader, locks);
     }),

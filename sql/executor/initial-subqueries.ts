@@ -2,6 +2,7 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type Operator, sqlErrors } from '../../engine/index.ts';
+import type { PhysicalPlan } from '../planner/physical-plan.ts';
 import type { PhysicalInitialSubquery } from '../planner/prepare-query.ts';
 import type { RowSubquery } from '../planner/row-subquery.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
@@ -44,13 +45,15 @@ export async function evaluateForRow(
   );
 }
 
-/** The execution of a statement that writes, once its initial subqueries are known. */
+/** The execution of a statement that writes, once its initial subqueries are known. `source`: of the rows that it changes. */
 export function openWriting(
   statement: StatementContext,
   slotCount: number,
   subqueries: readonly CompiledInitialSubquery[],
+  source?: PhysicalPlan,
 ): ValueOrPromise<ExecutionContext> {
-  return chain(openExecution(statement, slotCount, 'write'), (context) =>
+  const access = source?.kind === 'point-get' && subqueries.length === 0 ? 'write-one' : 'write';
+  return chain(openExecution(statement, slotCount, access), (context) =>
     subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
   );
 }

@@ -70,7 +70,7 @@ export class UpdatePlan {
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial);
+    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial, this.#bound.plan.plan);
     return chain(opened, (context) => this.#read(statement, context));
   }
 

@@ -44,6 +44,17 @@ export const LOCKING_SCENARIOS: readonly Scenario[] = [
     ],
   },
   {
+    name: 'a change of one key by itself waits for a row that is on its way',
+    steps: [
+      b.ok('DELETE FROM t WHERE id = 70', 0),
+      a.ok('BEGIN'),
+      a.ok('INSERT INTO t (id, v) VALUES (70, 700)', 1),
+      b.waits('inserted', 'DELETE FROM t WHERE id = 70'),
+      a.ok('COMMIT'),
+      finished('inserted', { affected: 1 }),
+    ],
+  },
+  {
     name: 'writes with a LIMIT lock as many rows as they change',
     steps: [
       a.ok('BEGIN'),
