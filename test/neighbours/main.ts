@@ -40,9 +40,9 @@ async function ending(statement: Promise<unknown>): Promise<Ended> {
   }
 }
 
-/** A KILL that comes before its statement ends nothing. */
-async function untilRunning(asking: Connection, threadId: number, ended: Promise<Ended>): Promise<void> {
-  const sql = `SELECT 1 FROM information_schema.processlist WHERE id = ${threadId} AND command = 'Query'`;
+/** A KILL that comes before its statement ends nothing. `seconds`: for so long, by the server's own word. */
+async function untilRunning(asking: Connection, threadId: number, ended: Promise<Ended>, seconds = 0): Promise<void> {
+  const sql = `SELECT 1 FROM information_schema.processlist WHERE id = ${threadId} AND command = 'Query' AND time >= ${seconds}`;
   for (;;) {
     const found = await Promise.race([ended, asking.query<RowDataPacket[]>(sql)]);
     if ('code' in found || found[0].length > 0) return;
@@ -85,8 +85,10 @@ class Neighbours {
       for (; answered < ROUNDS && !isOver; answered++) for (const sql of SMALL) await small.query(sql);
       const isBeside = !isOver;
       const answeredMs = performance.now() - startedAtMs;
-      if (work.isEndless === true)
-        await setTimeout(MIN_HEAVY_MS + 1).then(() => small.query(`KILL QUERY ${heavy.threadId}`));
+      if (work.isEndless === true) {
+        await untilRunning(small, heavy.threadId, ended, Math.ceil((answeredMs + MIN_HEAVY_MS) / 1000));
+        await small.query(`KILL QUERY ${heavy.threadId}`);
+      }
       const { atMs, code } = await ended;
       await Promise.all([heavy.end(), small.end()]);
       const heavyMs = atMs - startedAtMs;
