@@ -6,8 +6,8 @@ import { answers, EXHAUSTED, type Hostile } from './statements.ts';
 
 const CLIENTS = 12;
 
-function listOf(count: number, item: (i: number) => string, separator = ','): string {
-  return Array.from({ length: count }, (_, i) => item(i)).join(separator);
+function listOf(count: number, item: (i: number) => string): string {
+  return Array.from({ length: count }, (_, i) => item(i)).join(',');
 }
 
 /** Clients at once in a database of their own: all end well or for lack of memory, and one at least ends well. */
@@ -31,7 +31,7 @@ function crowd(name: string, work: (client: Connection, i: number) => Promise<un
 }
 
 function procedure(name: string, statements: number, last = ''): string {
-  return `CREATE PROCEDURE ${name}() BEGIN DECLARE a INT; ${listOf(statements, () => 'SET a = a + 1;', '')} ${last} END`;
+  return `CREATE PROCEDURE ${name}() BEGIN DECLARE a INT; ${'SET a = a + 1;'.repeat(statements)} ${last} END`;
 }
 
 /** Of a thousand short rows, each of which makes a long value. */
@@ -81,6 +81,7 @@ export const fullHeap: readonly Hostile[] = [
     }
     await client.query(`CALL p${i}_14()`);
   }),
+  // The heap does not hold them all: only the first client, who makes one, is sure to end well.
   crowd('hundreds of tables of 500 columns', async (client, i) => {
     for (let table = 0; table < (i === 0 ? 1 : 44); table++) {
       await client.query(`CREATE TABLE w${i}_${table} (${listOf(500, (column) => `c${column} INT`)})`);
