@@ -24,6 +24,7 @@ import {
   type IndexInfo,
   indexRange,
   type Operator,
+  type PackedRows,
   type RowDecoder,
   recordRange,
   Sort,
@@ -107,11 +108,8 @@ class IndexedRows implements Operator {
     const packed = await this.#scanner.nextPacked?.(PAGE_ROWS);
     if (packed !== undefined) {
       this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
-      const { bytes, places, count } = packed;
-      const start = this.#codec.recordPrefix.length;
-      if (!isCommonHandle) appendIntHandles(handles, packed);
-      else
-        for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
+      if (isCommonHandle) appendCommonHandles(handles, packed, this.#codec.recordPrefix.length);
+      else appendIntHandles(handles, packed);
       packed.release?.();
     } else {
       for (const { key, value } of await this.#scanner.next(PAGE_ROWS)) {
@@ -131,6 +129,11 @@ class IndexedRows implements Operator {
   close(): ValueOrPromise<void> {
     this.#scanner.close();
   }
+}
+
+/** `start`: where they stand in the keys. */
+function appendCommonHandles(handles: Datum[], { bytes, places, count }: PackedRows, start: number): void {
+  for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
 }
 
 interface Piece {

@@ -56,8 +56,9 @@ export async function collectSlice(
     await run(distinct, (reader) => {
       const changes = gcKeys(reader, distinct, safePoint);
       removedRecords = changes.operations.length;
+      if (removedRecords > 0) return { changes };
       // An old version that stays goes when the safe point passes the one above it.
-      for (const key of removedRecords === 0 ? distinct : []) {
+      for (const key of distinct) {
         const newest = reader.newest(key);
         if (newest !== undefined) awaits(commitTsOf(newest));
       }
