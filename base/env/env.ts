@@ -22,7 +22,7 @@ export interface Host {
   readonly heapLimitBytes: number;
   /** What the heap holds now, garbage included. */
   heapUsedBytes(): number;
-  /** All of it, before the call returns. */
+  /** A full collection, over when the call returns. */
   collectGarbage?(): void;
   /** Memory of the machine, or of the container where that has less. */
   readonly memoryBytes: number;
