@@ -79,7 +79,7 @@ export class GarbageCollector {
     this.#rounds.start();
   }
 
-  /** One round. Rounds do not overlap; a region that is not available now is left to the next. */
+  /** One round. Rounds do not overlap; while a region is not available, all garbage is left to the next. */
   async collect(safePoint: Ts): Promise<number> {
     while (this.#round !== undefined) await this.#round;
     const round = this.#collect(safePoint);
@@ -103,9 +103,10 @@ export class GarbageCollector {
     const authority = this.#authority;
     if (authority === undefined) {
       this.#bound.advance(wanted);
+      if (!(await this.#settleAll(wanted))) return 0;
       let removed = 0;
       await this.#forEachRegion(async (region) => {
-        if (await settleLocks(region, this.#resolver, wanted)) removed += await this.#cleanRegion(region, wanted);
+        removed += await this.#cleanRegion(region, wanted);
         return true;
       });
       return removed;
@@ -114,9 +115,13 @@ export class GarbageCollector {
     this.#bound.advance(safePoint);
     await this.#pause(authority.graceMs);
     if (this.#isClosed) return 0;
-    const isSettled = await this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint));
-    if (isSettled) await authority.advanceGcSafePoint(safePoint);
+    if (await this.#settleAll(safePoint)) await authority.advanceGcSafePoint(safePoint);
     return 0;
+  }
+
+  /** No region is cleaned before: an old version in one may be the only proof that a lock in another is committed. */
+  #settleAll(safePoint: Ts): Promise<boolean> {
+    return this.#forEachRegion((region) => settleLocks(region, this.#resolver, safePoint));
   }
 
   /** Walks the key space; a region that is not available for long is passed over. False when that or `work` failed. */

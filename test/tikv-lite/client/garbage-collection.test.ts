@@ -91,6 +91,19 @@ test('the locks of dead transactions below the safe point are settled first', as
   assert.equal(cluster.storage.state.locks, 0);
 });
 
+test('a commit stays known while one of its locks is left in another region', async () => {
+  const cluster = await openCluster({ splits: ['m'] });
+  cluster.regions[1]!.failures.push(undefined, 'store-failed');
+  await write(cluster, { a: '1', n: '1' });
+  await cluster.world.run(10);
+  await cluster.restart();
+  assert.equal(cluster.storage.state.locks, 1);
+  await write(cluster, { a: '2' });
+  await cluster.world.run(30_000);
+  await cluster.world.settle(cluster.storage.collectGarbage(await cluster.now()));
+  assert.equal(await read(cluster, 'n'), '1');
+});
+
 test('what a held snapshot shows stays until it is let go', async () => {
   const cluster = await openCluster();
   await collecting(cluster);
