@@ -43,6 +43,7 @@ export class RecentWrites {
   #droppedTs = NO_TS;
   /** The same as `#beganAt` for regions whose data a snapshot replaced. */
   readonly #replacedAt = new Map<RegionId, Ts>();
+  #isReplacedSinceAsking = false;
 
   constructor(maxBytes = MAX_RECENT_BYTES) {
     this.#maxBytes = maxBytes;
@@ -83,12 +84,15 @@ export class RecentWrites {
     }
   }
 
-  /**
-   * `freshTs` was handed out by the placement driver after everything that is missing here was committed, and so is above
-   * it.
-   */
+  /** To be called before the placement driver is asked for the timestamp that goes to `note`. */
+  asking(): void {
+    this.#isReplacedSinceAsking = false;
+  }
+
+  /** `freshTs` is above everything that was missing here when it was asked for. */
   note(freshTs: Ts): void {
     if (this.#beganAt === MAX_TS) this.#beganAt = freshTs;
+    if (this.#isReplacedSinceAsking) return;
     for (const [regionId, ts] of this.#replacedAt) {
       if (ts === MAX_TS) this.#replacedAt.set(regionId, freshTs);
       else if (ts <= this.#droppedTs) this.#replacedAt.delete(regionId);
@@ -98,6 +102,7 @@ export class RecentWrites {
   /** The data of a region was replaced by a snapshot: what it brought never came by here. */
   replaced(regionId: RegionId): void {
     this.#replacedAt.set(regionId, MAX_TS);
+    this.#isReplacedSinceAsking = true;
   }
 
   /** `regionId` has keys of `origin` now. */

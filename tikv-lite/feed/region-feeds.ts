@@ -236,6 +236,7 @@ export class RegionFeeds implements RegionObserver {
     }
     this.#isAsking = true;
     this.#asksAgain = false;
+    this.#recent.asking();
     const fresh = this.#options.oracle.getTs();
     if (!isPromise(fresh)) this.#advanceTo(fresh);
     else

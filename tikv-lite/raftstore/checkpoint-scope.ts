@@ -30,10 +30,15 @@ export function captureReplicas(
   return replicas;
 }
 
-/** Two checkpoints of a store have different names unless they are of the same entries. */
+/**
+ * Two checkpoints of a store have different names unless they are of the same data. A replica has the index of a snapshot
+ * before it has its contents.
+ */
 export function nameOfCheckpoint(replicas: readonly RegionCheckpoint[]): string {
   const alive = replicas.filter(({ state }) => state !== 'tombstone');
-  const applied = alive.map(({ region, index, term }) => `${region.regionId}:${index}:${term}`).sort();
+  const applied = alive
+    .map(({ state, region, index, term }) => `${region.regionId}:${index}:${term}${state === 'applying' ? '?' : ''}`)
+    .sort();
   return `${alive.length}-${crc32(applied.join())}-${alive.reduce((sum, { index }) => sum + index, 0)}`;
 }
 

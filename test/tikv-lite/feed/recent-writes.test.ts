@@ -1,0 +1,29 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { NO_TS, type PeerId, type RegionId, type StoreId, type Ts } from '../../../base/index.ts';
+import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
+import { nameOfCheckpoint } from '../../../tikv-lite/raftstore/checkpoint-scope.ts';
+import { firstRegionAlone } from '../../../tikv-lite/raftstore/open-store.ts';
+
+const REGION = 2 as RegionId;
+
+test('a timestamp that was asked for before a snapshot came says nothing of what it brought', () => {
+  const recent = new RecentWrites();
+  recent.restore({ wholeAbove: NO_TS, entries: [] });
+  recent.asking();
+  recent.replaced(REGION);
+  recent.note(10n as Ts);
+  assert.equal(recent.since(REGION, 15n as Ts), undefined);
+  recent.asking();
+  recent.note(20n as Ts);
+  assert.equal(recent.since(REGION, 15n as Ts), undefined);
+  assert.deepEqual(recent.since(REGION, 20n as Ts), []);
+});
+
+test('what was kept while a snapshot was applied does not count once it is', () => {
+  const replica = { region: firstRegionAlone(1 as StoreId), peerId: 3 as PeerId, index: 90, term: 7 };
+  assert.notEqual(
+    nameOfCheckpoint([{ ...replica, state: 'applying' }]),
+    nameOfCheckpoint([{ ...replica, state: 'normal' }]),
+  );
+});
