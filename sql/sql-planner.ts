@@ -91,8 +91,10 @@ export class SqlPlanner implements StatementPlanner {
     return this.#temporary?.over(stored) ?? stored;
   }
 
-  followSchema(): Promise<unknown> | undefined {
-    return this.catalog.isShared ? this.catalog.reload() : undefined;
+  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined {
+    const { catalog } = this;
+    if (!catalog.isShared) return undefined;
+    return catalog.reload().then((newest) => (newest.since <= ts ? newest : catalog.snapshotAt(ts)));
   }
 
   /** Where ids and statistics of a table are. */

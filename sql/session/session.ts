@@ -216,6 +216,7 @@ export class Session implements SqlSession, RunningSession, Process {
       checkInterrupted: () => this.#runner.checkInterrupted(),
       waits: new InterruptibleWaits(server.env.timers),
       schema: () => this.server.planner.schema(),
+      followSchema: (ts) => this.server.planner.followSchema(ts),
       reads: () => this.state.reads,
       joined: (transaction, joined) => server.planner.transactionJoined(transaction, joined),
       ended: (transaction) => server.planner.transactionEnded(transaction),

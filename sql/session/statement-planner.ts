@@ -66,8 +66,8 @@ export interface StatementPlanner {
   readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
   /** The newest schema known here. Its version changes whenever plans made before may no longer hold. */
   schema(): CatalogSnapshot;
-  /** What other servers have changed is known from now on; a promise where there are any. */
-  followSchema(): Promise<unknown> | undefined;
+  /** What other servers have changed is known from now on. Answers the schema at `ts`; undefined where there are no others. */
+  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
   /** Like `plan`, with the schema as it was at `ts`; its executions must read there. */

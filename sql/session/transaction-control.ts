@@ -59,6 +59,8 @@ export interface TransactionSettings {
   readonly waits: InterruptibleWaits;
   /** The newest schema known here. */
   schema(): CatalogSnapshot;
+  /** See `StatementPlanner`. */
+  followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** Which replicas answer reads that lock nothing; undefined for the leaders. */
   reads(): ReadOptions | undefined;
   /** `joined` stands for `transaction` from now on. */
@@ -435,7 +437,15 @@ export class TransactionControl implements StatementTransaction {
     };
     this.#next = undefined;
     if (options.snapshot && this.#asOf === undefined && this.#characteristics.isolation === 'REPEATABLE-READ')
-      return chain(this.#openView(), () => undefined);
+      return chain(this.#openView(), () => this.#pinExactly());
+  }
+
+  /** The view is read by the schema of its time, whatever another server has changed a moment before. */
+  #pinExactly(): Promise<void> | undefined {
+    const view = this.#view;
+    return this.#settings.followSchema(defined(this.viewTs, 'a view'))?.then((schema) => {
+      if (this.#view === view) this.#pinned = schema;
+    });
   }
 
   /** SET TRANSACTION without a scope: for the next transaction. Throws 1568 inside one. */

@@ -32,11 +32,7 @@ export function startTransaction(
       readOnly: statement.access === undefined ? undefined : statement.access === 'read only',
       snapshot: statement.consistentSnapshot,
     });
-    // What the snapshot holds is read by the schema of its time, whatever another server has changed a moment before.
-    const known = chain(started, () =>
-      statement.consistentSnapshot ? session.server.planner.followSchema() : undefined,
-    );
-    return chain(known, () => {
+    return chain(started, () => {
       if (statement.consistentSnapshot) warnOfIgnoredSnapshot(session);
       session.ok(answer);
     });

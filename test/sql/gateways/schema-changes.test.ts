@@ -125,6 +125,21 @@ test('a snapshot of one gateway does without what the other defined after it', (
     assert.deepEqual(await right.query('SELECT id FROM d.t FORCE INDEX (by_v) WHERE v = 20'), []);
   }));
 
+test('a snapshot has what the other gateway defined a moment before it', () =>
+  withTable(async ({ world, a, b }) => {
+    const [left, right] = [a.session(), b.session()];
+    await left.query('INSERT INTO d.t VALUES (1, 10)');
+    const columnsAt = ({ layer }: typeof a): number | undefined =>
+      layer.catalog.snapshot().table('d', 't')?.columns.length;
+    const change = left.start('ALTER TABLE d.t ADD COLUMN w INT DEFAULT 5');
+    await world.run(10_000, () => columnsAt(a) === 3);
+    assert.equal(columnsAt(b), 2, 'the second gateway has not heard of it');
+    await right.query('START TRANSACTION WITH CONSISTENT SNAPSHOT');
+    assert.deepEqual(await right.query('SELECT * FROM d.t'), [['1', '10', '5']]);
+    await right.query('COMMIT');
+    await world.settle(change);
+  }));
+
 test('a read that a schema change overtakes is planned again', () =>
   withTable(async ({ world, a, b }) => {
     const [left, right] = [a.session(), b.session()];
