@@ -20,6 +20,7 @@ export {
 } from './parse.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export { plainQuery, plainSelect, queryOf } from './plain-query.ts';
+export type { PlainValue } from './plain-rows.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';
 export { textForLogs } from './secret-text.ts';
 export { type ScriptStatement, splitScript } from './split-script.ts';

@@ -8,7 +8,7 @@
 import type { Expression, TemporalLiteral } from './ast.ts';
 import { bytesLiteral, numberLiteral, stringLiteral } from './literal-nodes.ts';
 import { endOfQuoted, unquoteString } from './literal-text.ts';
-import { codeAt, decodeSource } from './source.ts';
+import { codeAt, decodeSource, isAscii } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -16,6 +16,8 @@ import { TOKEN } from './tokens.ts';
 const MIN_ROWS = 8;
 /** With an exponent of two digits such a number is still a double. */
 const MAX_FLOAT_CHARACTERS = 100;
+/** Whole numbers of so many are exact as doubles. */
+const MAX_BARE_DIGITS = 15;
 const BINARY = '_binary';
 /** Built in, and written as any call is: they need no privilege and nothing of the plan. */
 const CALLS: ReadonlySet<string> = new Set([
@@ -49,6 +51,9 @@ const LETTER_X = 0x78;
 const LOWER_CASE = 0x20;
 const NONE = -1;
 
+/** The commonest literals need no node: a whole number without a sign, ASCII text in single quotes. */
+export type PlainValue = number | string | Expression;
+
 export class PlainRows {
   /** Values in each row. */
   readonly width: number;
@@ -57,6 +62,7 @@ export class PlainRows {
   readonly end: number;
   readonly #reader: RowReader;
   readonly #starts: readonly number[];
+  #isAscii: boolean | undefined;
 
   private constructor(reader: RowReader, starts: readonly number[], width: number, end: number) {
     this.#reader = reader;
@@ -95,11 +101,16 @@ export class PlainRows {
     this.#reader.read(this.#starts[at]!, values);
     return values;
   }
+
+  values(at: number): readonly PlainValue[] {
+    this.#isAscii ??= this.#reader.isAscii(this.start, this.end);
+    return this.#reader.readValues(this.#starts[at]!, this.width, this.#isAscii);
+  }
 }
 
 /** Each method answers where what it reads ends, or NONE; nodes are made only where there is a list to take them. */
 class RowReader {
-  /** Behind the row that was read last. */
+  /** Behind the row or the value that was read last. */
   end = 0;
   readonly #source: string;
   readonly #mode: ParserMode;
@@ -121,6 +132,45 @@ class RowReader {
       this.end = at + 1;
       return codeAt(source, at) === CLOSE ? width : NONE;
     }
+  }
+
+  isAscii(start: number, end: number): boolean {
+    return isAscii(this.#source.slice(start, end));
+  }
+
+  /** Of a row that `read` has found to be well formed. */
+  readValues(start: number, width: number, isAllAscii: boolean): PlainValue[] {
+    const source = this.#source;
+    const values = new Array<PlainValue>(width);
+    this.end = start;
+    for (let i = 0; i < width; i++) {
+      const at = behindBlanks(source, behindBlanks(source, this.end) + 1);
+      const bare = source.charCodeAt(at) === QUOTE ? this.#bareText(at, isAllAscii) : this.#bareNumber(at);
+      values[i] = bare ?? this.#node(at);
+    }
+    return values;
+  }
+
+  #bareText(start: number, isAllAscii: boolean): string | undefined {
+    this.end = endOfQuoted(this.#source, start, !this.#mode.noBackslashEscapes)!;
+    if (!isAllAscii && !this.isAscii(start, this.end)) return undefined;
+    return unquoteString(this.#source, start, this.end, this.#mode);
+  }
+
+  #bareNumber(start: number): number | undefined {
+    const source = this.#source;
+    let value = 0;
+    let end = start;
+    let char = source.charCodeAt(end);
+    for (; isDigit(char); char = source.charCodeAt(++end)) value = 10 * value + (char - ZERO);
+    this.end = end;
+    return (char === COMMA || char === CLOSE) && end - start <= MAX_BARE_DIGITS ? value : undefined;
+  }
+
+  #node(start: number): Expression {
+    const nodes: Expression[] = [];
+    this.end = this.#value(start, nodes, 0);
+    return nodes[0]!;
   }
 
   #value(start: number, into: Expression[] | undefined, depth: number): number {

@@ -23,6 +23,10 @@ export function decodeSource(source: string): string {
   return NON_ASCII.test(source) ? Buffer.from(source, 'latin1').toString('utf8') : source;
 }
 
+export function isAscii(source: string): boolean {
+  return Buffer.byteLength(source) === source.length;
+}
+
 export function sourceBytes(source: string): Uint8Array {
   return Buffer.from(source, 'latin1');
 }

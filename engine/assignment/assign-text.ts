@@ -102,7 +102,7 @@ function fitCharacters(value: string, to: FieldType, site: Site): string {
     value.length <= to.length || characterCount(value) <= to.length
       ? value
       : cutText(value, takeCharacters(value, to.length), to, site);
-  return to.name === 'char' ? fitted.replace(/ +$/, '') : fitted;
+  return to.name === 'char' && fitted.endsWith(' ') ? fitted.replace(/ +$/, '') : fitted;
 }
 
 function takeCharacters(value: string, count: number): string {

@@ -5,6 +5,7 @@ import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
 import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
 import { ExpressionBinder, type SpecialReferences } from './bind-expression.ts';
+import { bareLiteralTypes } from './bind-literal.ts';
 import { newBlock, type PendingApply } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, needBelowView, type WriteTarget } from './insert-target.ts';
@@ -285,12 +286,21 @@ function bindRows(
     if (row.length !== offsets.length) throw sqlErrors.wrongValueCountOnRow(at + 1);
     return row.map((item, k) => bindItem(binder, item, table, offsets[k] ?? -1));
   };
+  const takesBare =
+    plain?.width === offsets.length && offsets.every((at) => table.columns[at]?.generated === undefined);
+  const { integer, text } = bareLiteralTypes(context);
+  const bindValues = (values: readonly ast.PlainValue[]): InsertItem[] =>
+    values.map((value, k) =>
+      typeof value === 'object'
+        ? bindItem(binder, value, table, offsets[k] ?? -1)
+        : { kind: 'constant', value, type: typeof value === 'number' ? integer : text },
+    );
   const plainRows: BoundPlainRows | undefined = plain && {
     count: plain.count,
     row(at, warn) {
       const { warnings } = context;
       const known = warnings.length;
-      const items = bindRow(plain.row(at), at);
+      const items = takesBare ? bindValues(plain.values(at)) : bindRow(plain.row(at), at);
       if (warnings.length > known) for (const warning of warnings.splice(known)) warn(warning);
       return items;
     },

@@ -159,6 +159,14 @@ function textType(length: number, collation: Collation): FieldType {
   return (known[length] ??= { ...fieldTypes.varchar(length, collation), nullable: false });
 }
 
+const BIGINT_DIGITS = 19;
+
+/** Of a `PlainValue` on its way into a column, to which the length of a literal's type is nothing. */
+export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<'integer' | 'text', FieldType>> {
+  const text = textType(MAX_KEPT_LENGTH, environment.collationConnection);
+  return { integer: integerType(false, BIGINT_DIGITS), text };
+}
+
 const SURROGATE = /[\ud800-\udbff]/;
 
 /** Characters, of which some have two code units. */

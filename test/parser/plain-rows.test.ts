@@ -2,6 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom } from '../../base/index.ts';
 import { type ParseOptions, parse } from '../../parser/parse.ts';
+import type { PlainRows } from '../../parser/plain-rows.ts';
 import { mode } from './support.ts';
 
 const PLAIN = [
@@ -9,6 +10,8 @@ const PLAIN = [
     '0',
     '007',
     '-12',
+    '999999999999999',
+    '9007199254740993',
     '18446744073709551615',
     '18446744073709551616',
     '1.50',
@@ -68,6 +71,18 @@ const BEGINNINGS = [
   'INSERT t SELECT value',
 ];
 
+/** Those that come without a node are what the node holds. */
+function checkValues(plain: PlainRows): void {
+  for (let at = 0; at < plain.count; at++) {
+    const values = plain.values(at);
+    const expected = plain.row(at).map((node, i) => {
+      const mayBeBare = node.kind === 'integer' || (node.kind === 'string' && node.bytes === undefined);
+      return mayBeBare && typeof values[i] !== 'object' ? node.value : node;
+    });
+    assert.deepEqual(values, expected);
+  }
+}
+
 /** The tree with all rows in it, or the error; and how many rows were passed over. */
 function outcome(text: Buffer, options: ParseOptions): { readonly found: unknown; readonly passed: number } {
   try {
@@ -75,6 +90,7 @@ function outcome(text: Buffer, options: ParseOptions): { readonly found: unknown
     if (statement.kind !== 'insert' || statement.source.kind !== 'rows') return { found: statement, passed: 0 };
     const { plain, rows } = statement.source;
     const first = Array.from({ length: plain?.count ?? 0 }, (_, at) => plain?.row(at));
+    if (plain !== undefined) checkValues(plain);
     return { found: { ...statement, source: [...first, ...rows] }, passed: first.length };
   } catch (error) {
     return { found: String(error), passed: 0 };

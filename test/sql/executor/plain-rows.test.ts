@@ -72,3 +72,35 @@ test('a literal that its character set cannot hold is warned of once', async () 
   assert.match(oneByOne.told, /Warnings: 1$/);
   assert.deepEqual(oneByOne, await outcome(`INSERT INTO t (b) VALUES /* */ ${rest}`));
 });
+
+test('whole numbers and ASCII texts become in every type of column what their nodes become', async () => {
+  const types = [
+    ...['TINYINT', 'BIGINT UNSIGNED', 'DECIMAL(5,1)', 'FLOAT', 'BIT(9)', 'YEAR', 'DATE', 'DATETIME(1)', 'TIME'],
+    ...['CHAR(3)', 'TEXT CHARSET utf16', 'BINARY(3)', "ENUM('1','a')", "SET('0','a')"],
+  ];
+  const values = [
+    '0',
+    '1',
+    '0070',
+    '20200102',
+    '999999999999999',
+    "''",
+    "'0'",
+    "'1'",
+    "'a  '",
+    "'2020-01-02 3:4:5.67'",
+  ];
+  const all = values.map((value) => `(${types.map(() => value)})`).join();
+  const stored = async (rest: string): Promise<unknown> => {
+    await connection.query('DROP TABLE IF EXISTS t');
+    await connection.query(`CREATE TABLE t (${types.map((type, i) => `c${i} ${type}`)})`);
+    await connection.query(`INSERT IGNORE INTO t VALUES ${rest} ${PADDING}`);
+    const [warnings] = await connection.query('SHOW WARNINGS');
+    const [table] = await connection.query({ sql: 'SELECT * FROM t', typeCast: false });
+    return { warnings, table };
+  };
+  for (const names of ['latin1', 'binary', 'utf8mb4']) {
+    await connection.query(`SET character_set_connection = ${names}`);
+    assert.deepEqual(await stored(all), await stored(`/* */ ${all}`), names);
+  }
+});
