@@ -6,7 +6,7 @@
  */
 
 import { crc32c } from './crc32c.ts';
-import { UNCOMPRESS_SLACK, uncompress, uncompressedLength, viewOf } from './files/uncompress.ts';
+import { uncompress } from './files/uncompress.ts';
 
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
@@ -68,11 +68,7 @@ function check(table: Uint8Array, { start, end }: Block): void {
 
 function contentsOf(table: Uint8Array, { start, end }: Block): Uint8Array {
   const bytes = table.subarray(start, end);
-  if (table[end] !== SNAPPY) return bytes;
-  const length = uncompressedLength(bytes, 0, bytes.length);
-  const contents = new Uint8Array(length + UNCOMPRESS_SLACK);
-  uncompress(bytes, viewOf(bytes), 0, bytes.length, contents, viewOf(contents), 0);
-  return contents.subarray(0, length);
+  return table[end] === SNAPPY ? uncompress(bytes) : bytes;
 }
 
 /** The values of a block's entries: shared and own length of the key, length of the value, own part of the key, value. */

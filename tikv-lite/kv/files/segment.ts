@@ -3,15 +3,17 @@
  * its value, and in front of the next key.
  */
 
+import { bufferOver } from '../../../base/index.ts';
 import { type Entries, PLACES } from './entries.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
-import { copyWords, UNCOMPRESS_SLACK, viewOf } from './uncompress.ts';
 
 /** Behind each key of a table: the number of the write, and whether it was a deletion. */
 export const KEY_SUFFIX_BYTES = 8;
 const PUT = 1;
 /** Longer runs are worth a native call. */
-const LONG_RUN = 160;
+const LONG_RUN = 96;
+/** How far behind its end a run may be read and written. */
+export const COPY_SLACK = 8;
 const FIRST_BYTES = 512 << 10;
 const FIRST_ENTRIES = 4096;
 
@@ -67,6 +69,7 @@ export class SegmentBuilder {
 
   /** Adds the entries of one block, which lie in `source` from `start` to `end`; there are some bytes behind them. */
   add(source: Uint8Array, view: DataView, start: number, end: number): void {
+    const { buffer, byteOffset } = source;
     this.#at = start;
     // A key begins like the one before, whose suffix may belong to what they share.
     let before = 0;
@@ -79,10 +82,10 @@ export class SegmentBuilder {
       this.#at += rest;
       if (this.#at > end) throw new RangeError('an entry beyond its block');
       if (shared > beforeLength || shared + own < KEY_SUFFIX_BYTES) throw new RangeError('a key without a beginning');
-      this.#reserve(shared + rest + UNCOMPRESS_SLACK);
+      this.#reserve(shared + rest + COPY_SLACK);
       const keyStart = this.#filled;
       copyWords(this.#view, before, this.#view, keyStart, shared);
-      if (rest > LONG_RUN) this.#bytes.set(source.subarray(restAt, restAt + rest), keyStart + shared);
+      if (rest > LONG_RUN) this.#bytes.set(bufferOver(buffer, byteOffset + restAt, rest), keyStart + shared);
       else copyWords(view, restAt, this.#view, keyStart + shared, rest);
       before = keyStart;
       beforeLength = shared + own;
@@ -147,6 +150,18 @@ export class SegmentBuilder {
     if (this.#bytes.length <= 4 * FIRST_BYTES) return;
     this.#bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
     this.#view = viewOf(this.#bytes);
+  }
+}
+
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
+/** Eight bytes a step, in two words. */
+function copyWords(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  for (let i = 0; i < length; i += 8) {
+    target.setInt32(to + i, source.getInt32(from + i, true), true);
+    target.setInt32(to + i + 4, source.getInt32(from + i + 4, true), true);
   }
 }
 

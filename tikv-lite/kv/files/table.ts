@@ -4,11 +4,11 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import type { DiskFile } from '../../../base/index.ts';
-import { KEY_SUFFIX_BYTES, type Segment, SegmentBuilder } from './segment.ts';
+import { type DiskFile, partOf } from '../../../base/index.ts';
+import { COPY_SLACK, KEY_SUFFIX_BYTES, type Segment, SegmentBuilder, viewOf } from './segment.ts';
 import type { Segments, Shelf } from './segments.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
-import { UNCOMPRESS_SLACK, uncompress, uncompressedLength, viewOf } from './uncompress.ts';
+import { uncompress, uncompressedLength } from './uncompress.ts';
 
 const FOOTER_BYTES = 48;
 /** Behind each block: whether it is compressed, and its checksum. */
@@ -26,7 +26,6 @@ interface Chunk {
   readonly start: number;
   readonly memory: ArrayBuffer;
   readonly bytes: Uint8Array;
-  readonly view: DataView;
 }
 
 /** Reads numbers of seven bits a byte, one behind the other. */
@@ -115,10 +114,8 @@ export class Table {
     const start = footer.next();
     const length = footer.next();
     const stored = await file.read(start, length + 1);
-    if (stored[length] !== SNAPPY) return new Table(file, segments, stored.subarray(0, length));
-    const index = new Uint8Array(uncompressedLength(stored, 0, length) + UNCOMPRESS_SLACK);
-    uncompress(stored, viewOf(stored), 0, length, index, viewOf(index), 0);
-    return new Table(file, segments, index.subarray(0, -UNCOMPRESS_SLACK));
+    const index = stored.subarray(0, length);
+    return new Table(file, segments, stored[length] === SNAPPY ? uncompress(index) : index);
   }
 
   get segments(): number {
@@ -174,7 +171,7 @@ export class Table {
     const memory = takeMemory(length);
     const bytes = await this.#file.read(start, length, Buffer.from(memory));
     if (bytes.length < length) throw new RangeError('a table that is cut off');
-    this.#setChunk({ start, memory, bytes, view: viewOf(bytes) });
+    this.#setChunk({ start, memory, bytes });
   }
 
   #setChunk(chunk: Chunk | undefined): void {
@@ -192,17 +189,17 @@ export class Table {
     }
   }
 
-  #addBlock({ start: chunkStart, bytes, view }: Chunk, block: number): void {
-    const start = this.#starts[block]! - chunkStart;
-    const end = this.#ends[block]! - chunkStart;
+  #addBlock({ start, bytes }: Chunk, block: number): void {
+    const end = this.#ends[block]! - start;
+    const stored = partOf(bytes, this.#starts[block]! - start, end);
     const isPacked = bytes[end] === SNAPPY;
-    const length = isPacked ? uncompressedLength(bytes, start, end) : end - start;
-    if (length + UNCOMPRESS_SLACK > unpacked.length) {
-      unpacked = new Uint8Array(2 * length + UNCOMPRESS_SLACK);
+    const length = isPacked ? uncompressedLength(stored) : stored.length;
+    if (length + COPY_SLACK > unpacked.length) {
+      unpacked = new Uint8Array(2 * length + COPY_SLACK);
       unpackedView = viewOf(unpacked);
     }
-    if (isPacked) uncompress(bytes, view, start, end, unpacked, unpackedView, 0);
-    else unpacked.set(bytes.subarray(start, end));
+    if (isPacked) uncompress(stored, unpacked);
+    else unpacked.set(stored);
     builder.add(unpacked, unpackedView, 0, entriesEnd(unpackedView, 0, length));
   }
 

@@ -1,95 +1,103 @@
 /**
- * Snappy's format: a length, then runs of literal bytes and copies of what stands so far back.
+ * Snappy's format: a length, then runs of literal bytes and copies of what stands so far back. LevelDB's Snappy compresses
+ * fragments of 64 KB, each by itself.
  *
  * https://github.com/google/snappy/blob/main/format_description.txt
  */
 
-/** How far behind its end `uncompress` may write. */
-export const UNCOMPRESS_SLACK = 8;
+import { bufferOver, partOf } from '../../../base/index.ts';
+
 /** More than Snappy makes of a byte. */
 const MAX_INFLATION = 64;
+const FRAGMENT_BYTES = 64 << 10;
+/** More than a fragment ever takes. */
+const MAX_COMPRESSED_BYTES = 80 << 10;
+/** How far behind its end a run may be read and written. */
+const SLACK = 16;
 /** Longer runs are worth a native call. */
-const LONG_RUN = 256;
+const LONG_RUN = 64;
+const LITERAL = 0;
+const NEAR_COPY = 1;
+const COPY = 2;
+/** Of a literal whose tag has its length. */
+const LONGEST_IN_TAG = 60;
 
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
-}
+/**
+ * A fragment, and behind it what it stands for. They are constants so that V8 compiles their address and length into the loop,
+ * which is two to three times as fast as over arguments.
+ */
+const OUTPUT_AT = MAX_COMPRESSED_BYTES + SLACK;
+const memory = new ArrayBuffer(OUTPUT_AT + FRAGMENT_BYTES + SLACK);
+const bytes = new Uint8Array(memory);
+const view = new DataView(memory);
 
-/** Eight bytes a step, in two words: up to seven behind the end are read and written, too. */
-export function copyWords(source: DataView, from: number, target: DataView, to: number, length: number): void {
-  for (let i = 0; i < length; i += 8) {
-    target.setInt32(to + i, source.getInt32(from + i, true), true);
-    target.setInt32(to + i + 4, source.getInt32(from + i + 4, true), true);
-  }
-}
-
-/** What `source` from `start` to `end` takes when it is uncompressed. Throws RangeError when that cannot be. */
-export function uncompressedLength(source: Uint8Array, start: number, end: number): number {
+/** What `source` takes when it is uncompressed. Throws RangeError when that cannot be. */
+export function uncompressedLength(source: Uint8Array): number {
   let length = 0;
-  for (let at = start, scale = 1; at < end; scale *= 128) {
+  for (let at = 0, scale = 1; at < source.length; scale *= 128) {
     const byte = source[at++]!;
     length += (byte & 127) * scale;
     if (byte > 127) continue;
-    if (length > MAX_INFLATION * (end - start)) break;
+    if (length > MAX_INFLATION * source.length) break;
     return length;
   }
   throw new RangeError('a length that cannot be');
 }
 
-/**
- * Writes `source` from `start` to `end` into `target` at `at`. The target has room for the length and
- * UNCOMPRESS_SLACK more. Throws RangeError when the source is damaged.
- */
+/** Into the beginning of `target`, which is answered. Throws RangeError when the source is damaged. */
 export function uncompress(
   source: Uint8Array,
-  sourceView: DataView,
-  start: number,
-  end: number,
-  target: Uint8Array,
-  targetView: DataView,
-  at: number,
-): void {
-  const last = at + uncompressedLength(source, start, end);
-  let from = start;
+  target: Uint8Array = new Uint8Array(uncompressedLength(source)),
+): Uint8Array {
+  const length = uncompressedLength(source);
+  let from = 0;
   while (source[from++]! > 127);
-  let filled = at;
-  while (from < end) {
-    const tag = source[from++]!;
-    const kind = tag & 3;
-    if (kind === 0) {
-      let length = tag >>> 2;
-      if (length >= 60) {
-        const bytes = length - 59;
-        length = 0;
-        for (let i = 0; i < bytes; i++) length += source[from++]! * 256 ** i;
-      }
-      length++;
-      if (from + length > end || filled + length > last) throw new RangeError('a run beyond the end');
-      if (length > LONG_RUN || from + length + UNCOMPRESS_SLACK > source.length) {
-        target.set(source.subarray(from, from + length), filled);
-      } else copyWords(sourceView, from, targetView, filled, length);
-      from += length;
-      filled += length;
-      continue;
-    }
-    let length = 1 + (tag >>> 2);
-    let back: number;
-    if (kind === 1) {
-      length = 4 + ((tag >>> 2) & 7);
-      back = ((tag >>> 5) << 8) | source[from++]!;
+  for (let at = 0; at < length; at += FRAGMENT_BYTES) {
+    const end = Math.min(source.length, from + MAX_COMPRESSED_BYTES);
+    const fragment = Math.min(FRAGMENT_BYTES, length - at);
+    bytes.set(partOf(source, from, end));
+    from += uncompressFragment(end - from, OUTPUT_AT + fragment);
+    target.set(bufferOver(memory, OUTPUT_AT, fragment), at);
+  }
+  if (from !== source.length) throw new RangeError('another length than it says');
+  return target;
+}
+
+/** Fills the output up to `last` from the bytes up to `end`; answers how many of them that took. */
+function uncompressFragment(end: number, last: number): number {
+  let from = 0;
+  for (let filled = OUTPUT_AT; filled < last; ) {
+    const word = view.getInt32(from, true);
+    const kind = word & 3;
+    let length = 1 + ((word >>> 2) & 63);
+    let run: number;
+    if (kind === LITERAL) {
+      const lengthBytes = Math.max(0, length - LONGEST_IN_TAG);
+      const long = 1 + ((word >>> 8) & ((1 << (8 * lengthBytes)) - 1));
+      if (lengthBytes > 0) length = long;
+      run = from + 1 + lengthBytes;
+      from = run + length;
     } else {
-      back = source[from]! | (source[from + 1]! << 8);
-      from += 2;
-      if (kind === 3) {
-        back += source[from]! * 0x1_0000 + source[from + 1]! * 0x100_0000;
-        from += 2;
-      }
+      if (kind === NEAR_COPY) length = 4 + ((word >>> 2) & 7);
+      run = filled - (kind === NEAR_COPY ? ((word & 0xe0) << 3) | ((word >>> 8) & 255) : (word >>> 8) & 0xffff);
+      from += 1 + kind;
+      if (run < OUTPUT_AT || run === filled || kind > COPY) throw new RangeError('a copy of nothing');
     }
-    const copied = filled - back;
-    if (back === 0 || copied < at || filled + length > last) throw new RangeError('a copy of nothing');
-    if (back >= 4) copyWords(targetView, copied, targetView, filled, length);
-    else for (let i = 0; i < length; i++) target[filled + i] = target[copied + i]!;
+    if (from > end || filled + length > last) throw new RangeError('a run beyond the end');
+    copyRun(run, filled, length);
     filled += length;
   }
-  if (filled !== last) throw new RangeError('another length than it says');
+  return from;
+}
+
+/** A run that reaches into its own copy repeats itself; only short ones do. */
+function copyRun(from: number, to: number, length: number): void {
+  if (length > LONG_RUN) bytes.copyWithin(to, from, from + length);
+  else if (to - from < 4) for (let i = 0; i < length; i++) bytes[to + i] = bytes[from + i]!;
+  else {
+    for (let i = 0; i < length; i += 8) {
+      view.setInt32(to + i, view.getInt32(from + i, true), true);
+      view.setInt32(to + i + 4, view.getInt32(from + i + 4, true), true);
+    }
+  }
 }
