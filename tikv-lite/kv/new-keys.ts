@@ -8,6 +8,8 @@
  */
 
 import type { Key } from '../../base/index.ts';
+import { Probe } from './cache/probe.ts';
+import { wordsFor } from './cache/words.ts';
 import { ABOVE_ALL_KEYS } from './key-tree.ts';
 
 const FIRST_WORDS = 1 << 13;
@@ -67,15 +69,17 @@ function holds(filter: Int32Array, hash: number, bits: number): boolean {
   return (filter[hash & (filter.length - 1)]! & bits) === bits;
 }
 
-/** Two bytes at a time. */
+const probe = new Probe();
+
+/** Four bytes at a time: copying a key costs less than asking for each of its characters. */
 function hashOf(key: Key): number {
-  let hash = 0x811c_9dc5;
-  let at = key.length - 1;
-  for (; at > 0; at -= 2) {
-    hash = Math.imul(hash ^ (key.charCodeAt(at) | (key.charCodeAt(at - 1) << 8)), 0x9e37_79b1);
+  const { words, length } = probe.set(key);
+  let hash = length;
+  for (let at = wordsFor(length) - 1; at >= 0; at--) {
+    hash = Math.imul(hash ^ words[at]!, 0x9e37_79b1);
     hash ^= hash >>> 15;
   }
-  return stirred(at === 0 ? hash ^ key.charCodeAt(0) : hash);
+  return stirred(hash);
 }
 
 function stirred(hash: number): number {
