@@ -1,7 +1,7 @@
 /**
  * What the recent writes were at a checkpoint, kept in the engine beside the data: the entries in front of the checkpoint are
- * not replayed, so a start would know nothing of them. An ordinary checkpoint keeps only up to where they reached, the one
- * at the end of a store also the last of them.
+ * not replayed, so a start would know nothing of them. A checkpoint keeps the last of them, and up to where the others
+ * reached.
  *
  * A record counts for the checkpoint it names. One that is missing, of another format or of a checkpoint that never came to
  * stand, as after a while with an older version, costs those who follow the store a scan and nothing else.

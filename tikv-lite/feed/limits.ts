@@ -4,6 +4,8 @@
 export const MAX_RECENT_BYTES = 32 << 20;
 /** What of them outlives an orderly end of the store. */
 export const MAX_KEPT_BYTES = 4 << 20;
+/** And a crash behind a checkpoint: followers do not note that they have come past every small write. */
+export const MAX_CHECKPOINTED_BYTES = 160 << 10;
 /** What one follower has not taken yet; beyond it a region is refused to it, and told again later from the data. */
 export const MAX_WAITING_BYTES = 32 << 20;
 /** Changes that are handed over at once. */

@@ -27,7 +27,7 @@ import type { CommittedChange } from './change-feed.ts';
 import { AppliedWrite, committedVersions } from './committed-versions.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
 import { decodeKeptWrites, encodeKeptWrites, type KeptWrites, keptWritesKey } from './kept-writes.ts';
-import { GATHER_MS, IDLE_MS, MAX_KEPT_BYTES, MAX_SCANS, MAX_WAITING_BYTES } from './limits.ts';
+import { GATHER_MS, IDLE_MS, MAX_CHECKPOINTED_BYTES, MAX_KEPT_BYTES, MAX_SCANS, MAX_WAITING_BYTES } from './limits.ts';
 import { largeLockIn, PrewrittenKeys } from './prewritten-versions.ts';
 import { RecentWrites } from './recent-writes.ts';
 import type { FeedFollower, FeedRegistration, FeedStream } from './region-feed.ts';
@@ -162,16 +162,20 @@ export class RegionFeeds implements RegionObserver {
     const kept = record && decodeKeptWrites(record).find((one) => one.checkpoint === checkpoint);
     if (kept === undefined) return;
     this.#recent.restore(kept);
-    this.#kept = { ...kept, entries: [] };
+    this.#kept = this.#keep(checkpoint, 0);
+  }
+
+  #keep(checkpoint: string, maxBytes: number): KeptWrites | undefined {
+    const recent = this.#recent.keep(maxBytes);
+    return recent && { checkpoint, ...recent };
   }
 
   /** The one before stays beside it: a crash may come before the new checkpoint stands. */
   checkpoint(name: string, isLast: boolean): WriteOperation | undefined {
-    const recent = this.#recent.keep(isLast ? MAX_KEPT_BYTES : 0);
-    if (recent === undefined) return undefined;
-    const kept = { checkpoint: name, ...recent };
+    const kept = this.#keep(name, isLast ? MAX_KEPT_BYTES : MAX_CHECKPOINTED_BYTES);
+    if (kept === undefined) return undefined;
     const value = encodeKeptWrites(this.#kept === undefined ? [kept] : [kept, this.#kept]);
-    this.#kept = { ...kept, entries: [] };
+    this.#kept = this.#keep(name, 0);
     return { kind: 'put', key: keptWritesKey, value };
   }
 

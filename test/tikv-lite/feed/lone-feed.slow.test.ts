@@ -85,6 +85,38 @@ for (const end of ['close', 'crash'] as const) {
   });
 }
 
+test('nor for those who lack a few small writes in front of the last checkpoint', async () => {
+  const host = await hostWith(7);
+  for (let i = 0; i < 3; i++) await host.write({ other: 'x'.repeat(3 << 20) });
+  const middle = await host.storage.currentTs();
+  await host.write({ row1: 'a' });
+  await host.world.run(20_000);
+  host.crash();
+  await host.open();
+  const folding = new Folding(host.lone.feed, middle);
+  await reachNow(host, folding);
+  assert.deepEqual(folding.contents(), { row1: 'a' });
+  assert.equal(host.lone.node.feeds.scans, 0);
+  await host.close();
+});
+
+test('a checkpoint that never comes to stand hides nothing that the one before kept', async () => {
+  const host = await hostWith(8);
+  const before = await host.storage.currentTs();
+  await host.write({ row1: 'a' });
+  await host.close();
+  await host.open();
+  const { feeds, store } = host.lone.node;
+  await host.settle(store.engine.write([feeds.checkpoint('torn', false)!], { sync: true }));
+  await host.settle(store.engine.flush());
+  host.crash();
+  await host.open();
+  const folding = new Folding(host.lone.feed, before);
+  await reachNow(host, folding);
+  assert.deepEqual(folding.contents(), { row1: 'a' });
+  await host.close();
+});
+
 test('old values of long values are found in the history', async () => {
   const host = await hostWith(4);
   const folding = new Folding(host.lone.feed);
