@@ -5,8 +5,9 @@
 
 import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
-import { dataKey, historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
+import { historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, decodeLockedChange, hasManyKeys, type Lock } from '../mvcc/lock.ts';
+import { fetchNewest } from '../mvcc/read.ts';
 import { commitTsOf, isPut, isVersion, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 
@@ -42,15 +43,23 @@ export class PrewrittenKeys {
 
   /** What is to become of the keys that are wanted, with what is there now. */
   async changes(reader: KvReader, wants: (key: Key) => boolean): Promise<readonly PrewrittenChange[]> {
-    const changes: PrewrittenChange[] = [];
+    const keys: Key[] = [];
+    const locks: ReturnType<typeof decodeLockedChange>[] = [];
     for (const operation of this.#operations) {
       if (operation.kind !== 'put' || operation.key.charCodeAt(0) !== LOCK) continue;
       const key = plainUserKey(operation.key);
       if (!wants(key)) continue;
       const lock = decodeLockedChange(operation.value);
       if (lock.kind === 'lock') continue;
+      keys.push(key);
+      locks.push(lock);
+    }
+    const newest = await fetchNewest(reader, keys);
+    const changes: PrewrittenChange[] = [];
+    for (const [i, lock] of locks.entries()) {
+      const key = keys[i]!;
       const { startTs, value, order } = lock;
-      const before = recordBefore(reader, key, lock);
+      const before = recordBefore(reader, key, newest[i], lock);
       const record = isPromise(before) ? await before : before;
       const oldValue = record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
       changes.push({ key, startTs, value, order, oldValue });
@@ -63,12 +72,11 @@ export class PrewrittenKeys {
 function recordBefore(
   reader: KvReader,
   key: Key,
+  newest: Uint8Array | undefined,
   { startTs, forUpdateTs }: Pick<Lock, 'startTs' | 'forUpdateTs'>,
 ): ValueOrPromise<Uint8Array | undefined> {
   /** Whatever the key was before was committed at or below it, and the transaction commits above. */
   const baseTs = forUpdateTs > startTs ? forUpdateTs : startTs;
-  const newest = dataKey(key);
-  const record = reader.peek === undefined ? reader.get(newest) : reader.peek(newest, true);
-  if (record === undefined || !isVersion(record) || commitTsOf(record) <= baseTs) return record;
+  if (newest === undefined || !isVersion(newest) || commitTsOf(newest) <= baseTs) return newest;
   return chain(reader.scan(historyRange(key, baseTs), 1, false), (page) => page[0]?.value);
 }

@@ -3,7 +3,7 @@
  * enter the engine below; writes update the cache in the same call.
  */
 
-import { type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
 import { RangeCache, UNKNOWN } from './cache/range-cache.ts';
 import type { PackedPage } from './files/read-page.ts';
 import { rangeContains } from './key-tree.ts';
@@ -111,6 +111,31 @@ export class CachedEngine implements KvEngine {
     const value = this.#inner.get(key);
     if (value !== undefined && !isOneOfMany) this.#cache.fillPoint(key, value);
     return value;
+  }
+
+  get isSlow(): boolean {
+    return this.#inner.isSlow === true;
+  }
+
+  /** A single key is remembered, many are not. */
+  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+    const values = keys.map((key) => this.#known(key));
+    const unknown = keys.filter((_, i) => values[i] === UNKNOWN);
+    this.#hits += keys.length - unknown.length;
+    if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
+    const fetched = this.#inner.fetch?.(unknown) ?? unknown.map((key) => this.#inner.get(key));
+    return chain(fetched, (found) => {
+      // Read once more, now that it is at hand: it may have been written meanwhile.
+      if (keys.length === 1 && this.state === 'open') return [this.get(keys[0]!)];
+      this.#misses += found.length;
+      let at = 0;
+      return values.map((value) => (value === UNKNOWN ? found[at++] : value));
+    });
+  }
+
+  #known(key: Key): Uint8Array | undefined | typeof UNKNOWN {
+    if (!rangeContains(this.#range, key)) return UNKNOWN;
+    return this.#isNew(key) ? undefined : this.#cache.lookup(key);
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {

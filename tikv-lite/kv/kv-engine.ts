@@ -36,6 +36,13 @@ export interface KvReader {
    */
   peek?(key: Key, isOneOfMany: boolean): Uint8Array | undefined;
   /**
+   * Like `get` for each key, but the disk is read beside the event loop while it `isSlow`.
+   * Each value is of some moment between the call and its answer. Absent where there is no disk.
+   */
+  fetch?(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]>;
+  /** `get` has had to wait for the disk lately, and everybody else with it: who can should `fetch`. */
+  readonly isSlow?: boolean;
+  /**
    * One page of a range in key order (or reverse) as of the call, at most `limit` pairs; fewer means the range is
    * exhausted. The bytes must not be changed.
    */

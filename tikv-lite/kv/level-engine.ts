@@ -13,6 +13,7 @@
 import type { ClassicLevel } from 'classic-level';
 import {
   assert,
+  type Clock,
   type Disk,
   DiskError,
   type Key,
@@ -32,12 +33,15 @@ import { LevelFiles } from './files/level-files.ts';
 import { type PackedPage, readPage } from './files/read-page.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
+import { ReadPace } from './read-pace.ts';
 import { TableChecks } from './table-checks.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
 
 export interface LevelEngineOptions {
   readonly directory: string;
   readonly timers: Timers;
+  /** Without it the disk is never found to be slow. */
+  readonly clock?: Pick<Clock, 'monotonicMs'>;
   readonly disk: Pick<Disk, 'list' | 'open'>;
   /** Uncompressed blocks LevelDB keeps; grows with use. Default 64 MB. */
   readonly blockCacheBytes?: number;
@@ -144,6 +148,7 @@ export class LevelEngine implements KvEngine {
   #scansDone: (() => void) | undefined;
   readonly #checks: TableChecks;
   readonly #files: LevelFiles;
+  readonly #pace: ReadPace;
   readonly #deletions = new Deletions();
   /** Written since the start, as far as it may be in the log still. */
   #loggedBytes = 0;
@@ -156,6 +161,7 @@ export class LevelEngine implements KvEngine {
     this.#options = options;
     this.#database = database;
     const { directory, disk, timers } = options;
+    this.#pace = new ReadPace(options.clock);
     const damaged = (problem: string): void => this.#damaged(problem);
     this.#checks = new TableChecks({ directory, disk, timers, tables: () => this.#tables(), damaged });
     this.#files = new LevelFiles({
@@ -202,7 +208,30 @@ export class LevelEngine implements KvEngine {
   get(key: Key): Uint8Array | undefined {
     const pending = this.#queue.get(key);
     if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
-    return this.#database.getSync(lentKeyBytes(key));
+    this.#pace.beginRead();
+    const value = this.#database.getSync(lentKeyBytes(key));
+    this.#pace.endRead(value?.length ?? 0);
+    return value;
+  }
+
+  get isSlow(): boolean {
+    return this.#pace.isSlow;
+  }
+
+  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+    const values: (Uint8Array | undefined)[] = [];
+    while (values.length < keys.length && !this.isSlow) values.push(this.get(keys[values.length]!));
+    if (values.length === keys.length) return values;
+    return this.#getInThread(keys.slice(values.length)).then((rest) => [...values, ...rest]);
+  }
+
+  #getInThread(keys: readonly Key[]): Promise<readonly (Uint8Array | undefined)[]> {
+    const pending = keys.map((key) => this.#queue.get(key));
+    this.#openScans++;
+    return this.#pace
+      .inTurn(() => this.#database.getMany(keys.map(keyToBytes)))
+      .then((stored) => pending.map((value, i) => (value === TOMBSTONE ? undefined : (value ?? stored[i]))))
+      .finally(() => this.#endScan());
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {

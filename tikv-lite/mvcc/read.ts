@@ -34,27 +34,42 @@ export function blocksRead(lock: Lock, key: Key, ts: Ts, bypass: ReadonlySet<Ts>
   return !(ts === MAX_TS && key === lock.primary && !usesAsyncCommit(lock));
 }
 
+/** The `d` records of keys, without blocking on a slow disk. */
+export function fetchNewest(kv: KvReader, keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+  const engineKeys = keys.map(dataKey);
+  return kv.fetch?.(engineKeys) ?? engineKeys.map((key) => kv.get(key));
+}
+
 /** The value of `key` as of the read timestamp. Locks are the caller's business. */
 export function readValue(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
-  const newest = kv.get(dataKey(key));
-  if (newest === undefined) return undefined;
-  if (isCommittedAfter(newest, at.high, at.low)) return readHistory(kv, key, at);
-  return isPut(newest) ? valueBytesOf(newest) : undefined;
+  if (kv.isSlow !== true) return valueAt(kv, key, kv.get(dataKey(key)), at);
+  return chain(fetchNewest(kv, [key]), ([newest]) => valueAt(kv, key, newest, at));
+}
+
+function valueAt(
+  kv: KvReader,
+  key: Key,
+  newest: Uint8Array | undefined,
+  at: ReadTs,
+): ValueOrPromise<Uint8Array | undefined> {
+  const isNewer = newest !== undefined && isCommittedAfter(newest, at.high, at.low);
+  return isNewer ? readHistory(kv, key, at) : valueIn(newest);
 }
 
 /** The newest committed value. */
-export function readNewest(kv: KvReader, key: Key): Uint8Array | undefined {
-  const newest = kv.get(dataKey(key));
-  return newest !== undefined && isPut(newest) ? valueBytesOf(newest) : undefined;
+export function readNewest(kv: KvReader, key: Key): ValueOrPromise<Uint8Array | undefined> {
+  if (kv.isSlow !== true) return valueIn(kv.get(dataKey(key)));
+  return chain(fetchNewest(kv, [key]), ([newest]) => valueIn(newest));
+}
+
+function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {
+  return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }
 
 function readHistory(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
   const earlier = rememberedRecord(kv, key, at.high, at.low);
-  if (earlier !== undefined) return earlier !== null && isPut(earlier) ? valueBytesOf(earlier) : undefined;
-  return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => {
-    const version = page[0]?.value;
-    return version !== undefined && isPut(version) ? valueBytesOf(version) : undefined;
-  });
+  if (earlier !== undefined) return valueIn(earlier ?? undefined);
+  return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => valueIn(page[0]?.value));
 }
 
 /** Pairs of one page of a scan, and where the next page begins; `next` undefined at the end of the range. */

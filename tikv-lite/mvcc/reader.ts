@@ -4,13 +4,14 @@
  * Commands are synchronous functions, yet a page of old versions may have to come from disk. A command that needs such
  * a page is suspended: the reader throws the pending page, `runCommand` waits for it and runs the command again from
  * the start, with the page at hand. Commands change nothing but their result, and their keys are latched meanwhile, so
- * running twice is running once.
+ * running twice is running once. While the disk is slow the same happens, once, for the newest records of its keys.
  */
 
 import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { dataKey, historyRange, lockKey, statusKey, statusRange, versionedTs } from './keys.ts';
 import { decodeLock, type Lock } from './lock.ts';
+import { fetchNewest } from './read.ts';
 import {
   commitTsOf,
   decodeStatus,
@@ -35,12 +36,14 @@ export type TransactionRecord =
   | { readonly kind: 'committed'; readonly commitTs: Ts };
 
 class PendingPage {
-  readonly page: Promise<readonly KvPair[]>;
-  constructor(page: Promise<readonly KvPair[]>) {
+  readonly page: Promise<unknown>;
+  constructor(page: Promise<unknown>) {
     this.page = page;
   }
 }
 
+/** A command on more keys is a load, not somebody's working set. */
+export const MANY_KEYS = 64;
 const HISTORY_PAGE = 64;
 const NONE: TransactionRecord = { kind: 'none' };
 const ROLLED_BACK: TransactionRecord = { kind: 'rolled-back' };
@@ -52,16 +55,20 @@ export type NewestRecords = ReadonlyMap<Key, Uint8Array | undefined>;
 interface Memo {
   pages: Map<string, readonly KvPair[]> | undefined;
   readonly newest?: NewestRecords | undefined;
+  /** Its keys were brought from a slow disk. */
+  isFetched?: boolean;
 }
 
 export class MvccReader {
   readonly #kv: KvReader;
   readonly #locks: LockView;
   readonly #memo: Memo;
-  readonly #hasManyKeys: boolean;
+  readonly #keys: readonly Key[];
+  #fetching: ValueOrPromise<unknown>;
 
-  constructor(kv: KvReader, locks: LockView, memo: Memo = { pages: undefined }, hasManyKeys = false) {
-    this.#hasManyKeys = hasManyKeys;
+  /** `keys`: those of the command. */
+  constructor(kv: KvReader, locks: LockView, memo: Memo = { pages: undefined }, keys: readonly Key[] = []) {
+    this.#keys = keys;
     this.#kv = kv;
     this.#locks = locks;
     this.#memo = memo;
@@ -84,7 +91,16 @@ export class MvccReader {
     const { newest } = this.#memo;
     if (newest?.has(key)) return newest.get(key);
     const kv = this.#kv;
-    return kv.peek === undefined ? kv.get(dataKey(key)) : kv.peek(dataKey(key), isUnread || this.#hasManyKeys);
+    if (kv.isSlow === true) this.#fetchKeys();
+    if (kv.peek === undefined) return kv.get(dataKey(key));
+    return kv.peek(dataKey(key), isUnread || this.#keys.length > MANY_KEYS);
+  }
+
+  /** What comes is not used, as it may be outdated without a latch; but the next run finds it in memory. */
+  #fetchKeys(): void {
+    if (this.#memo.isFetched !== true) this.#fetching = fetchNewest(this.#kv, this.#keys);
+    this.#memo.isFetched = true;
+    if (isPromise(this.#fetching)) throw new PendingPage(this.#fetching);
   }
 
   status(key: Key, startTs: Ts): TransactionStatus | undefined {
@@ -160,7 +176,7 @@ export class MvccReader {
    * together, so that the command runs a few times and not once per page.
    */
   each<Item>(items: readonly Item[], work: (item: Item) => void): void {
-    const pages: Promise<readonly KvPair[]>[] = [];
+    const pages: Promise<unknown>[] = [];
     for (const item of items) {
       try {
         work(item);
@@ -169,7 +185,7 @@ export class MvccReader {
         pages.push(pending.page);
       }
     }
-    if (pages.length > 0) throw new PendingPage(Promise.all(pages).then(() => []));
+    if (pages.length > 0) throw new PendingPage(Promise.all(pages));
   }
 
   #inHistory(key: Key, startTs: Ts, below: Ts): TransactionRecord {
@@ -191,10 +207,10 @@ export function runCommand<Result>(
   kv: () => KvReader,
   locks: LockView,
   command: (reader: MvccReader) => Result,
-  hasManyKeys = false,
+  keys: readonly Key[] = [],
   newest?: NewestRecords,
 ): ValueOrPromise<Result> {
-  return attempt(kv, locks, command, { pages: undefined, newest }, hasManyKeys);
+  return attempt(kv, locks, command, { pages: undefined, newest, isFetched: false }, keys);
 }
 
 function attempt<Result>(
@@ -202,12 +218,12 @@ function attempt<Result>(
   locks: LockView,
   command: (reader: MvccReader) => Result,
   memo: Memo,
-  hasManyKeys: boolean,
+  keys: readonly Key[],
 ): ValueOrPromise<Result> {
   try {
-    return command(new MvccReader(kv(), locks, memo, hasManyKeys));
+    return command(new MvccReader(kv(), locks, memo, keys));
   } catch (pending) {
     if (!(pending instanceof PendingPage)) throw pending;
-    return pending.page.then(() => attempt(kv, locks, command, memo, hasManyKeys));
+    return pending.page.then(() => attempt(kv, locks, command, memo, keys));
   }
 }

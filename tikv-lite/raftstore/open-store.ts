@@ -168,13 +168,14 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
  * LevelDB recovers its newest writes into tables, which takes as much space again. Where there is none they are dropped
  * and the start goes on: the raft log has all that was not flushed, and writes it anew.
  */
-async function openLevelBelow({ disk, timers }: Env, options: StoreOptions): Promise<KvEngine> {
+async function openLevelBelow({ clock, disk, timers }: Env, options: StoreOptions): Promise<KvEngine> {
   const directory = `${options.directory}/kv`;
   const { blockCacheBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
   const open = () =>
     openLevelEngine({
       directory,
+      clock,
       timers,
       disk,
       onDamage,

@@ -6,14 +6,21 @@ import { type BatchRead, LockedRead } from './region-service.ts';
 
 /** Bytes of values after which the remaining keys are left unread. */
 export const MAX_BATCH_BYTES = 4 << 20;
+/** What one counts for that is still on its way from the disk. */
+export const FETCHED_BYTES = MAX_BATCH_BYTES / 16;
 
-/** `values[i]` was read of `keys[i]`; keys without one were left unread. */
+/** `values[i]` was read of `keys[i]`; keys without one were left unread, and so count those behind a full batch. */
 export function batchOf(keys: readonly Key[], values: readonly (Uint8Array | undefined | LockedRead)[]): BatchRead {
   const pairs: KvPair[] = [];
   const locks: LockInfo[] = [];
-  for (const [i, value] of values.entries()) {
+  let count = 0;
+  for (let bytes = 0; count < values.length && bytes < MAX_BATCH_BYTES; count++) {
+    const value = values[count];
     if (value instanceof LockedRead) locks.push(value.lock);
-    else if (value !== undefined) pairs.push({ key: keys[i]!, value });
+    else if (value !== undefined) {
+      pairs.push({ key: keys[count]!, value });
+      bytes += value.length;
+    }
   }
-  return values.length === keys.length ? { pairs, locks } : { pairs, locks, unread: keys.slice(values.length) };
+  return count === keys.length ? { pairs, locks } : { pairs, locks, unread: keys.slice(count) };
 }

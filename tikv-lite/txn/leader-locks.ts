@@ -165,7 +165,7 @@ export class LeaderLocks {
       checkKey(this.#kv, key);
       return this.#read();
     };
-    return runCommand(readNow, this.#locks, command);
+    return runCommand(readNow, this.#locks, command, [key]);
   }
 
   #tryLock(reader: MvccReader, request: PessimisticLockRequest): LockAttempt {

@@ -36,7 +36,7 @@ import {
   scanKnown,
 } from '../mvcc/read.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
-import { batchOf, MAX_BATCH_BYTES } from './batch-read.ts';
+import { batchOf, FETCHED_BYTES, MAX_BATCH_BYTES } from './batch-read.ts';
 import { readInFrontOf } from './clear-page.ts';
 import type { Latches } from './latches.ts';
 import type { LockedKey, LockTable } from './lock-table.ts';
@@ -89,6 +89,7 @@ export class LeaderReads
     for (let i = 0, bytes = 0; i < keys.length && bytes < MAX_BATCH_BYTES; i++) {
       const value = this.get(keys[i]!, at, bypass);
       if (value instanceof Uint8Array) bytes += value.length;
+      else if (isPromise(value) && this.#read().isSlow === true) bytes += FETCHED_BYTES;
       values.push(value);
     }
     if (values.every(isHere)) return batchOf(keys, values);
@@ -100,7 +101,7 @@ export class LeaderReads
     const reader = this.#read();
     const lock = this.#locks.written(key) ?? this.#locks.stored.get(reader, key);
     if (lock !== undefined && blocksLatest(key, lock)) return this.#lockedLatest(key, lock);
-    return this.#noted(key, readNewest(reader, key));
+    return this.#noted(key, this.#stillHere(readNewest(reader, key)));
   }
 
   scan(

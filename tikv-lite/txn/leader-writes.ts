@@ -11,7 +11,8 @@ import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
 import type { PessimisticLockResult } from '../mvcc/commands/pessimistic-lock.ts';
-import { MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
+import { fetchNewest } from '../mvcc/read.ts';
+import { MANY_KEYS, type MvccReader, type NewestRecords, runCommand } from '../mvcc/reader.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import { GarbageDue } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
@@ -25,9 +26,6 @@ import type { Done, Failed } from './region-service.ts';
 export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
 /** Keys per log entry of a commit; versions that move to the history may be long. */
 export const CHUNK_KEYS = 256;
-
-/** A command on more keys is a load, not somebody's working set. */
-const MANY_KEYS = 64;
 
 /** Records that one turn of the event loop reads ahead: a millisecond or two. */
 const RECORDS_PER_TURN = 256;
@@ -132,13 +130,13 @@ export class LeaderWrites {
   }
 
   async #readInTurns(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
-    const { locks, read, timers } = this.#parts;
+    const { read, timers } = this.#parts;
     const found = new Map<Key, Uint8Array | undefined>();
     for (let at = 0; at < keys.length; at += RECORDS_PER_TURN) {
       if (at > 0) await untilNextTurn(timers);
       this.#checkEpoch(ticket);
-      const reader = new MvccReader(read(), locks, undefined, true);
-      for (const key of keys.slice(at, at + RECORDS_PER_TURN)) found.set(key, reader.newest(key));
+      const records = await fetchNewest(read(), keys.slice(at, at + RECORDS_PER_TURN));
+      for (let i = 0; i < records.length; i++) found.set(keys[at + i]!, records[i]);
     }
     return found;
   }
@@ -149,7 +147,7 @@ export class LeaderWrites {
       this.#checkEpoch(ticket);
       return read();
     };
-    return runCommand(readNow, locks, command, ticket.keys.length > MANY_KEYS, newest);
+    return runCommand(readNow, locks, command, ticket.keys, newest);
   }
 
   /** A command whose result, if it has changes, is written before it is answered. */

@@ -47,6 +47,7 @@ import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';
 import type { PdProcesses } from './pd-processes.ts';
 import { RemotePd } from './remote-pd.ts';
+import { withSlowReads } from './slow-reads.ts';
 
 const DIRECTORY = '/data';
 const SEGMENT_BYTES = 1 << 18;
@@ -85,6 +86,7 @@ export interface StoreProcessOptions {
   readonly fabric: Fabric;
   readonly pd: PdProcesses;
   readonly cacheBytes: number;
+  readonly readsSlowly: boolean;
   readonly splitLimits: Partial<SplitLimits>;
   readonly regionHeartbeatSeconds: number;
   readonly keepsLogs: boolean;
@@ -160,7 +162,7 @@ export class StoreProcess {
         cacheBytes,
         splitLimits,
         regionHeartbeatSeconds,
-        openEngine: () => Promise.resolve(engine),
+        openEngine: () => Promise.resolve(this.#options.readsSlowly ? withSlowReads(engine, host) : engine),
         openLog: async (options) => {
           const opened = marks.log(components.log(await openRaftLog(options)));
           if (!keepsLogs) opened.regionsBehind = () => new Set(opened.regionIds);

@@ -136,6 +136,7 @@ export class ClusterWorld {
       fabric,
       pd,
       cacheBytes,
+      readsSlowly: this.#options.seed % 11 === 8,
       splitLimits,
       regionHeartbeatSeconds,
       keepsLogs,

@@ -46,12 +46,15 @@ async function workday(cluster: Cluster, bank: Bank, random: SeededRandom, trans
 }
 
 test('three regions: money is conserved among conflicts, deadlocks, failures of the log and garbage collection', async () => {
-  for (const seed of [1, 2, 3]) {
+  for (const seed of [1, 2, 3, 4]) {
     const cluster = await openCluster({ seed, splits: ['m', 's'] });
     const random = new SeededRandom(seed);
     const bank = new Bank(random);
     await cluster.world.settle(bank.open(cluster.storage));
-    for (const region of cluster.regions) region.asyncScans = seed % 2 === 0;
+    for (const region of cluster.regions) {
+      region.asyncScans = seed % 2 === 0;
+      region.isSlow = seed % 4 === 0;
+    }
     await workday(cluster, bank, random, 400);
     await cluster.world.settle(bank.verify(cluster.storage));
     assert.deepEqual(await cluster.world.settle(bank.missing(cluster.storage)), [], `seed ${seed}`);

@@ -41,6 +41,8 @@ export class MemoryRegion implements RegionKv {
   appliesFailed = false;
   /** Scans answer with promises, as an engine on disk does. */
   asyncScans = false;
+  /** So do single keys beside them, as on a disk that is slow. */
+  isSlow = false;
   /** Of those that were not answered at once. */
   scans = 0;
   proposals = 0;
@@ -55,7 +57,9 @@ export class MemoryRegion implements RegionKv {
   read(): KvReader {
     if (!this.asyncScans) return this.#engine;
     return {
+      isSlow: this.isSlow,
       get: (key) => this.#engine.get(key),
+      fetch: (keys) => Promise.resolve().then(() => keys.map((key) => this.#engine.get(key))),
       scan: (range, limit, reverse) => {
         this.scans++;
         return Promise.resolve().then(() => this.#engine.scan(range, limit, reverse));
