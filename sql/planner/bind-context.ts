@@ -23,6 +23,7 @@ import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../stat
 import type { TableFigures } from '../statistics/table-figures.ts';
 import { containsNode } from './ast-walk.ts';
 import type { Block, BoundQuery } from './block.ts';
+import { Expansion } from './expansion.ts';
 import type { LogicalPlan } from './logical-plan.ts';
 import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
@@ -123,6 +124,7 @@ export class BindContext {
   readonly temporaryTables = new Map<number, string>();
   /** Set while the FROM of a statement that writes is bound: the views in it that can be written through. */
   mergedViews: Map<Relation, MergedView> | undefined;
+  readonly expansion = new Expansion();
   #uid = 0;
   #slot: number;
   #depth = 0;
@@ -150,6 +152,7 @@ export class BindContext {
    * statement's, and what it does is the business of its definer, or of whoever asks.
    */
   inView<T>(view: Omit<ViewNeed, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
+    this.expansion.view();
     const outer = this.#environment;
     const needs: Need[] = [];
     outer.needs.push({ kind: 'view', ...view, needs });

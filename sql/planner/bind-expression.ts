@@ -130,8 +130,11 @@ export class ExpressionBinder implements EnclosingClause {
   /** A single value; rows are error 1241. */
   bind(node: ast.Expression): Expression {
     const { indexed } = this.block.scope;
-    if (indexed.length === 0) return asBytes(this.#bindNode(node));
-    return asBytes(bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
+    const bound =
+      indexed.length === 0
+        ? this.#bindNode(node)
+        : (bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
+    return asBytes(this.context.expansion.expression(bound));
   }
 
   /** What a column is to take: a literal's text needs no way by bytes under SET NAMES binary. */

@@ -298,6 +298,7 @@ function derivedScope(output: readonly OutputColumn[], names: readonly string[],
 }
 
 function bindCteReference(context: BindContext, named: CteBinding, alias: string): BoundFrom {
+  context.expansion.name(named.queries ?? 1, { isRepeated: named.definition.references > 0 });
   const cte = named.definition.references === 0 ? named : (named.another?.() ?? named);
   cte.definition.references++;
   const relation = { alias, database: '' };

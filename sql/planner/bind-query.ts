@@ -210,10 +210,11 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
     const key = table.name.name;
     if (level.tables.has(key)) throw sqlErrors.nonUniqTable(table.name.name);
     const recursive = clause.recursive && mentionsOf(table.query, key) > 0;
+    const before = context.expansion.namedQueries;
     const bound = recursive
       ? bindRecursive(context, table, block, level)
       : context.bindQuery(table.query, cteBlock(block, level));
-    const binding = cteBinding(table, bound);
+    const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
     // It names no table of its own WITH, which may have taken the name of its table by then.
     const another = (): CteBinding => cteBinding(table, context.bindQuery(table.query, cteBlock(block, block.ctes)));

@@ -59,6 +59,8 @@ export interface CteScope {
 export interface CteBinding {
   readonly definition: CteDefinition;
   readonly output: readonly OutputColumn[];
+  /** Itself, and those that it names; see `expansion.ts`. */
+  readonly queries?: number;
   /** Binds it anew: each reference then reads what it needs through the table's keys. */
   readonly another?: () => CteBinding;
 }

@@ -4,6 +4,7 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
+import { nodeCount } from '../expansion.ts';
 import {
   columnOf,
   conjuncts,
@@ -84,12 +85,22 @@ function split<T>(items: readonly T[], test: (item: T) => boolean): readonly [re
   return [items.filter(test), items.filter((item) => !test(item))];
 }
 
+/** Nodes that a condition may gain on one level: below `a + a AS a` it has twice as many. */
+const MAX_GAINED_NODES = 8192;
+
+function staysSmall(condition: Expression, byUid: ReadonlyMap<number, Expression>): boolean {
+  return nodeCount(substituteColumns(condition, byUid)) <= nodeCount(condition) + MAX_GAINED_NODES;
+}
+
 function pushThroughProjection(plan: Projection, conditions: readonly Expression[]): LogicalPlan {
   const byUid = new Map(plan.columns.map((column, i) => [column.uid, plan.expressions[i] as Expression]));
   const computed = new Set(
     plan.columns.filter((_, i) => isVolatile(plan.expressions[i] as Expression)).map((c) => c.uid),
   );
-  const [movable, fixed] = split(conditions, (condition) => !isVolatile(condition) && !touches(condition, computed));
+  const [movable, fixed] = split(
+    conditions,
+    (condition) => !isVolatile(condition) && !touches(condition, computed) && staysSmall(condition, byUid),
+  );
   const child = push(
     plan.child,
     movable.map((condition) => substituteColumns(condition, byUid)),
@@ -199,7 +210,8 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
       plan.groupOfNothing === undefined &&
       !isVolatile(condition) &&
       touches(condition, all) &&
-      onlyOf(condition, all, groups),
+      onlyOf(condition, all, groups) &&
+      staysSmall(condition, byUid),
   );
   const child = push(
     plan.child,
