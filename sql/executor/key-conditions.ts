@@ -4,7 +4,7 @@ import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '
 import type { Datum, EvaluationContext, FieldType, TimeZone } from '../../engine/index.ts';
 import type { KeyCondition, KeyPartCondition } from '../planner/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
-import { END, type Interval, intersect, type KeyTree, unite } from './key-intervals.ts';
+import { END, type Interval, intersectAll, type KeyTree, unite } from './key-intervals.ts';
 import {
   after,
   ascending,
@@ -37,11 +37,7 @@ export function compileKeyCondition(condition: KeyCondition, space: KeySpace): T
   }
   const children = condition.conditions.map((child) => compileKeyCondition(child, space));
   if (condition.kind === 'or') return (context) => unite(children.map((child) => child(context)));
-  return (context) => {
-    let tree: KeyTree | undefined;
-    for (const child of children) tree = intersect(tree, child(context));
-    return tree;
-  };
+  return (context) => intersectAll(children.map((child) => child(context)));
 }
 
 type IntervalFunction = (context: EvaluationContext) => readonly Interval[];

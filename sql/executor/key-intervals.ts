@@ -31,7 +31,18 @@ function smaller(left: string, right: string): string {
 }
 
 /** Undefined stands for all keys, here and below. */
-export function intersect(left: KeyTree | undefined, right: KeyTree | undefined): KeyTree | undefined {
+export function intersectAll(
+  trees: readonly (KeyTree | undefined)[],
+  from = 0,
+  to = trees.length,
+): KeyTree | undefined {
+  if (to - from <= 1) return trees[from];
+  // In halves: one after the other, each `<>` would go through the intervals of all before it.
+  const middle = (from + to) >> 1;
+  return intersect(intersectAll(trees, from, middle), intersectAll(trees, middle, to));
+}
+
+function intersect(left: KeyTree | undefined, right: KeyTree | undefined): KeyTree | undefined {
   if (left === undefined || right === undefined) return left ?? right;
   if (isEmpty(left)) return left;
   if (isEmpty(right)) return right;
