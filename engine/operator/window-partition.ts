@@ -1,5 +1,6 @@
 /** One partition of a window: peers, frames, and the value of each function for each row. */
 
+import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import { type CompiledAggregate, compileAggregate } from '../expression/aggregate/compile-aggregate.ts';
@@ -129,7 +130,11 @@ function mixedComparator(left: FieldType, right: FieldType): (left: Datum, right
 }
 
 /** The function's value for every row of the partition. */
-export function computeWindow(each: CompiledWindowFunction, partition: Partition, context: EvaluationContext): Datum[] {
+export function computeWindow(
+  each: CompiledWindowFunction,
+  partition: Partition,
+  context: EvaluationContext,
+): ValueOrPromise<Datum[]> {
   if (each.aggregate !== undefined) return aggregateOverFrames(each, each.aggregate, partition, context);
   const { length } = partition;
   switch (each.name) {
@@ -155,6 +160,32 @@ export function computeWindow(each: CompiledWindowFunction, partition: Partition
 
 function fill(length: number, valueAt: (row: number) => Datum): Datum[] {
   return Array.from({ length }, (_, row) => valueAt(row));
+}
+
+/** Each may have a frame of a million rows to go through. */
+const ROWS_PER_LOOK = 8;
+
+/** The same where a row may take long: others get their turn, and the statement can be ended. */
+function fillInSlices(
+  length: number,
+  context: EvaluationContext,
+  valueAt: (row: number) => Datum,
+): ValueOrPromise<Datum[]> {
+  const values: Datum[] = [];
+  const goOn = (): Promise<void> | undefined => {
+    while (values.length < length) {
+      if (values.push(valueAt(values.length)) % ROWS_PER_LOOK !== 0) continue;
+      context.checkInterrupted();
+      const pause = context.yieldIfDue?.();
+      if (pause !== undefined) return pause;
+    }
+    return undefined;
+  };
+  const finish = async (): Promise<Datum[]> => {
+    for (let pause = goOn(); pause !== undefined; pause = goOn()) await pause;
+    return values;
+  };
+  return goOn()?.then(finish) ?? values;
 }
 
 function denseRanks(partition: Partition): Datum[] {
@@ -214,7 +245,7 @@ function aggregateOverFrames(
   aggregate: CompiledAggregate,
   partition: Partition,
   context: EvaluationContext,
-): Datum[] {
+): ValueOrPromise<Datum[]> {
   const inputs: Batch = {
     length: partition.length,
     columns: each.args.map((arg) => plainVector(arg.type, arg.evaluate(partition.rows, context).values)),
@@ -227,7 +258,7 @@ function aggregateOverFrames(
   const add = (into: Accumulator, start: number, end: number): void => {
     if (end > start) into.add(sliceBatch(inputs, start, end), firstGroup(end - start), context);
   };
-  const values = fill(partition.length, (step) => {
+  const values = fillInSlices(partition.length, context, (step) => {
     const [start, end] = partition.frameOf(isBackward ? partition.length - 1 - step : step);
     if (accumulator !== undefined && start === from && end === to) return last;
     if (!isBackward && start > from && start <= to && end >= to && accumulator?.remove !== undefined) {
@@ -246,5 +277,5 @@ function aggregateOverFrames(
     last = accumulator.result(0, context);
     return last;
   });
-  return isBackward ? values.reverse() : values;
+  return chain(values, (all) => (isBackward ? all.reverse() : all));
 }

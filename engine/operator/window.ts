@@ -3,7 +3,7 @@
  * partition is held at a time. Output: the input's columns, then one column per function. Order is kept.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Frame } from '../expression/window/window-function.ts';
@@ -11,7 +11,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
-import { pull } from './pull.ts';
+import { inTurn, pull } from './pull.ts';
 import { isRunning, Neighbours, RunningWindow } from './running-window.ts';
 import type { SortItem } from './sort-key.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
@@ -52,38 +52,43 @@ export class Window implements Operator {
 
   next(): ValueOrPromise<Batch | null> {
     if (this.#results.length > 0) return this.#emit();
-    return pull(this.#input, this.#context, (batch) => {
-      if (batch === null) this.#finish();
-      else this.#collect(batch);
-      return this.#results.length > 0 ? this.#emit() : batch === null ? null : undefined;
-    });
+    return pull(this.#input, this.#context, (batch) =>
+      chain(batch === null ? this.#finish() : this.#collect(batch), () =>
+        this.#results.length > 0 ? this.#emit() : batch === null ? null : undefined,
+      ),
+    );
   }
 
-  #collect(batch: Batch): void {
+  #collect(batch: Batch): ValueOrPromise<void> {
     const bytes = batchBytes(batch);
     this.#context.memory.consume(bytes);
     this.#charged += bytes;
     const changes = this.#neighbours.changes(batch);
+    const ends: number[] = [];
+    for (let row = 0; row < batch.length; row++) if (changes[row] !== 0) ends.push(row);
     let start = 0;
-    for (let row = 0; row < batch.length; row++) {
-      if (changes[row] === 0) continue;
-      if (row > start) this.#store.append(sliceBatch(batch, start, row));
-      this.#finish();
-      start = row;
-    }
-    this.#store.append(start === 0 ? batch : sliceBatch(batch, start, batch.length));
+    const finished = inTurn(ends, (end) => {
+      if (end > start) this.#store.append(sliceBatch(batch, start, end));
+      start = end;
+      return this.#finish();
+    });
+    return chain(finished, () => this.#store.append(start === 0 ? batch : sliceBatch(batch, start, batch.length)));
   }
 
   /** The partition is complete. */
-  #finish(): void {
+  #finish(): ValueOrPromise<void> {
     if (this.#store.length === 0) return;
     const rows = this.#store.view();
     this.#store = new RowStore(this.#input.output);
     const partition = new Partition(rows, this.#options.orderBy, this.#options.frame, this.#context);
-    const columns = this.#options.functions.map((each) =>
-      plainVector(each.type, computeWindow(each, partition, this.#context)),
+    const columns = [...rows.columns];
+    const computed = inTurn(this.#options.functions, (each) =>
+      chain(
+        computeWindow(each, partition, this.#context),
+        (values) => void columns.push(plainVector(each.type, values)),
+      ),
     );
-    this.#results.push({ length: rows.length, columns: [...rows.columns, ...columns] });
+    return chain(computed, () => void this.#results.push({ length: rows.length, columns }));
   }
 
   #emit(): Batch | null {

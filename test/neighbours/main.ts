@@ -187,6 +187,7 @@ try {
     ['slow-sum', `SELECT SUM(${slow}) FROM big b`],
     ['slow-order', `SELECT b.id FROM big b ORDER BY ${slow} LIMIT 3`],
     ['slow-window', `SELECT SUM(${slow}) OVER () FROM big b WHERE b.id <= 1000`],
+    ['wide-frames', 'SELECT STD(k) OVER (ORDER BY id ROWS 20000 PRECEDING) FROM big'],
     ['slow-join', `SELECT * FROM copies LEFT JOIN big b ON b.id = copies.id AND (${slow}) = copies.id`],
     ['slow-key', `SELECT * FROM big b WHERE (${slow}) IN (SELECT id FROM copies)`],
   ];
