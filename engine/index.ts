@@ -21,6 +21,7 @@ export {
 } from './charset/collations.ts';
 export { withoutOwnCodes } from './charset/own-codes.ts';
 export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
+export { trimEndSpaces } from './charset/weighted-order.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
 export {
   encodeCommonHandle,
@@ -139,7 +140,7 @@ export { type ComparisonOperator, compareRows } from './expression/functions/com
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
 export { type JsonValueOptions, resolveJsonValue } from './expression/functions/json-value.ts';
-export { type PiecesPattern, piecesOfPattern } from './expression/functions/like.ts';
+export { nameMatcher, type PiecesPattern, piecesOfPattern } from './expression/functions/like.ts';
 export { isStrongEnough } from './expression/functions/password-strength.ts';
 export { compositeKey, type GroupKey, groupKeyOf } from './expression/group-key.ts';
 export type { CipherRequest, HostCodecs, KeyDerivation } from './expression/host-codecs.ts';

@@ -1,5 +1,6 @@
 /** Into BIT, YEAR, ENUM and SET. */
 
+import { trimEndSpaces } from '../charset/weighted-order.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { textFunction } from '../expression/cast/text-of.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
@@ -33,7 +34,9 @@ function bitsFunction(from: FieldType): (value: Value) => bigint {
     return (value) => {
       const bytes = value instanceof Uint8Array ? value : Buffer.from(text(value), 'utf8');
       let bits = 0n;
-      for (const byte of bytes) bits = (bits << 8n) | BigInt(byte);
+      const first = bytes.findIndex((byte) => byte !== 0);
+      // Nine bytes are too many for any column.
+      for (const byte of first < 0 ? [] : bytes.subarray(first, first + 9)) bits = (bits << 8n) | BigInt(byte);
       return bits;
     };
   }
@@ -127,7 +130,7 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
   const text = memberText(from, to);
   return (value, site) => {
     if (value === 0 && from.class === 'enum') return 0;
-    const given = text(value).replace(/ +$/, '');
+    const given = trimEndSpaces(text(value));
     const index = findMember(given, to);
     if (index > 0) return index;
     if (/^\d+$/.test(given)) return /^0+$/.test(given) ? 0 : memberIndex(BigInt(given), to, site);
@@ -176,7 +179,7 @@ export function assignSet(from: FieldType, to: FieldType): Assignment {
   return (value, site) => {
     const given = text(value);
     if (given === '') return 0;
-    const { mask, unknown } = maskOf(given.replace(/ +$/, ''), to);
+    const { mask, unknown } = maskOf(trimEndSpaces(given), to);
     if (mask === 0n && /^\d{1,20}$/.test(given) && BigInt(given) <= all) return canonicalInt(BigInt(given));
     if (unknown) truncated(site);
     return canonicalInt(mask);

@@ -3,6 +3,7 @@
 import { TextBuilder } from '../../base/index.ts';
 import { inWholeUnits } from '../charset/charset.ts';
 import { shownBytes, validPrefixBytes } from '../charset/valid-prefix.ts';
+import { trimEndSpaces } from '../charset/weighted-order.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { textFunction } from '../expression/cast/text-of.ts';
 import { type FieldType, isBitString } from '../types/field-type.ts';
@@ -102,7 +103,7 @@ function fitCharacters(value: string, to: FieldType, site: Site): string {
     value.length <= to.length || characterCount(value) <= to.length
       ? value
       : cutText(value, takeCharacters(value, to.length), to, site);
-  return to.name === 'char' && fitted.endsWith(' ') ? fitted.replace(/ +$/, '') : fitted;
+  return to.name === 'char' ? trimEndSpaces(fitted) : fitted;
 }
 
 function takeCharacters(value: string, count: number): string {

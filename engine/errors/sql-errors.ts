@@ -647,6 +647,7 @@ export const sqlErrors = {
       `Recursive query aborted after ${depth} iterations. Try increasing @@cte_max_recursion_depth to a larger value.`,
     ),
   regexpIllegalArgument: () => error(3685, 'HY000', 'Illegal argument to a regular expression.'),
+  regexpBufferOverflow: () => error(3684, 'HY000', 'The result string is larger than the result buffer.'),
   regexpIndexOutOfBounds: () => error(3686, 'HY000', 'Index out of bounds in regular expression search.'),
   regexpBadEscapeSequence: () => error(3689, 'HY000', 'Unrecognized escape sequence in regular expression.'),
   regexpRuleSyntax: (line: number, character: number) =>

@@ -13,6 +13,7 @@ import {
   findCollation,
   type PartitionRule,
   type TableInfo,
+  trimEndSpaces,
 } from '../../engine/index.ts';
 
 interface State {
@@ -105,7 +106,7 @@ function textHash(type: FieldType): ColumnHash {
   }
   const isWide = /^(utf8|ucs2|utf16|utf32)/.test(charset) && !name.includes('_unicode_');
   return (state, value) => {
-    const text = collation.padSpace || isBytes ? (value as string).replace(/ +$/, '') : (value as string);
+    const text = collation.padSpace || isBytes ? trimEndSpaces(value as string) : (value as string);
     if (isBytes) {
       for (const byte of Buffer.from(text)) addByte(state, byte);
       return;

@@ -9,6 +9,7 @@ import {
   type SqlError,
   sqlErrors,
   storedCollation,
+  trimEndSpaces,
 } from '../../engine/index.ts';
 import type { DataType } from '../../parser/index.ts';
 
@@ -199,7 +200,7 @@ function memberType(
   collation: Collation,
   tolerate: ((error: SqlError) => void) | undefined,
 ): FieldType {
-  const elements = type.elements.map((element) => element.replace(/ +$/, ''));
+  const elements = type.elements.map(trimEndSpaces);
   if (elements.some((element) => element.length > MAX_MEMBER && [...element].length > MAX_MEMBER)) {
     throw sqlErrors.tooLongFieldValue(column);
   }

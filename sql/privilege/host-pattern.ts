@@ -1,5 +1,7 @@
 /** Host parts of account names: names, addresses, `%` and `_` wildcards, address/netmask and CIDR. */
 
+import { nameMatcher } from '../../engine/index.ts';
+
 function ipv4(text: string): number | undefined {
   const parts = text.split('.');
   if (parts.length !== 4) return undefined;
@@ -21,16 +23,6 @@ function inNetwork(pattern: string, host: string): boolean {
   return bits !== undefined && (address & bits) === (base & bits);
 }
 
-function likeExpression(pattern: string): RegExp {
-  const source = pattern.replace(/\\?[\s\S]/g, (token) => {
-    if (token === '%') return '.*';
-    if (token === '_') return '.';
-    const character = token.length === 2 ? token.slice(1) : token;
-    return character.replace(/[.*+?^${}()|[\]\\]/g, '\\$&');
-  });
-  return new RegExp(`^${source}$`, 'is');
-}
-
 /** The loopback is known to clients as 'localhost' and by its addresses. */
 const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
 
@@ -38,8 +30,7 @@ export function hostMatches(pattern: string, host: string): boolean {
   if (pattern === '%' || pattern === '') return true;
   const candidates = LOOPBACK.has(host) ? ['localhost', '127.0.0.1', '::1'] : [host];
   if (pattern.includes('/')) return candidates.some((candidate) => inNetwork(pattern, candidate));
-  const expression = likeExpression(pattern);
-  return candidates.some((candidate) => expression.test(candidate));
+  return candidates.some(nameMatcher(pattern));
 }
 
 /** Sorts patterns: plain names first, then by how late the first wildcard comes. */

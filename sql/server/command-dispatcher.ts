@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import { sqlErrors } from '../../engine/index.ts';
+import { nameMatcher, sqlErrors } from '../../engine/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import { clientCharset, textOf } from './protocol/client-charset.ts';
@@ -148,7 +148,7 @@ export class CommandDispatcher {
     const charset = clientCharset(session);
     const table = textOf(reader.nulBytes(), charset);
     const wildcard = textOf(reader.nulOrRestBytes(), charset);
-    const isWanted = wildcard === '' ? () => true : wildcardMatcher(wildcard);
+    const isWanted = wildcard === '' ? () => true : nameMatcher(wildcard);
     return chain(session.fieldList(table), (columns) =>
       this.#answerFieldList(columns.filter(({ name }) => isWanted(name))),
     );
@@ -166,15 +166,4 @@ export class CommandDispatcher {
     }
     this.#writer.endWith(0, 0);
   }
-}
-
-/** A pattern of LIKE, for names. */
-function wildcardMatcher(wildcard: string): (name: string) => boolean {
-  const source = (wildcard.match(/\\.|./gsu) ?? []).map((part) => {
-    if (part === '%') return '.*';
-    if (part === '_') return '.';
-    return (part.length > 1 ? part.replace('\\', '') : part).replace(/[$()*+.?[\\\]^{|}]/, '\\$&');
-  });
-  const pattern = new RegExp(`^${source.join('')}$`, 'isu');
-  return (name) => pattern.test(name);
 }

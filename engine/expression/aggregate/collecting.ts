@@ -220,9 +220,14 @@ export class GroupConcat implements Accumulator {
     const byteLength = (text: string) =>
       this.#type.class === 'bytes' ? text.length : this.#type.charset.encode(text).length;
     let text = '';
+    /** Counted from where the text may be too long. */
+    let bytes: number | undefined;
     for (let i = 0; i < pieces.length; i++) {
-      text += i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
-      if (text.length * 4 <= maxLength || byteLength(text) <= maxLength) continue;
+      const added = i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
+      text += added;
+      if (text.length * 4 <= maxLength) continue;
+      bytes = bytes === undefined ? byteLength(text) : bytes + byteLength(added);
+      if (bytes <= maxLength) continue;
       reportDataError(context, sqlErrors.cutValueGroupConcat(i + 1));
       while (byteLength(text) > maxLength)
         text = text.slice(0, -Math.max(1, Math.floor((byteLength(text) - maxLength) / 4)));

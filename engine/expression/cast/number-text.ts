@@ -44,7 +44,8 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
     });
     return asUnsigned(value);
   }
-  const value = BigInt(digits);
+  // Millions of digits would take seconds, and are as far out of range as 21.
+  const value = BigInt(digits.replace(/^([+-]?)0*(?=\d)/, '$1').slice(0, 22));
   if (!unsigned && value > INT64_MAX && value <= UINT64_MAX) {
     context.warn({
       level: 'Warning',

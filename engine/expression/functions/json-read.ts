@@ -1,5 +1,6 @@
 /** JSON functions that look into documents: JSON_EXTRACT, ->, ->>, JSON_VALUE, JSON_CONTAINS, JSON_SEARCH and others. */
 
+import { binaryCollation } from '../../charset/collations.ts';
 import { mysqlJsonSize } from '../../encoding/json-mysql-binary.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -29,6 +30,7 @@ import {
   refuseNonText,
 } from './json-arguments.ts';
 import { jsonValue } from './json-value.ts';
+import { likeMatcher } from './like.ts';
 
 const JSON_RESULT = (): ResultShape => ({ type: jsonType() });
 const BIGINT_RESULT = (): ResultShape => ({ type: wholeType() });
@@ -262,26 +264,6 @@ const jsonContainsPath = jsonFunction({
   },
 });
 
-/** LIKE's pattern as a test, case-sensitive, `%` for any text and `_` for one character. */
-function likeMatcher(pattern: string, escapeCharacter: string): (text: string) => boolean {
-  let source = '';
-  const characters = [...pattern];
-  for (let i = 0; i < characters.length; i++) {
-    let character = characters[i] as string;
-    if (character === escapeCharacter && i + 1 < characters.length) character = characters[++i] as string;
-    else if (character === '%') {
-      source += '[\\s\\S]*';
-      continue;
-    } else if (character === '_') {
-      source += '[\\s\\S]';
-      continue;
-    }
-    source += character.replace(/[\\^$.*+?()[\]{}|/]/g, '\\$&');
-  }
-  const expression = new RegExp(`^${source}$`, 'u');
-  return (text) => expression.test(text);
-}
-
 /** JSON_SEARCH(document, one | all, pattern [, escape [, path …]]): the paths of matching strings. */
 const jsonSearch = jsonFunction({
   name: 'json_search',
@@ -299,7 +281,7 @@ const jsonSearch = jsonFunction({
       found.add(location);
       return all;
     };
-    const matches = likeMatcher(args.text(2) as string, escapeCharacter);
+    const matches = likeMatcher(args.text(2) as string, escapeCharacter, binaryCollation);
     searchFrom(args, matches, add);
     const [first] = found;
     if (first === undefined) return null;

@@ -1,6 +1,7 @@
 /** LIKE: % and _ matched character by character under the collation, with an escape character. */
 
 import type { Collation } from '../../charset/collation.ts';
+import { binaryCollation } from '../../charset/collations.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import { castToText } from '../cast/implicit-cast.ts';
@@ -44,6 +45,12 @@ export function likeMatcher(pattern: string, mark: string, collation: Collation)
   const folded = foldedMatcher(pattern, elements, collation);
   if (folded === undefined) return general;
   return (text) => (PRINTABLE_ASCII.test(text) ? folded(text.toLowerCase()) : general(text));
+}
+
+/** For names, which are the same in either case. */
+export function nameMatcher(pattern: string): Matcher {
+  const matches = likeMatcher(pattern.toLowerCase(), '\\', binaryCollation);
+  return (name) => matches(name.toLowerCase());
 }
 
 const PRINTABLE_ASCII = /^[ -~]*$/;

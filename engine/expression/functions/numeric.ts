@@ -324,9 +324,9 @@ function convert(text: string, from: number, to: number): string | null {
   let isBeyond = false;
   for (const character of match[2]!.toUpperCase()) {
     const digit = RADIX_DIGITS.indexOf(character);
-    if (digit < 0 || digit >= source) break;
+    if (digit < 0 || digit >= source || isBeyond) break;
     value = value * BigInt(source) + BigInt(digit);
-    isBeyond ||= value > 0xffff_ffff_ffff_ffffn;
+    isBeyond = value > 0xffff_ffff_ffff_ffffn;
     if (isBeyond) value = 0xffff_ffff_ffff_ffffn;
   }
   // What 64 bits do not hold is the nearest number that they do.

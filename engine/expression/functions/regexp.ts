@@ -18,6 +18,7 @@ import { replacementOf } from '../regex/replacement.ts';
 import { bigintType, booleanType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength, unitIndex } from '../text/code-points.ts';
+import { requireRoom } from '../working-memory.ts';
 
 /** Letters of the match type; of `c` and `i` the last one holds. */
 function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
@@ -67,6 +68,7 @@ interface Subject {
   readonly text: string;
   readonly regex: Regex;
   readonly search: Search;
+  readonly context: EvaluationContext;
 }
 
 interface RegexpSpec {
@@ -126,7 +128,7 @@ function compileRegexp(spec: RegexpSpec, call: CallExpression, args: readonly Co
     }
     const text = values[0] as string;
     const regex = source(values[1] as Datum, values[matchTypeAt]);
-    const answer = evaluate({ text, regex, search: regex.search(text, () => limits(context)) }, values);
+    const answer = evaluate({ text, regex, search: regex.search(text, () => limits(context)), context }, values);
     return typeof answer === 'string' && call.type.class === 'bytes' ? bytesOfBinaryString(answer) : answer;
   });
 }
@@ -214,11 +216,25 @@ export const regexpFunctions: readonly FunctionDefinition[] = [
   }),
 ];
 
+/** Characters from which on the statement is asked for room, each time they have doubled. */
+const LONG_RESULT = 1 << 20;
+
 function replaceMatches(subject: Subject, replacement: string, from: number, occurrence: Datum | undefined): string {
-  const { text, regex, search } = subject;
+  const { text, regex, search, context } = subject;
   if (text === '') return '';
   const wanted = occurrence === undefined ? 0 : Number(occurrence) < 0 ? 1 : Number(occurrence);
   const result = new TextBuilder();
+  let length = 0;
+  let askAt = Math.max(text.length, LONG_RESULT);
+  const add = (part: string): void => {
+    length += part.length;
+    if (length > context.maxAllowedPacket) throw sqlErrors.regexpBufferOverflow();
+    if (length > askAt) {
+      askAt = 2 * length;
+      requireRoom(context.memory, askAt);
+    }
+    result.add(part);
+  };
   let at = 0;
   let count = 0;
   let replace: ReturnType<typeof replacementOf> | undefined;
@@ -226,7 +242,8 @@ function replaceMatches(subject: Subject, replacement: string, from: number, occ
     count++;
     if (wanted > 0 && count !== wanted) continue;
     replace ??= replacementOf(replacement, regex);
-    result.add(text.slice(at, found.start) + replace(found.groups));
+    add(text.slice(at, found.start));
+    for (const part of replace(found.groups)) add(part);
     at = found.end;
     if (wanted > 0) break;
   }

@@ -207,10 +207,13 @@ export function selectOne(root: JsonNode, legs: readonly PathLeg[], count: numbe
 class Selection {
   readonly #legs: readonly PathLeg[];
   readonly #found: Map<string, JsonNode>;
+  /** Where each `**` has been, if there are several: the ways to one place multiply with each. */
+  readonly #passed: Set<string> | undefined;
 
   constructor(legs: readonly PathLeg[], found: Map<string, JsonNode>) {
     this.#legs = legs;
     this.#found = found;
+    this.#passed = legs.filter(({ kind }) => kind === 'ellipsis').length > 1 ? new Set() : undefined;
   }
 
   visit(node: JsonNode, position: number, location: string): void {
@@ -238,6 +241,8 @@ class Selection {
         if (isJsonArray(node)) this.#allCells(node, position + 1, location);
         return;
       case 'ellipsis':
+        if (this.#passed?.has(`${position}${location}`) === true) return;
+        this.#passed?.add(`${position}${location}`);
         this.visit(node, position + 1, location);
         if (isJsonObject(node)) this.#members(node, position, location);
         if (isJsonArray(node)) this.#allCells(node, position, location);

@@ -130,7 +130,7 @@ class Parser {
     const text = this.#text.slice(this.#at, NUMBER.lastIndex);
     this.#at = NUMBER.lastIndex;
     const value = Number(text);
-    if (!NOT_WHOLE.test(text)) {
+    if (Number.isFinite(value) && !NOT_WHOLE.test(text)) {
       if (Number.isSafeInteger(value)) return BigInt(value);
       const whole = BigInt(text);
       return whole >= -(2n ** 63n) && whole < 2n ** 64n ? whole : value;

@@ -4,11 +4,11 @@ import { sqlErrors } from '../../errors/sql-errors.ts';
 import { readEscape } from './escapes.ts';
 import type { Regex } from './regex.ts';
 
-/** Read once for all matches. Throws 3686 for groups that the pattern does not have, 3887 for names. */
+/** Read once; answers the pieces for each match. Throws 3686 for groups that the pattern does not have, 3887 for names. */
 export function replacementOf(
   source: string,
   regex: Pick<Regex, 'groups' | 'names'>,
-): (groups: readonly string[]) => string {
+): (groups: readonly string[]) => readonly string[] {
   const parts: (string | number)[] = [];
   let at = 0;
   while (at < source.length) {
@@ -25,10 +25,12 @@ export function replacementOf(
       at = group.end;
       parts.push(group.index);
     } else {
-      parts.push(character);
+      const from = at - 1;
+      while (at < source.length && source[at] !== '\\' && source[at] !== '$') at++;
+      parts.push(source.slice(from, at));
     }
   }
-  return (groups) => parts.map((part) => (typeof part === 'number' ? groups[part] : part)).join('');
+  return (groups) => parts.map((part) => (typeof part === 'number' ? (groups[part] ?? '') : part));
 }
 
 function readGroup(source: string, at: number, { groups, names }: Pick<Regex, 'groups' | 'names'>) {
