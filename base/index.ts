@@ -38,7 +38,7 @@ export type {
   Timers,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
-export { hasHeapRoom, relieveHeap } from './env/heap-room.ts';
+export { askWhenHeapIsFull, hasHeapRoom, relieveHeap } from './env/heap-room.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { type MemoryShares, memoryShares } from './env/memory-shares.ts';
@@ -92,6 +92,7 @@ export {
 export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
 export { type Counter, type Gauge, type Histogram, Metrics } from './metrics.ts';
 export { Opened } from './opened.ts';
+export { ownText } from './own-text.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { SoftMap } from './soft-map.ts';

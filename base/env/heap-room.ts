@@ -26,11 +26,31 @@ function touches({ share, mostBytes }: Margin, host: Host, moreBytes: number): b
   return host.heapUsedBytes() + moreBytes > oldBytes - Math.min(mostBytes, share * oldBytes);
 }
 
+/** Keeps what is worth more than a collection of garbage, and less than a statement that fails. */
+export interface Keeper {
+  /** Answers whether there was anything. */
+  giveUp(): boolean;
+}
+
+const keepers = new Set<WeakRef<Keeper>>();
+const goneKeepers = new FinalizationRegistry<WeakRef<Keeper>>((keeper) => keepers.delete(keeper));
+
+/** For as long as it lives. */
+export function askWhenHeapIsFull(keeper: Keeper): void {
+  const reference = new WeakRef(keeper);
+  keepers.add(reference);
+  goneKeepers.register(keeper, reference);
+}
+
 /** Costs a full collection where the heap is nearly full, and nothing otherwise. */
 export function hasHeapRoom(host: Host, bytes: number): boolean {
   if (!touches(SHORT, host, bytes)) return true;
   forgetSoftMaps();
   host.collectGarbage?.();
+  if (!touches(FULL, host, bytes)) return true;
+  let wasAnyKept = false;
+  for (const keeper of keepers) if (keeper.deref()?.giveUp() === true) wasAnyKept = true;
+  if (wasAnyKept) host.collectGarbage?.();
   return !touches(FULL, host, bytes);
 }
 

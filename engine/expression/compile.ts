@@ -18,7 +18,7 @@ import { compileKeyedOr } from './keyed-or.ts';
 import { compileLongIn } from './long-in.ts';
 import { findFunction } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
-import { withRoomFor } from './working-memory.ts';
+import { withOwnText, withRoomFor } from './working-memory.ts';
 
 export interface CompiledExpression {
   readonly type: FieldType;
@@ -66,7 +66,7 @@ function compileNode(expression: Expression): CompiledNode {
       if (long !== undefined) return long;
       const definition = defined(findFunction(expression.name), `function ${expression.name} is not registered`);
       const args = expression.args.map((arg, i) => withRoomFor(expression.name, i, compileNode(arg)));
-      return definition.compile(expression, args);
+      return withOwnText(expression, definition.compile(expression, args));
     }
     default:
       return assertNever(expression);

@@ -3,10 +3,12 @@
  * asked whether it has that much room: it fails with 1037, where the process would have ended.
  */
 
+import { ownText } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { type CompiledNode, lift1 } from './compiled-node.ts';
 import type { MemoryTracker } from './evaluation-context.ts';
+import type { CallExpression } from './expression.ts';
 
 /** Characters or bytes of an argument that no function makes too much of. */
 const SHORT_VALUE = 16_383;
@@ -50,6 +52,16 @@ export function withRoomFor(name: string, position: number, argument: CompiledNo
     if (value.length > SHORT_VALUE) requireRoom(context.memory, need.bytes * countOf(need.mark, value));
     return value;
   });
+}
+
+const CUTTING = /^(?:left|right|mid|substr|regexp_substr|cast to length)/;
+
+/** The same values. Sorts and groups count what they keep by its length, so a part of a long text must not hold all of it. */
+export function withOwnText({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
+  if (result.type.class !== 'string' || text === undefined || !needsRoom(text.type) || !CUTTING.test(name))
+    return result;
+  const traits = { type: result.type, pure: true, quiet: true };
+  return lift1(traits, result, (_context, part: Datum) => (typeof part === 'string' ? ownText(part) : part));
 }
 
 function countOf(mark: string | undefined, value: string | Uint8Array): number {

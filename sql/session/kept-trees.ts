@@ -3,6 +3,7 @@
  * thousands: of those that were not used for longest only the text stays, and is parsed again when it is.
  */
 
+import { askWhenHeapIsFull } from '../../base/index.ts';
 import type { MeasuredStatement, Statement } from '../../parser/index.ts';
 import { countParameters, type PlanFor, type PreparedStatement } from './prepared-statements.ts';
 import type { SharedPlans } from './shared-plans.ts';
@@ -18,6 +19,13 @@ export class KeptTrees {
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
+    askWhenHeapIsFull(this);
+  }
+
+  giveUp(): boolean {
+    const hadAny = this.#kept.size > 0;
+    for (const statement of this.#kept.keys()) statement.release();
+    return hadAny;
   }
 
   /** The newest one stays, however large. */

@@ -7,6 +7,7 @@
  * the size, in plans and in bytes: what was not used while the younger one filled up is dropped.
  */
 
+import { askWhenHeapIsFull } from '../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
 import { type Normalized, type Normalizer, SLOT } from '../../parser/index.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
@@ -59,6 +60,16 @@ export class PlanCache {
 
   constructor(limitBytes: number) {
     this.#generationBytes = limitBytes / 2;
+    askWhenHeapIsFull(this);
+  }
+
+  /** Plans remember patterns and values of their last execution, which no estimate knows of. */
+  giveUp(): boolean {
+    const hadAny = this.#young.size + this.#old.size > 0;
+    this.#young = new Map();
+    this.#old = new Map();
+    this.#youngBytes = 0;
+    return hadAny;
   }
 
   find(

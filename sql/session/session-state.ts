@@ -7,6 +7,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
+import { ownText } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -188,7 +189,10 @@ export class SessionState {
     if (!this.userVariables.has(key) && this.userVariables.size >= MAX_USER_VARIABLES) throw sqlErrors.outOfResources();
     this.#longVariables.set(key, value);
     if (!this.#replacedVariables.has(key)) this.#replacedVariables.set(key, this.userVariables.get(key));
-    this.userVariables.set(key, value);
+    this.userVariables.set(
+      ownText(key),
+      typeof value.value === 'string' ? { ...value, value: ownText(value.value) } : value,
+    );
   }
 
   /** A statement begins: what it changes can be taken back from here on. */

@@ -30,12 +30,24 @@ function crowd(name: string, work: (client: Connection, i: number) => Promise<un
   };
 }
 
+/** One after the other in one session, and none may fail. */
+function repeated(name: string, step: (connection: Connection, i: number) => Promise<unknown>): Hostile {
+  return {
+    name,
+    run: async ({ connection }) => {
+      for (let i = 0; i < 80; i++) await step(connection, i);
+      return undefined;
+    },
+  };
+}
+
 function procedure(name: string, statements: number, last = ''): string {
   return `CREATE PROCEDURE ${name}() BEGIN DECLARE a INT; ${'SET a = a + 1;'.repeat(statements)} ${last} END`;
 }
 
 /** Of a thousand short rows, each of which makes a long value. */
 const LONG = "REPEAT(CONCAT('é中', id), 3e4)";
+const LONGER = "CONCAT(REPEAT('x', 5e5), id)";
 const ROWS = 'FROM t WHERE id < 1000';
 const OVER_LONG_VALUES: readonly (readonly [string, string, number])[] = [
   ['distinct', `SELECT COUNT(DISTINCT ${LONG}) ${ROWS}`, 1000],
@@ -55,6 +67,22 @@ export const fullHeap: readonly Hostile[] = [
       return undefined;
     },
   },
+  answers('warnings about long values', `SELECT SUM(CAST(${LONGER} AS SIGNED)) ${ROWS}`, 0),
+  answers(
+    'sorted beginnings of long values',
+    `SELECT COUNT(*) FROM (SELECT LEFT(${LONGER}, 20) AS s ${ROWS} ORDER BY s LIMIT 999) q`,
+    999,
+  ),
+  repeated('variables with beginnings of long values', (connection, i) =>
+    connection.query(`SET @v${i} = RTRIM(CONCAT(REPEAT('a', 20), SPACE(4e6)))`),
+  ),
+  repeated('prepared statements that remember long patterns', (connection, i) =>
+    connection.execute(`SELECT COUNT(*) AS n${i} FROM t WHERE id < 3 AND c LIKE ?`, ['ab'.repeat(100_000) + i]),
+  ),
+  answers('a long replacement of many matches', "SELECT REGEXP_REPLACE(REPEAT('a', 2e4), 'a', REPEAT('中', 2e4))", '', [
+    3684,
+    ...EXHAUSTED,
+  ]),
   ...OVER_LONG_VALUES.map(([name, sql, expected]) => answers(`long values: ${name}`, sql, expected, EXHAUSTED)),
   crowd('long literals of statements that sleep', (client) =>
     client.query(`SELECT SLEEP(1), LENGTH('é${'a'.repeat(15e6)}')`),
