@@ -4,8 +4,10 @@
  * max_execution_time any SELECT.
  */
 
+import { once } from 'node:events';
 import { Readable } from 'node:stream';
 import { setTimeout } from 'node:timers/promises';
+import { Worker } from 'node:worker_threads';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { makeTables, WORKS, type Work } from './works.ts';
@@ -19,11 +21,6 @@ const ROUNDS = 20;
 const MAX_KILL_MS = 1000;
 /** Enough to be past planning, and a small part of the shortest statement that is killed. */
 const WORK_BEFORE_KILL_MS = 100;
-const SMALL = [
-  'SELECT 1',
-  'SELECT v FROM neighbour.point WHERE id = 7',
-  'UPDATE neighbour.changed SET v = v + 1 WHERE id = 7',
-];
 
 interface Ended {
   readonly code: string | undefined;
@@ -51,11 +48,17 @@ async function untilRunning(asking: Connection, threadId: number, ended: Promise
 
 class Neighbours {
   readonly #server: ServerProcess;
+  readonly #small: Worker;
   passed = 0;
   failed = 0;
 
   constructor(server: ServerProcess) {
     this.#server = server;
+    this.#small = new Worker(new URL('./small-statements.js', import.meta.url), { workerData: server.url });
+  }
+
+  async close(): Promise<void> {
+    await this.#small.terminate();
   }
 
   connect(): Promise<Connection> {
@@ -81,8 +84,8 @@ class Neighbours {
       void ended.then(() => {
         isOver = true;
       });
-      let answered = 0;
-      for (; answered < ROUNDS && !isOver; answered++) for (const sql of SMALL) await small.query(sql);
+      this.#small.postMessage(ROUNDS);
+      await once(this.#small, 'message');
       const isBeside = !isOver;
       const answeredMs = performance.now() - startedAtMs;
       if (work.isEndless === true) {
@@ -98,7 +101,7 @@ class Neighbours {
         size = Math.min(MAX_SIZE, Math.max(size + 1, Math.ceil(size * Math.min(MAX_GROWTH, AIMED_MS / heavyMs))));
         continue;
       }
-      const found = `${answered} of each in ${answeredMs.toFixed(0)} ms, the statement took ${heavyMs.toFixed(0)} ms`;
+      const found = `${ROUNDS} of each in ${answeredMs.toFixed(0)} ms, the statement took ${heavyMs.toFixed(0)} ms`;
       this.#report(`beside ${work.name}`, isBeside && isLong && isExpected, isExpected ? found : `${found}: ${code}`);
       return;
     }
@@ -209,6 +212,7 @@ try {
   for (const work of WORKS) if (isWanted(work.name)) await neighbours.beside(work);
   await setup.end();
 } finally {
+  await neighbours.close();
   await server.stop();
 }
 console.log(`${neighbours.passed} passed, ${neighbours.failed} failed`);

@@ -1,0 +1,20 @@
+/**
+ * The thread that sends the small statements: in the one that takes a large result apart they would wait for the client, whatever
+ * the server does. Each message asks for so many rounds, and is answered when they are done.
+ */
+
+import { on } from 'node:events';
+import { parentPort, workerData } from 'node:worker_threads';
+import { createConnection } from 'mysql2/promise';
+
+const SMALL = [
+  'SELECT 1',
+  'SELECT v FROM neighbour.point WHERE id = 7',
+  'UPDATE neighbour.changed SET v = v + 1 WHERE id = 7',
+];
+
+const connection = await createConnection({ uri: workerData as string });
+for await (const [rounds] of on(parentPort!, 'message')) {
+  for (let round = 0; round < rounds; round++) for (const sql of SMALL) await connection.query(sql);
+  parentPort!.postMessage(undefined);
+}
