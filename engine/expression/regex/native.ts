@@ -9,6 +9,8 @@ import { isAnchored, type LineEnds, type Pattern, type Position } from './syntax
 
 /** Steps that a search may take in the worst case; beyond it the machine with its budget is used. */
 const MAX_STEPS = 20_000_000;
+/** That follow each other: translating them takes the square of their number. */
+const MAX_PARTS = 2048;
 
 export interface NativePattern {
   readonly expression: RegExp;
@@ -49,6 +51,7 @@ class Translation {
       case 'position':
         return positionSource(pattern.at, pattern.lineEnds);
       case 'sequence':
+        if (pattern.parts.length + rest.length > MAX_PARTS) return undefined;
         return this.#all(
           pattern.parts.map((part, i) => this.translate(part, [...pattern.parts.slice(i + 1), ...rest])),
         );

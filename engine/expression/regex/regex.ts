@@ -21,8 +21,6 @@ export interface Search {
   find(from: number): Found | undefined;
 }
 
-/** Translating a pattern takes the square of its length. */
-const MAX_NATIVE_CHARACTERS = 2048;
 const NON_ASCII = /[^\0-\x7f]/;
 
 export class Regex {
@@ -42,7 +40,7 @@ export class Regex {
     this.#program = compileProgram(parsed);
     this.#first = firstCharacters(parsed.pattern);
     this.#isAnchored = isAnchored(parsed.pattern);
-    this.#native = source.length > MAX_NATIVE_CHARACTERS ? undefined : nativePattern(parsed.pattern);
+    this.#native = nativePattern(parsed.pattern);
   }
 
   /** `limits` is asked only where a budget is needed. */
