@@ -15,6 +15,16 @@ const target = join(root, 'dist', 'program');
 /** Installed beside it, and loaded only for data on disk. */
 const EXTERNAL = ['classic-level'];
 
+/**
+ * Files that others share export getters, which V8 keeps in a dictionary once two files use the same names: each call into such a file
+ * is a search and two calls. No export of ours changes; those of packages that are made at their first use stay getters.
+ */
+const EXPORTS_AS_VALUES = `
+module.exports = {};
+for (const [name, value] of Object.entries(exports))
+  Object.defineProperty(module.exports, name, value === undefined ? { get: () => exports[name] } : { value });
+`;
+
 /** Tells programs of other sources apart, wherever they were built. */
 function digestOf(folders) {
   const hash = createHash('sha256');
@@ -79,6 +89,8 @@ export async function bundle() {
       dynamicImportInCjs: false,
       // Names stay, for stack traces and profiles.
       minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
+      footer: ({ isEntry, isDynamicEntry }) => (isEntry || isDynamicEntry ? '' : EXPORTS_AS_VALUES),
+      minifyInternalExports: false,
       chunkFileNames: '[name].js',
       sourcemap: true,
     },
