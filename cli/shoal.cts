@@ -25,6 +25,10 @@ if (process.argv[2] !== 'pd') setFlagsFromString('--heap-growing-percent=200');
 // After one large statement V8 would make the objects of all later ones among the old ones, where they keep alive what they refer to.
 setFlagsFromString('--no-allocation-site-pretenuring');
 
+// What no statement has needed for two collections of the heap would go, and all compiled code that knows of it.
+setFlagsFromString('--retain-maps-for-n-gc=1000');
+setFlagsFromString('--no-flush-bytecode');
+
 process.env['UV_THREADPOOL_SIZE'] ??= '8';
 // What goes wrong is told by whoever asked, not by the library in passing.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
