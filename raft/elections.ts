@@ -100,7 +100,7 @@ export class Elections {
   }
 
   #tickFollower(): void {
-    if (this.#elapsed < this.#randomizedTimeout || !this.#promotable) return;
+    if (this.#elapsed < this.#randomizedTimeout || !this.#promotable()) return;
     this.#elapsed = 0;
     this.campaign();
   }
@@ -131,7 +131,7 @@ export class Elections {
     const { state, term } = this.#node;
     if (state === 'StateLeader') {
       logger?.debug(`${this.#me} ignoring MsgHup because already leader`);
-    } else if (!this.#promotable) {
+    } else if (!this.#promotable()) {
       logger?.warning(`${this.#me} is unpromotable and can not campaign`);
     } else if (this.#hasUnappliedConfChange()) {
       logger?.warning(
@@ -144,7 +144,7 @@ export class Elections {
   }
 
   /** Whether this node may campaign: a voter, or a learner that is all that is left, without a snapshot half restored. */
-  get #promotable(): boolean {
+  #promotable(): boolean {
     const { id, tracker, log } = this.#node;
     const progress = tracker.get(id);
     const isElectable = progress !== undefined && (!progress.isLearner || isVoter(tracker.deciding, id));

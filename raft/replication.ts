@@ -54,7 +54,7 @@ export class Replication {
   get hasAppendsToSend(): boolean {
     const { id: own, state, tracker, log } = this.#node;
     if (!this.#appendsAreDue || state !== 'StateLeader') return false;
-    if (this.#tellsCommits && this.hasUnsentCommit) return true;
+    if (this.#tellsCommits() && this.hasUnsentCommit) return true;
     for (const [id, progress] of tracker.progress) {
       if (id !== own && !progress.paused && progress.next <= log.lastIndex) return true;
     }
@@ -77,7 +77,7 @@ export class Replication {
     this.#commitIsDue = true;
   }
 
-  get #tellsCommits(): boolean {
+  #tellsCommits(): boolean {
     return this.#commitIsDue || !this.#config.lazyCommits;
   }
 
@@ -88,7 +88,7 @@ export class Replication {
     for (const id of tracker.ids) {
       const progress = tracker.get(id);
       if (id === own || progress === undefined) continue;
-      this.sendAppend(id, this.#tellsCommits && progress.canBumpCommit(log.committed));
+      this.sendAppend(id, this.#tellsCommits() && progress.canBumpCommit(log.committed));
       while (this.sendAppend(id, false));
     }
     this.#appendsAreDue = false;

@@ -306,12 +306,12 @@ export class LogFiles {
   }
 
   #finishTransaction(): ValueOrPromise<void> {
-    this.#last.end = this.#tail.position;
+    this.#last().end = this.#tail.position;
     this.#lastCommitTs = this.#ts;
-    if (this.#places.isWanted(this.#last.number, this.#last.end)) {
-      this.#places.add(this.#last.number, { position: this.#last.end, ts: this.#ts, executed: this.executed });
+    if (this.#places.isWanted(this.#last().number, this.#last().end)) {
+      this.#places.add(this.#last().number, { position: this.#last().end, ts: this.#ts, executed: this.executed });
     }
-    if (this.#last.end >= this.#settings.maxFileBytes) this.#beginNextFile();
+    if (this.#last().end >= this.#settings.maxFileBytes) this.#beginNextFile();
     this.#wake();
     return this.#tail.room();
   }
@@ -345,12 +345,12 @@ export class LogFiles {
   }
 
   #beginNextFile(): void {
-    const { number } = this.#last;
+    const { number } = this.#last();
     const seconds = secondsOf(this.#ts);
     this.#out.clear();
     rotate(this.#out, { seconds, serverId: this.#settings.serverId }, logName(number + 1, this.name));
     this.#put(this.#out.view);
-    this.#last.end = this.#tail.position;
+    this.#last().end = this.#tail.position;
     this.#beginFile(number + 1, seconds);
   }
 
@@ -384,7 +384,7 @@ export class LogFiles {
     this.#checkpoints.mark({
       startTs: this.#options.startTs,
       ts,
-      file: this.#last.number,
+      file: this.#last().number,
       position: this.#tail.position,
       nextNumber: this.#gtids.next,
       foreign: this.#gtids.foreign,
@@ -429,7 +429,7 @@ export class LogFiles {
   /** A file was last written when the one behind it began. */
   #firstSince(timeMs: number): number {
     const next = this.#files.findIndex((file, i) => i > 0 && file.seconds * 1000 >= timeMs);
-    return next < 0 ? this.#last.number : defined(this.#files[next - 1], 'there is one in front').number;
+    return next < 0 ? this.#last().number : defined(this.#files[next - 1], 'there is one in front').number;
   }
 
   async #remove(number: number): Promise<void> {
@@ -477,7 +477,8 @@ export class LogFiles {
 
   /** Where the log stood behind everything committed up to `ts`, and in front of everything later. */
   async placeAt(ts: Ts): Promise<LogPlace> {
-    if (ts >= this.#lastCommitTs) return { file: this.#last.number, position: this.#last.end, executed: this.executed };
+    if (ts >= this.#lastCommitTs)
+      return { file: this.#last().number, position: this.#last().end, executed: this.executed };
     for (const file of this.#files.toReversed()) {
       const from = this.#places.last(file.number, (place) => place.ts <= ts);
       const place = await this.#scan(file, from, (transaction) => transaction.commitTs <= ts);
@@ -555,7 +556,7 @@ export class LogFiles {
     return reader;
   }
 
-  get #last(): ListedFile {
+  #last(): ListedFile {
     return defined(this.#files.at(-1), 'a log has a file');
   }
 }

@@ -212,11 +212,11 @@ class Reading {
   }
 
   /** As MySQL 9.7 has it, and not as earlier versions of ours. */
-  get #isExact(): boolean {
+  #isExact(): boolean {
     return this.#format >= EXACT_FORMAT;
   }
 
-  get #origin(): Origin {
+  #origin(): Origin {
     const seconds = Math.floor(physicalMsOf(this.transaction.commitTs) / 1000);
     return { seconds, serverId: this.#about?.serverId ?? this.settings.serverId };
   }
@@ -233,16 +233,16 @@ class Reading {
 
   #newEvents(out: EventBuffer): TransactionEvents {
     return new TransactionEvents(out, this.#parts.temporaryFiles, {
-      origin: this.#origin,
+      origin: this.#origin(),
       metadata: this.settings.rowMetadata,
-      isExact: this.#isExact,
+      isExact: this.#isExact(),
       knowsUniqueKeys: this.#format >= EVENT_FORMAT,
       frameOf: (order) => this.#frameOf(order),
     });
   }
 
   #frameOf(order: number): TransactionFrame {
-    if (!this.#isExact) return EARLIER_FRAME;
+    if (!this.#isExact()) return EARLIER_FRAME;
     const frame = this.#parts.sessions.of(sessionKindOf(order));
     if (this.#session === undefined && this.#branch === undefined) return frame;
     return ownFrame(this.#session ?? frame.session, this.#branch);
@@ -282,7 +282,7 @@ class Reading {
   }
 
   #sessionOf({ variables = {} }: Note<'query'>): SessionParts | undefined {
-    return this.#isExact ? this.#parts.sessions.partsOf(variables) : undefined;
+    return this.#isExact() ? this.#parts.sessions.partsOf(variables) : undefined;
   }
 
   /** The first row of another table, or something other than a row. */
@@ -365,7 +365,7 @@ class Reading {
       return;
     }
     const change = { beforeKey, before, afterKey, after };
-    if (this.#isExact && !table.hasTransactions && this.#branch === undefined) {
+    if (this.#isExact() && !table.hasTransactions && this.#branch === undefined) {
       this.#changeApart(order, table, change);
       return;
     }
@@ -458,10 +458,10 @@ class Reading {
   /** What ends a branch that was prepared is a transaction of its own. */
   #endOfBranch(): LogEntry | undefined {
     const branch = this.#branch;
-    if (!this.#isExact || branch === undefined || branch.isOnePhase) return undefined;
+    if (!this.#isExact() || branch === undefined || branch.isOnePhase) return undefined;
     const { out, temporaryFiles } = this.#parts;
     const { commitTs } = this.transaction;
-    query(out, this.#origin, endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), commitTs));
+    query(out, this.#origin(), endOfBranch(branch, this.#parts.sessions.partsOf(branch.settings), commitTs));
     const pieces = new EntryPieces(temporaryFiles);
     pieces.add(out.copy());
     out.clear();
@@ -507,8 +507,8 @@ class Reading {
 
   /** A statement has the time that it saw. */
   #statementEntry(event: Parameters<typeof query>[2], { session }: StatementRecord): LogEntry {
-    const seconds = Math.floor(Number(session['timestamp'] ?? this.#origin.seconds));
-    query(this.#parts.out, { ...this.#origin, seconds }, event);
+    const seconds = Math.floor(Number(session['timestamp'] ?? this.#origin().seconds));
+    query(this.#parts.out, { ...this.#origin(), seconds }, event);
     const pieces = new EntryPieces(this.#parts.temporaryFiles);
     pieces.add(this.#parts.out.copy());
     this.#parts.out.clear();
@@ -522,7 +522,7 @@ class Reading {
       commitTs,
       mayHoldStatements,
       gtid: gtidOf(this.#about?.gtid),
-      serverId: this.#origin.serverId,
+      serverId: this.#origin().serverId,
       writes: mayHoldStatements || this.definitions.length > 0 ? undefined : this.#writes.names,
       byteLength: pieces.byteLength,
       next: () => pieces.next(),

@@ -330,7 +330,7 @@ export class Catalog {
     this.storage = sync === undefined ? storage : new BoundedStorage(storage, sync);
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
-    this.lockKeeper = new LockKeeper({ ...this.#locks, ...options, others: sync });
+    this.lockKeeper = new LockKeeper({ ...this.#locks(), ...options, others: sync });
     this.discarded = new DiscardedRanges(storage, options.clock, options.timers);
     this.unfinished = new UnfinishedChanges(this, options.timers);
     this.ids = new IdAllocator(storage, sync === undefined);
@@ -342,7 +342,7 @@ export class Catalog {
     const catalog = new Catalog(storage, new CatalogSnapshot(0, NO_TS, new Map(), new Map()), options);
     await catalog.reload();
     await options.sync?.start({
-      ...catalog.#locks,
+      ...catalog.#locks(),
       version: () => catalog.#snapshot.version,
       reload: async () => (await catalog.reload()).version,
       tableChanged: (tableId) => catalog.#forgetIds(tableId),
@@ -352,7 +352,7 @@ export class Catalog {
     return catalog;
   }
 
-  get #locks(): LocalLocks {
+  #locks(): LocalLocks {
     return { metadataLocks: this.metadataLocks, serverLocks: this.serverLocks };
   }
 

@@ -124,7 +124,7 @@ class ColumnarQuery implements Operator {
 
   async next(): Promise<Batch | null> {
     try {
-      const batch = await this.#opened.next();
+      const batch = await this.#opened().next();
       if (!this.#hasAnswered) this.#ways.begun();
       this.#hasAnswered = true;
       return batch;
@@ -135,7 +135,7 @@ class ColumnarQuery implements Operator {
     }
   }
 
-  get #opened(): Operator {
+  #opened(): Operator {
     return defined(this.#source, 'the query is open');
   }
 

@@ -36,7 +36,7 @@ export class Columns implements ColumnarStatus {
     if (nodes !== undefined) nodes.onChange = () => replicas.rest(nodes.isThere);
   }
 
-  get #others(): ColumnarNodes | undefined {
+  #others(): ColumnarNodes | undefined {
     return this.#nodes?.isThere === true ? this.#nodes : undefined;
   }
 
@@ -47,7 +47,7 @@ export class Columns implements ColumnarStatus {
 
   /** Whether it pays to `note` what queries read. */
   get isWatching(): boolean {
-    return this.#others === undefined && this.#replicas.isWatching;
+    return this.#others() === undefined && this.#replicas.isWatching;
   }
 
   note(tables: readonly number[], rows: number): void {
@@ -55,20 +55,20 @@ export class Columns implements ColumnarStatus {
   }
 
   isReady(tableId: number): boolean {
-    return (this.#others ?? this.#replicas).isReady(tableId);
+    return (this.#others() ?? this.#replicas).isReady(tableId);
   }
 
   way(): ColumnarWay {
     const replicas = this.#replicas;
     return (
-      this.#others?.way() ?? {
+      this.#others()?.way() ?? {
         reach: async (tables, ts, patience) => ({ host: await replicas.reach(tables, ts, patience) }),
       }
     );
   }
 
   statusOf(table: TableInfo): CopyStatus {
-    const shares = this.#others?.sharesOf(table.id);
+    const shares = this.#others()?.sharesOf(table.id);
     if (shares === undefined) return this.#replicas.statusOf(table);
     const isAvailable = shares.every((share) => share?.isAvailable === true);
     const rows = Math.max(1, this.#tableRows(table.id));

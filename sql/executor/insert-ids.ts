@@ -112,7 +112,7 @@ export class InsertIds {
     this.#isAnyKept = true;
     if (!this.#isGenerated) return;
     this.#firstGenerated ??= this.#last as number | bigint;
-    if (this.#spent > 0n) this.#unused = BigInt(this.#last as number | bigint) + this.#increment;
+    if (this.#spent > 0n) this.#unused = BigInt(this.#last as number | bigint) + this.#increment();
   }
 
   /** Another row is there in its place: the next one of this statement may have its id, later statements may not. */
@@ -147,10 +147,10 @@ export class InsertIds {
     if (this.#source === undefined || this.#refused === null) return;
     const { allocator, key, losesIds } = this.#source;
     if (losesIds) return allocator.rebase(key, wholeId(this.#refused));
-    if (this.#spent > 0n) return allocator.rebase(key, this.#unused + (this.#spent - 1n) * this.#increment);
+    if (this.#spent > 0n) return allocator.rebase(key, this.#unused + (this.#spent - 1n) * this.#increment());
   }
 
-  get #increment(): bigint {
+  #increment(): bigint {
     return this.#series?.increment ?? 1n;
   }
 

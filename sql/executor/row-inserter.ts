@@ -180,14 +180,14 @@ export class RowInserter {
     const { session } = run;
     const { writer } = this.#changer;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
-    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#yields;
+    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#yields();
     run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
   }
 
   /** No other table changes with the rows that go in. */
   changesOnlyTarget(session: WriteSession): boolean {
     if (this.#changer.hasTriggers) return false;
-    return !this.#yields || this.#changer.isWithoutChildren(session);
+    return !this.#yields() || this.#changer.isWithoutChildren(session);
   }
 
   /** A promise only where a row has to wait, or others have waited long enough; from there on row by row. */
@@ -220,7 +220,7 @@ export class RowInserter {
     const { source, rowCount, replace } = this.#bound;
     // The rows of a file that give way to others are many, and hardly ever do.
     const isFile = source === undefined && rowCount === 0;
-    const mayClaim = isFile ? !replace : !this.#yields;
+    const mayClaim = isFile ? !replace : !this.#yields();
     return session.transaction.isRemote === true && mayClaim && this.#changer.needsOnlyKeys(session);
   }
 
@@ -396,7 +396,7 @@ export class RowInserter {
   /* ---------------------------------------------------------------- writing rows */
 
   /** Rows may take the place of others, or give way to them. */
-  get #yields(): boolean {
+  #yields(): boolean {
     const { replace, ignore } = this.#bound;
     return replace || ignore || this.#onDuplicate.length > 0;
   }
@@ -409,7 +409,7 @@ export class RowInserter {
     if (this.#risingKeys?.isAbove(this.#changer.writer.codec.recordKey(row.handle)) === true) {
       return chain(this.#changer.insertClaimed(run.session, row), () => this.#added(run));
     }
-    if (this.#yields) return this.#writeOver(run, row, input);
+    if (this.#yields()) return this.#writeOver(run, row, input);
     const pending = this.#changer.insert(run.session, row);
     return isPromise(pending) ? pending.then(() => this.#added(run)) : this.#added(run);
   }

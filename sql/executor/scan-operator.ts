@@ -147,7 +147,7 @@ class ScanOperator implements Operator {
       const scanner = this.#currentScanner();
       if (scanner === undefined) return null;
       this.#context.evaluation.checkInterrupted();
-      const packed = this.#readsBytes ? scanner.nextPacked?.(this.#batchSize) : undefined;
+      const packed = this.#readsBytes() ? scanner.nextPacked?.(this.#batchSize) : undefined;
       const batch = chain(packed, (rows) => this.#read(rows, scanner));
       if (isPromise(batch)) return batch.then((ready) => ready ?? this.next());
       if (batch !== undefined) return batch;
@@ -155,7 +155,7 @@ class ScanOperator implements Operator {
   }
 
   /** Enough are wanted to be read as bytes, of which only the wanted columns become values. */
-  get #readsBytes(): boolean {
+  #readsBytes(): boolean {
     const { plan, lookup, hasWholeKeys } = this.#scan;
     if (lookup || plan.reverse || hasWholeKeys || this.#batchSize < FIRST_BATCH) return false;
     return plan.index === undefined || plan.lock === undefined;
@@ -172,7 +172,7 @@ class ScanOperator implements Operator {
     countPacked(this.#context.statement, rows);
     this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
     const { batch, rows: passing } = this.#scan.readPacked(rows, evaluation, this.#bound);
-    const keys = this.#isLocking ? keysOf(passing) : undefined;
+    const keys = this.#isLocking() ? keysOf(passing) : undefined;
     rows.release?.();
     return batch.length === 0 ? this.#pause() : this.#finish(batch, keys);
   }
@@ -199,7 +199,7 @@ class ScanOperator implements Operator {
     });
   }
 
-  get #isLocking(): boolean {
+  #isLocking(): boolean {
     return this.#scan.plan.lock !== undefined && this.#context.locks !== undefined;
   }
 
@@ -261,7 +261,7 @@ class ScanOperator implements Operator {
       if (rows.length === 0) return pairs.length < FIRST_BATCH ? undefined : this.#pause();
       batch = gather(batch, rows);
     }
-    if (!this.#isLocking) return this.#finish(batch, undefined);
+    if (!this.#isLocking()) return this.#finish(batch, undefined);
     const keys = (rows?.map((row) => pairs[row] as KvPair) ?? pairs).map((pair) => this.#recordKey(pair));
     return this.#finish(batch, keys);
   }

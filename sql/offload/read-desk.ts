@@ -72,7 +72,7 @@ export class QueryReads {
     this.#parts = nodes && new OpenParts(nodes);
   }
 
-  get #tables(): Reader {
+  #tables(): Reader {
     return defined(this.#reader, 'a query that reads tables has a reader');
   }
 
@@ -85,7 +85,7 @@ export class QueryReads {
       case 'end':
         return chain(this.#end(call.scan), () => encodePairs([]));
       case 'get':
-        return chain(this.#tables.batchGet(call.keys), (found) => encodePairs(pairsOf(call.keys, found)));
+        return chain(this.#tables().batchGet(call.keys), (found) => encodePairs(pairsOf(call.keys, found)));
       default:
         return defined(this.#parts, 'a query over several nodes').answer(call);
     }
@@ -95,7 +95,7 @@ export class QueryReads {
   #rows({ stream, first }: Extract<ReadCall, { kind: 'rows' }>): ValueOrPromise<Buffer> {
     if (first !== undefined) {
       const statement = this.#statement;
-      const context = { reader: this.#tables, evaluation: statement.evaluation, statement };
+      const context = { reader: this.#tables(), evaluation: statement.evaluation, statement };
       this.#streams.set(stream, new DagRows(context, first.dag, first.ranges, first.parameters));
     }
     return chain(this.#streams.get(stream)?.next() ?? null, (batch) => {
@@ -108,7 +108,7 @@ export class QueryReads {
     if (first !== undefined) {
       const { start, end, reverse, limit } = first;
       const options = limit === undefined ? { reverse } : { reverse, limit };
-      this.#scans.set(scan, this.#tables.scan({ start, end }, options));
+      this.#scans.set(scan, this.#tables().scan({ start, end }, options));
     }
     const scanner = this.#scans.get(scan);
     if (scanner === undefined) return encodePairs([]);

@@ -58,7 +58,7 @@ export class PlannedStatements {
     const { state } = this.#session;
     const { firstDoubtfulByte } = state.charsets;
     const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
-    const isApart = this.#readsPast || this.#session.transaction.behindSchema !== undefined || this.#session.isApart;
+    const isApart = this.#readsPast() || this.#session.transaction.behindSchema !== undefined || this.#session.isApart;
     if (isDoubtful || isApart) {
       return this.#runParsed(text, writer);
     }
@@ -114,7 +114,7 @@ export class PlannedStatements {
   }
 
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
-    if (this.#readsPast || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
+    if (this.#readsPast() || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
     const behind = this.#session.transaction.behindSchema;
     const plan =
       behind === undefined
@@ -131,7 +131,7 @@ export class PlannedStatements {
     answer: Answer,
   ): ValueOrPromise<void> {
     // Plans are kept of what reads the present only.
-    if (this.#readsPast || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
+    if (this.#readsPast() || (prepared.plan === undefined && namesTime(prepared.statement, prepared.source))) {
       return this.#runInPast(prepared.statement, prepared.source, parameters, answer);
     }
     const done = this.#runPreparedPlan(prepared, parameters, answer);
@@ -186,7 +186,7 @@ export class PlannedStatements {
   }
 
   /** Whether statements read another time than the present, as far as the session knows without looking at them. */
-  get #readsPast(): boolean {
+  #readsPast(): boolean {
     const { state } = this.#session;
     return (
       state.snapshotTs !== undefined || state.readStalenessSeconds !== 0 || this.#session.transaction.asOf !== undefined

@@ -197,7 +197,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   }
 
   callFunction(program: ProgramInfo, args: readonly TypedValue[]): ValueOrPromise<Datum> {
-    return this.#programs.callFunction(this, program, args);
+    return this.#programs().callFunction(this, program, args);
   }
 
   async loadFile(name: Datum): Promise<Uint8Array | null> {
@@ -207,14 +207,14 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   }
 
   fireTriggers(triggers: readonly ProgramInfo[], table: TableInfo, row: TriggeredRow): ValueOrPromise<void> {
-    return this.#programs.fireTriggers(this, triggers, table, row);
+    return this.#programs().fireTriggers(this, triggers, table, row);
   }
 
   inside<T>(body: (statements: InnerStatements) => ValueOrPromise<T>): ValueOrPromise<T> {
-    return this.#programs.inside(this, body);
+    return this.#programs().inside(this, body);
   }
 
-  get #programs(): InnerPrograms {
+  #programs(): InnerPrograms {
     const { programs } = this.#session;
     if (programs === undefined) throw new Error('a session that only reads runs no other statements');
     return programs;

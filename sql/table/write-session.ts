@@ -163,7 +163,7 @@ export class WriteSession {
     else if (about !== undefined) writeBinlogNote(this.transaction, this.#firstOrder, about);
   }
 
-  get #keepsImages(): boolean {
+  #keepsImages(): boolean {
     return this.#notes !== undefined && this.#notes.transaction?.isHidden !== true;
   }
 
@@ -176,7 +176,7 @@ export class WriteSession {
   change(key: Key, value: Uint8Array | undefined, order: StatementOrder): void {
     const { transaction } = this;
     const earlier = value === undefined ? transaction.delete(key, order) : transaction.put(key, value, order);
-    if (earlier?.order === undefined || earlier.order === order || !this.#keepsImages) return;
+    if (earlier?.order === undefined || earlier.order === order || !this.#keepsImages()) return;
     // Of a key only the last change is committed.
     writeBinlogNote(transaction, earlier.order, { kind: 'image', key, value: earlier.value ?? undefined });
   }

@@ -117,7 +117,7 @@ export class RegionFeeds implements RegionObserver {
       {
         timers: this.#options.timers,
         waitingBytes: this.#options.waitingBytes ?? MAX_WAITING_BYTES,
-        reader: () => this.#openStore.engine,
+        reader: () => this.#openStore().engine,
         register: (from, request) => this.#join({ stream: from, request }),
         caughtUp: (registration) => this.#caughtUp(registration),
         ended: (registration) => this.#ended(registration),
@@ -146,7 +146,7 @@ export class RegionFeeds implements RegionObserver {
     return stream;
   }
 
-  get #openStore(): FedStore {
+  #openStore(): FedStore {
     if (this.#store === undefined) throw new Error('the store is not open yet');
     return this.#store;
   }
@@ -317,7 +317,7 @@ export class RegionFeeds implements RegionObserver {
    * do not count.
    */
   #resolvedState(regionId: RegionId, freshTs: Ts, except?: ReadonlySet<Ts>): ResolvedState | undefined {
-    const replica = this.#openStore.region(regionId);
+    const replica = this.#openStore().region(regionId);
     if (replica === undefined || !replica.isLeader || replica.isMerging) return undefined;
     const { host } = this.#options;
     if (!replica.hasLease) this.#asleep.push(regionId);
@@ -345,7 +345,7 @@ export class RegionFeeds implements RegionObserver {
   #admit(joining: Joining, freshTs: Ts): void {
     const { stream, request } = joining;
     const { regionId, range, after } = request;
-    const replica = this.#openStore.region(regionId);
+    const replica = this.#openStore().region(regionId);
     // Others may know more than a leader without a lease has applied.
     const confirmed = replica?.hasLease === false ? replica.confirmLeadership() : undefined;
     if (confirmed !== undefined) {
@@ -365,7 +365,7 @@ export class RegionFeeds implements RegionObserver {
       this.#joining.push(joining);
       return;
     }
-    const { engine } = this.#openStore;
+    const { engine } = this.#openStore();
     if (recent === undefined && engine.state !== 'open' && engine.state !== 'refusing') {
       this.#refuse(stream, request, new RegionError('server-is-busy', regionId, `the engine is ${engine.state}`));
       return;

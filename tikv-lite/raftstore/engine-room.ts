@@ -21,7 +21,7 @@ export class EngineRoom {
 
   /** Undefined while there is room. An engine that stands still is not waited for: flow control answers for it. */
   untilFree(): Promise<void> | undefined {
-    if (this.#isFree) return undefined;
+    if (this.#isFree()) return undefined;
     this.#waiting = this.#waiting?.then(() => untilNextTurn(this.#timers)) ?? this.#wait();
     return this.#waiting;
   }
@@ -37,10 +37,10 @@ export class EngineRoom {
 
   /** The engine has written something. */
   progressed(): void {
-    if (this.#freed !== undefined && this.#isFree) this.#freed();
+    if (this.#freed !== undefined && this.#isFree()) this.#freed();
   }
 
-  get #isFree(): boolean {
+  #isFree(): boolean {
     return this.#engine.pendingBytes <= MAX_ENGINE_PENDING_BYTES_FOR_MANY;
   }
 }

@@ -136,7 +136,7 @@ export class FlowControl {
 
   get pressure(): Pressure {
     return pressureOf({
-      logWriteMs: this.#logWriteMs,
+      logWriteMs: this.#logWriteMs(),
       engineWaitMs: this.#since(this.#engineWaitBeganMs),
       raftLogSegments: this.#host.log.segmentCount,
     });
@@ -149,7 +149,7 @@ export class FlowControl {
 
   /** Ends a round of measuring how slow the disk is; answers the score. */
   takeSlowScore(): number {
-    return this.#slowScore.endRound(this.#host.monotonicMs(), this.#logWriteMs);
+    return this.#slowScore.endRound(this.#host.monotonicMs(), this.#logWriteMs());
   }
 
   logWriteBegins(): void {
@@ -160,7 +160,7 @@ export class FlowControl {
   }
 
   logWriteEnded(): void {
-    const ms = this.#logWriteMs;
+    const ms = this.#logWriteMs();
     const bytes = this.#host.log.writtenBytes - this.#bytesBeforeWrite;
     this.#writeBeganMs = undefined;
     this.#arrivedInWrite = 0;
@@ -223,11 +223,11 @@ export class FlowControl {
   get estimatedWaitMs(): number {
     const { count, bytes } = this.underWay;
     const oneByOneMs = count * this.#msPerWrite + bytes / STREAMED_BYTES_PER_MS;
-    return Math.min(bytes * this.#msPerByte, oneByOneMs) + this.#logWriteMs;
+    return Math.min(bytes * this.#msPerByte, oneByOneMs) + this.#logWriteMs();
   }
 
   /** How long the log write under way has taken so far. */
-  get #logWriteMs(): number {
+  #logWriteMs(): number {
     return this.#since(this.#writeBeganMs);
   }
 

@@ -89,11 +89,11 @@ export class PeerSleep {
   /** Whether this leader asks its followers now whether all can sleep. */
   get asks(): boolean {
     const isTime = this.#quietTicks >= HIBERNATE_TICKS && this.#quietTicks % HEARTBEAT_TICKS === 0;
-    if (!isTime || (this.#areOthersAsleep && this.#isRead)) return false;
+    if (!isTime || (this.#areOthersAsleep && this.#isRead())) return false;
     return this.#node.isLeader && this.#isIdle();
   }
 
-  get #isRead(): boolean {
+  #isRead(): boolean {
     return this.#unreadTicks < HIBERNATE_TICKS;
   }
 
@@ -115,7 +115,7 @@ export class PeerSleep {
     const { region, peerId: own } = this.#sleeper;
     const areAll = region.peers.every(({ peerId }) => peerId === own || this.#consents.has(peerId));
     this.#areOthersAsleep = areAll && this.#isIdle();
-    return this.#areOthersAsleep && !this.#isRead;
+    return this.#areOthersAsleep && !this.#isRead();
   }
 
   #hasNothingOpen(): boolean {

@@ -586,12 +586,12 @@ export class Peer implements RegionAdmin, ReadingReplica, ProposingReplica {
 
   /** Raft may still look at what it was not told to be applied: while a group is written, that is less than `appliedIndex`. */
   releaseLog(which: 'unneeded' | 'applied'): void {
-    const limit = Math.min(this.#node.applied, this.#mergeFrom ?? this.appliedIndex);
+    const limit = Math.min(this.#node.applied, this.#mergeFrom() ?? this.appliedIndex);
     this.#log.release(which === 'applied' ? limit : Math.min(limit, unneededIndex(this.#node, this.#log)));
   }
 
   /** What is behind it in the log may have to travel with CommitMerge. */
-  get #mergeFrom(): number | undefined {
+  #mergeFrom(): number | undefined {
     return this.mergeState?.minIndex ?? this.proposals.stoppingFrom ?? preparedFrom(this.#log, this.appliedIndex);
   }
 

@@ -191,7 +191,7 @@ export class Store implements PeerHost, CheckpointHost {
       regionsIn: (range) => this.regionsIn(range),
       makeCheckpoint: () => this.#checkpointer.run(),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver,
+      isOver: () => this.#isOver(),
     });
   }
 
@@ -242,7 +242,7 @@ export class Store implements PeerHost, CheckpointHost {
       installed: (peer) => this.#installed(peer),
       wake: (peer) => this.wake(peer),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver,
+      isOver: () => this.#isOver(),
     });
   }
 
@@ -258,7 +258,7 @@ export class Store implements PeerHost, CheckpointHost {
       wake: (peer) => this.wake(peer),
       monotonicMs: () => this.monotonicMs(),
       pause: (ms) => this.pause(ms),
-      isOver: () => this.#isOver,
+      isOver: () => this.#isOver(),
     });
   }
 
@@ -311,7 +311,7 @@ export class Store implements PeerHost, CheckpointHost {
   }
 
   /** Takes in nothing any more. */
-  get #isOver(): boolean {
+  #isOver(): boolean {
     return this.#isClosed || this.#loop.failure !== undefined;
   }
 
@@ -331,7 +331,7 @@ export class Store implements PeerHost, CheckpointHost {
 
   /** Messages from other stores. */
   receive(messages: readonly RegionMessage[]): void {
-    if (this.#isOver) return;
+    if (this.#isOver()) return;
     const answers: RegionMessage[] = [];
     for (const message of messages) this.#loop.guard(() => this.#arrive(message, answers));
     if (answers.length > 0) this.#parts.transport.send(answers);

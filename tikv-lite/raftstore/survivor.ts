@@ -50,25 +50,25 @@ export class Survivor {
 
   membersChanged(): void {
     if (this.#givenUp.size === 0) return;
-    this.#lost = new Set(this.#lostMembers.map(({ peerId }) => peerId));
+    this.#lost = new Set(this.#lostMembers().map(({ peerId }) => peerId));
     this.#node.goOnWithout(this.#lost);
     if (this.#lost.size === 0) this.#givenUp = NOBODY;
   }
 
-  get #lostMembers(): readonly PeerDescriptor[] {
+  #lostMembers(): readonly PeerDescriptor[] {
     return this.#replica.region.peers.filter(({ storeId }) => this.#givenUp.has(storeId));
   }
 
   /** On the leader. Rejects with RegionError when a step has to wait; what is done by then stays done. */
   async removeLost(): Promise<void> {
     if (isJoint(this.#replica.region)) await this.#replica.changePeers([]);
-    const voters = this.#lostMembers.filter(({ role }) => role === 'voter');
+    const voters = this.#lostMembers().filter(({ role }) => role === 'voter');
     const { peer } = this.#replica;
     // Where no voter is left, a learner leads, and becomes one.
     const changes: PeerChange[] = peer.role === 'learner' ? [{ kind: 'add-voter', peer }] : [];
     for (const voter of voters) changes.push({ kind: 'add-learner', peer: voter });
     if (changes.length > 0) await this.#replica.changePeers(changes);
     if (isJoint(this.#replica.region)) await this.#replica.changePeers([]);
-    for (const learner of this.#lostMembers) await this.#replica.changePeers([{ kind: 'remove', peer: learner }]);
+    for (const learner of this.#lostMembers()) await this.#replica.changePeers([{ kind: 'remove', peer: learner }]);
   }
 }

@@ -129,16 +129,16 @@ export class RawRegion {
     return { checksum, keys, bytes };
   }
 
-  get #nowS(): number {
+  #nowS(): number {
     return Math.floor(this.#options.clock.nowMs() / 1000);
   }
 
   #read(key: Key): RawValue | undefined {
-    return decodeRawValue(this.#options.api, this.#region.read().get(rawKey(key)), this.#nowS);
+    return decodeRawValue(this.#options.api, this.#region.read().get(rawKey(key)), this.#nowS());
   }
 
   #encode(value: Uint8Array, ttlS: number): Uint8Array {
-    return encodeRawValue(this.#options.api, value, ttlS === 0 ? 0 : this.#nowS + ttlS);
+    return encodeRawValue(this.#options.api, value, ttlS === 0 ? 0 : this.#nowS() + ttlS);
   }
 
   async *#pairs(range: KeyRange, reverse: boolean): AsyncGenerator<KvPair> {
@@ -149,7 +149,7 @@ export class RawRegion {
       if (this.#region.epoch.version !== version)
         throw this.#error('epoch-not-match', 'the region changed during the scan');
       for (const { key, value } of page) {
-        const decoded = decodeRawValue(this.#options.api, value, this.#nowS);
+        const decoded = decodeRawValue(this.#options.api, value, this.#nowS());
         if (decoded !== undefined) yield { key: userKeyOfRaw(key), value: decoded.value };
       }
       const last = page[PAGE - 1]?.key;

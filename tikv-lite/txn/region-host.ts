@@ -67,7 +67,7 @@ export class RegionHost implements RegionObserver {
     this.concurrency = new ConcurrencyManager(clock);
     if (deadlocks === undefined) return;
     const detector = this.concurrency.deadlocks;
-    const isDetector = (): boolean => this.#leadsFirst;
+    const isDetector = (): boolean => this.#leadsFirst();
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
   }
 
@@ -81,7 +81,7 @@ export class RegionHost implements RegionObserver {
     return this.regions.flatMap((region) => region.lockWaits);
   }
 
-  get #leadsFirst(): boolean {
+  #leadsFirst(): boolean {
     return this.floor(MIN_KEY)?.range.start === MIN_KEY;
   }
 

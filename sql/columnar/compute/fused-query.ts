@@ -188,7 +188,7 @@ class FusedQuery implements Operator {
     return evaluation.yieldIfDue?.();
   };
 
-  get #pacing(): Pacing {
+  #pacing(): Pacing {
     const { evaluation } = this.#context;
     return { nowMicros: () => evaluation.currentMicros(), pause: this.#pause };
   }
@@ -219,7 +219,7 @@ class FusedQuery implements Operator {
         writer,
         columns.map((column) => column()),
       );
-    for await (const _ of drive(stream, write, { ...this.#pacing, pause }, state)) {
+    for await (const _ of drive(stream, write, { ...this.#pacing(), pause }, state)) {
       for (let batch = ready.shift(); batch !== undefined; batch = ready.shift()) yield batch;
     }
   }
@@ -320,7 +320,7 @@ class FusedQuery implements Operator {
   }
 
   async #drive(stream: Stream, sink: Parameters<typeof drive>[1]): Promise<void> {
-    for await (const _ of drive(stream, sink, this.#pacing));
+    for await (const _ of drive(stream, sink, this.#pacing()));
   }
 
   /** The rows of another operator, as numbers. */

@@ -75,17 +75,17 @@ export class PacketResultWriter implements ResultWriter {
 
   /** One more byte for clients that can do without definitions: 1 where they follow. */
   metadataFlag(): void {
-    if (this.#isMetadataOptional) this.#output.out.u8(this.#output.describesColumns() ? 1 : 0);
+    if (this.#isMetadataOptional()) this.#output.out.u8(this.#output.describesColumns() ? 1 : 0);
   }
 
-  get #isMetadataOptional(): boolean {
+  #isMetadataOptional(): boolean {
     return (this.#output.capabilities & Capability.OPTIONAL_RESULTSET_METADATA) !== 0;
   }
 
   /** Definitions and their EOF, as the answer to COM_STMT_PREPARE has them. */
   definitions(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
     const encoded = encodedColumns(columns, this.#output.resultCharset(), textWriter, binaryWriter);
-    if (!this.#isMetadataOptional || this.#output.describesColumns()) writeColumns(this.#output.out, encoded);
+    if (!this.#isMetadataOptional() || this.#output.describesColumns()) writeColumns(this.#output.out, encoded);
     if ((this.#output.capabilities & Capability.DEPRECATE_EOF) === 0) this.eof(0, extraStatus);
     return encoded;
   }

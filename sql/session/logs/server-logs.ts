@@ -159,15 +159,15 @@ export class ServerLogs {
     const settings = this.#auditSettings();
     const text = JSON.stringify(settings);
     if (text === this.#auditText) return;
-    const wasOn = this.#auditText !== '' && this.#isAudited;
+    const wasOn = this.#auditText !== '' && this.#isAudited();
     this.#auditText = text;
     this.#auditFilter = this.#readAuditFilter();
-    if (!wasOn && !this.#isAudited) return;
-    const event = !this.#isAudited ? 'shutdown' : wasOn ? 'settings' : 'startup';
+    if (!wasOn && !this.#isAudited()) return;
+    const event = !this.#isAudited() ? 'shutdown' : wasOn ? 'settings' : 'startup';
     this.audit.settings(event, settings, session);
   }
 
-  get #isAudited(): boolean {
+  #isAudited(): boolean {
     return this.#auditFilter.hasLogins || this.#auditFilter.hasStatements;
   }
 
@@ -227,7 +227,7 @@ export class ServerLogs {
   }
 
   async close(): Promise<void> {
-    if (this.#isAudited) this.audit.settings('shutdown', {});
+    if (this.#isAudited()) this.audit.settings('shutdown', {});
     await this.reopen();
   }
 }

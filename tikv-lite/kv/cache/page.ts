@@ -74,7 +74,7 @@ export class Page {
     const prefixLength = this.#prefixLength;
     const shared = this.#sharedWith(probe);
     if (shared < prefixLength) {
-      const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixAt + shared]!;
+      const isBelow = shared === probe.length || probe.bytes[shared]! < this.#bytes[4 * this.#prefixAt() + shared]!;
       return isBelow ? ~0 : ~this.count;
     }
     const head = headOf(probe.bytes, prefixLength);
@@ -241,7 +241,7 @@ export class Page {
     other.#findPrefix();
   }
 
-  get #prefixAt(): number {
+  #prefixAt(): number {
     return this.#base + ROOM_WORDS;
   }
 
@@ -266,7 +266,7 @@ export class Page {
   /** How many bytes of the prefix the key begins with. */
   #sharedWith(probe: Probe): number {
     const length = Math.min(this.#prefixLength, probe.length);
-    const prefix = this.#prefixAt;
+    const prefix = this.#prefixAt();
     let word = 0;
     while (word < length >> 2 && this.#words[prefix + word] === probe.words[word]) word++;
     let shared = 4 * word;
@@ -284,7 +284,7 @@ export class Page {
   #fitPrefix(probe: Probe): void {
     if (this.count === 0) {
       this.#prefixLength = Math.min(probe.length, 4 * PREFIX_WORDS);
-      copyWords(probe.words, 0, this.#words, this.#prefixAt, PREFIX_WORDS);
+      copyWords(probe.words, 0, this.#words, this.#prefixAt(), PREFIX_WORDS);
       return;
     }
     const shared = this.#sharedWith(probe);
@@ -300,7 +300,7 @@ export class Page {
     const length = Math.min(this.keyLength(0), this.keyLength(this.count - 1), 4 * PREFIX_WORDS);
     let shared = 0;
     while (shared < length && bytes[4 * first + shared] === bytes[4 * last + shared]) shared++;
-    copyWords(this.#words, first, this.#words, this.#prefixAt, wordsFor(shared));
+    copyWords(this.#words, first, this.#words, this.#prefixAt(), wordsFor(shared));
     this.#setHeads(shared);
   }
 

@@ -40,7 +40,7 @@ export function pessimisticLockAll(
   { isPersisted, areUntouched }: LockAllOptions,
 ): PessimisticLockAllResult {
   const changes = new Changes();
-  const one = { ...request, key: keys[0]! };
+  const one = { key: keys[0]!, ...request };
   /** Locks that are new and tell the same are one object: there may be millions. */
   let shared: Lock | undefined;
   const [high, low] = [tsHigh(request.forUpdateTs), tsLow(request.forUpdateTs)];

@@ -98,7 +98,7 @@ export class RaftLog {
   /** Bytes of entries that can be accepted now and are sure to find their place on disk. */
   get roomBytes(): number {
     if (this.#failure !== undefined) return 0;
-    const segment = this.#spare ?? this.#current;
+    const segment = this.#spare ?? this.#current();
     return Math.max(0, segment.remainingBytes - RESERVE_BYTES - 2 * this.#checkpointBytes);
   }
 
@@ -109,7 +109,7 @@ export class RaftLog {
 
   /** Segments begun since the newest checkpoint. */
   get segmentsSinceCheckpoint(): number {
-    return this.#current.id - (this.#checkpoint.segmentId ?? 0);
+    return this.#current().id - (this.#checkpoint.segmentId ?? 0);
   }
 
   /** Why there is no spare segment, when the disk refused one. */
@@ -135,7 +135,7 @@ export class RaftLog {
   }
 
   get currentSegmentId(): number {
-    return this.#current.id;
+    return this.#current().id;
   }
 
   /** The largest entry that fits into an empty segment, with what else has to have its place there. */
@@ -168,7 +168,7 @@ export class RaftLog {
     return this.#spare !== undefined;
   }
 
-  get #current(): Segment {
+  #current(): Segment {
     const current = this.#segments.at(-1);
     assert(current !== undefined, 'a raft log has a current segment');
     return current;
@@ -204,7 +204,7 @@ export class RaftLog {
   /** Hard states and truncation points that stand in segments older than the current one: to be written again. */
   stateItems(): LogItem[] {
     const items: LogItem[] = [];
-    const { id } = this.#current;
+    const { id } = this.#current();
     for (const [regionId, at] of this.#hardStateAt) {
       if (at < id) items.push({ kind: 'hard-state', regionId, hardState: this.region(regionId).hardState });
     }
@@ -219,7 +219,7 @@ export class RaftLog {
   regionsBehind(count: number): ReadonlySet<RegionId> {
     const regions = new Set<RegionId>();
     for (const { id, lastIndexes } of this.#segments) {
-      if (id > this.#current.id - count) break;
+      if (id > this.#current().id - count) break;
       for (const [regionId, lastIndex] of lastIndexes) {
         if ((this.#regions.get(regionId)?.truncatedIndex ?? lastIndex) < lastIndex) regions.add(regionId);
       }
@@ -255,7 +255,7 @@ export class RaftLog {
   /** Never rejects. */
   #makeSpare(sizeBytes: number, recycledPath: string | undefined): Promise<void> {
     const { disk, directory } = this.#options;
-    return createSegment(disk, directory, this.#current.id + 1, sizeBytes, recycledPath).then(
+    return createSegment(disk, directory, this.#current().id + 1, sizeBytes, recycledPath).then(
       (segment) => {
         this.#preparing = undefined;
         this.#spareFailure = undefined;
@@ -301,12 +301,12 @@ export class RaftLog {
   async #addRecord(items: readonly LogItem[]): Promise<void> {
     const start = this.#encode(items);
     const length = this.#writer.length - start;
-    if (this.#current.writeOffset + this.#writer.length > this.#current.sizeBytes) {
+    if (this.#current().writeOffset + this.#writer.length > this.#current().sizeBytes) {
       this.#writer.cut(start);
       await this.#flush();
       await this.#roll();
       assert(
-        this.#current.writeOffset + this.#writer.length + length <= this.#current.sizeBytes,
+        this.#current().writeOffset + this.#writer.length + length <= this.#current().sizeBytes,
         'a record fits a segment',
       );
       this.#encode(items);
@@ -320,14 +320,14 @@ export class RaftLog {
     for (const item of items) writeItem(writer, item);
     const payloadLength = writer.length - start - RECORD_HEADER_BYTES;
     writer.skip(recordLength(payloadLength) - RECORD_HEADER_BYTES - payloadLength);
-    sealRecord(writer.bytes, start, payloadLength, this.#group, this.#current.seed);
+    sealRecord(writer.bytes, start, payloadLength, this.#group, this.#current().seed);
     return start;
   }
 
   async #flush(): Promise<void> {
     const { bytes } = this.#writer;
     if (bytes.length === 0) return;
-    const segment = this.#current;
+    const segment = this.#current();
     await segment.file.writeDurably(segment.writeOffset, [bytes]);
     segment.writeOffset += bytes.length;
     this.#writtenBytes += bytes.length;
@@ -335,7 +335,7 @@ export class RaftLog {
   }
 
   async #roll(): Promise<void> {
-    const full = this.#current;
+    const full = this.#current();
     if (this.#spare === undefined) {
       this.prepareSpare();
       await this.#preparing;
@@ -349,7 +349,7 @@ export class RaftLog {
   }
 
   #note(item: LogItem): void {
-    const segment = this.#current;
+    const segment = this.#current();
     segment.note(item);
     if (item.kind === 'hard-state') this.#hardStateAt.set(item.regionId, segment.id);
     else if (item.kind === 'truncated') this.#truncatedAt.set(item.regionId, segment.id);
