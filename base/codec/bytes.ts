@@ -27,6 +27,10 @@ export function partOf(bytes: Uint8Array, start: number, end: number): Buffer {
   return new View(bytes.buffer, bytes.byteOffset + start, end - start);
 }
 
+export function viewOf(bytes: Uint8Array): DataView {
+  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+}
+
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
   return utf8Slice.call(bytes, start, end);
 }

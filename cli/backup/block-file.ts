@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { type Key, type KvPair, keyFromBytes } from '../../base/index.ts';
+import { type Key, type KvPair, keyFromBytes, viewOf } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
 import type { BaseBlocks, FileIndex, IndexedBlock } from './block-index.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
@@ -212,10 +212,6 @@ function passesCut(key: Key, base: BaseBlocks): boolean {
   let isPassed = false;
   for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
   return isPassed;
-}
-
-function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** `copy` of a Buffer costs three times as much, and there are two for every pair. */

@@ -10,10 +10,11 @@ import { rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { NewKeys } from './new-keys.ts';
+import type { PairRun } from './pair-run.ts';
 import { Stretches } from './stretches.ts';
 
 export interface CachedEngineOptions {
-  /** Only keys in here are cached. */
+  /** Only keys in here are cached. A run lies inside or outside. */
   readonly cachedRange: KeyRange;
   readonly quotaBytes: number;
   /** So many writes at once are a load, not somebody's working set. */
@@ -272,9 +273,16 @@ export class CachedEngine implements KvEngine {
     for (let at = 0; at < operations.length; at++) {
       const operation = operations[at]!;
       if (operation.kind === 'delete') cache.delete(operation.key);
+      else if (operation.kind === 'run') this.#takeRun(operation);
       else if (cache.sizeBytes < roomBytes) cache.put(operation.key, operation.value);
       else at += cache.putSparingly(operations, at) - 1;
     }
+  }
+
+  #takeRun(run: PairRun): void {
+    const cache = this.#cache;
+    if (cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#newKeys?.noteRun(run);
+    else this.#take(run.puts());
   }
 
   #forgetPast(operations: readonly WriteOperation[]): void {
@@ -287,7 +295,10 @@ export class CachedEngine implements KvEngine {
   #markDirty(operations: readonly WriteOperation[]): void {
     for (const fill of this.#fills) {
       if (fill.isCancelled) continue;
-      for (const { key } of operations) if (rangeContains(fill.range, key)) fill.dirtyKeys.add(key);
+      for (const operation of operations) {
+        if (operation.kind === 'run') fill.isCancelled ||= operation.meets(fill.range);
+        else if (rangeContains(fill.range, operation.key)) fill.dirtyKeys.add(operation.key);
+      }
       if (fill.dirtyKeys.size > MAX_DIRTY_KEYS) fill.isCancelled = true;
     }
   }

@@ -11,11 +11,14 @@
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
 import type { PackedPage } from './files/read-page.ts';
+import type { PairRun } from './pair-run.ts';
 import type { Stretches } from './stretches.ts';
 
-export type WriteOperation =
+export type KeyOperation =
   | { readonly kind: 'put'; readonly key: Key; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly key: Key };
+
+export type WriteOperation = KeyOperation | PairRun;
 
 export interface WriteOptions {
   /** The promise waits for the platter, not for the operating system. */

@@ -25,13 +25,13 @@ import {
   nextKey,
   type TimerHandle,
   type Timers,
-  untilNextTurn,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type CompactedRange, Deletions } from './deletions.ts';
 import { LevelFiles } from './files/level-files.ts';
 import { type PackedPage, readPage } from './files/read-page.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
+import { LevelBatch } from './level-batch.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { ReadPace } from './read-pace.ts';
 import { TableChecks } from './table-checks.ts';
@@ -54,11 +54,6 @@ export interface LevelEngineOptions {
 }
 
 type Database = ClassicLevel<Buffer, Buffer>;
-/**
- * `_put` is what `put` ends in, after a third of its time has gone into options and encodings. It does not add to `length`, and a
- * batch of length 0 is not written.
- */
-type Batch = ReturnType<Database['batch']> & { _put(key: Buffer, value: Buffer): void };
 type Snapshot = ReturnType<Database['snapshot']>;
 
 const WRITE_BUFFER_BYTES = 64 << 20;
@@ -80,9 +75,6 @@ const PENDING_PAIRS = 4096;
 const MAX_WRITTEN_SINCE_BYTES = 2 << 20;
 /** With more than this in its log LevelDB writes a table before a range is destroyed. */
 const MAX_LOGGED_AT_DESTROY_BYTES = 8 << 20;
-/** Of a batch, made in one turn of the event loop: two milliseconds or so. What an operation costs beside its bytes counts. */
-const BATCHED_PER_TURN = 256 << 10;
-const BYTES_PER_OPERATION = 200;
 /** How long after many deletions their ranges are compacted. */
 const COMPACT_DELETIONS_AFTER_MS = 5000;
 /** Below every key of every family: compacting this range touches no table, it only empties the memtable. */
@@ -470,24 +462,10 @@ export class LevelEngine implements KvEngine {
     );
   }
 
-  /** A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
   async #writeBatch({ writes, sync }: Generation): Promise<void> {
-    const batch = this.#database.batch() as Batch;
-    let sizeBytes = 0;
-    for (const [key, value] of writes.entries()) {
-      if (value === TOMBSTONE) {
-        batch.del(lentKeyBytes(key));
-        this.#deletions.note(key);
-      } else if (batch.length === 0) batch.put(lentKeyBytes(key), asBuffer(value));
-      else batch._put(lentKeyBytes(key), asBuffer(value));
-      sizeBytes += BYTES_PER_OPERATION + key.length + value.length;
-      if (sizeBytes < BATCHED_PER_TURN) continue;
-      sizeBytes = 0;
-      await untilNextTurn(this.#options.timers);
-    }
     const { writeBufferBytes = WRITE_BUFFER_BYTES } = this.#options;
     this.#loggedBytes = Math.min(writeBufferBytes, this.#loggedBytes + writes.sizeBytes);
-    return batch.write({ sync });
+    return new LevelBatch(this.#database, this.#deletions).write(writes, sync, this.#options.timers);
   }
 
   #compactSoon(): void {
@@ -600,8 +578,4 @@ export class LevelEngine implements KvEngine {
       this.#scansDone = resolve;
     });
   }
-}
-
-function asBuffer(bytes: Uint8Array): Buffer {
-  return Buffer.isBuffer(bytes) ? bytes : Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }

@@ -9,6 +9,7 @@
 import { DiskError, type Key, type KeyRange, type KvPair, type Random } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
+import { keyByKey } from './pair-run.ts';
 import { Stretches } from './stretches.ts';
 
 type JournalEntry =
@@ -27,7 +28,7 @@ function applyEntry(tree: KeyTree<Uint8Array>, entry: JournalEntry): void {
 }
 
 function applyOperations(tree: KeyTree<Uint8Array>, operations: readonly WriteOperation[]): void {
-  for (const operation of operations) {
+  for (const operation of keyByKey(operations)) {
     if (operation.kind === 'put') tree.set(operation.key, operation.value);
     else tree.delete(operation.key);
   }

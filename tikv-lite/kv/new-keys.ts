@@ -11,6 +11,7 @@ import type { Key } from '../../base/index.ts';
 import { Probe } from './cache/probe.ts';
 import { wordsFor } from './cache/words.ts';
 import { ABOVE_ALL_KEYS } from './key-tree.ts';
+import type { PairRun } from './pair-run.ts';
 
 const FIRST_WORDS = 1 << 13;
 const GROWTH = 8;
@@ -36,12 +37,23 @@ export class NewKeys {
   }
 
   isAbsent(key: Key): boolean {
-    return key > (this.#greatestOld ?? ABOVE_ALL_KEYS) && !this.#mayHold(hashOf(key));
+    return key > (this.#greatestOld ?? ABOVE_ALL_KEYS) && !this.#mayHold(hashOf(probe.set(key)));
   }
 
   note(key: Key): void {
-    if (this.#greatestOld !== undefined && key <= this.#greatestOld) return;
-    const hash = hashOf(key);
+    if (!this.#isOld(key)) this.#note(hashOf(probe.set(key)));
+  }
+
+  noteRun(run: PairRun): void {
+    if (this.#isOld(run.lastKey)) return;
+    for (let pair = 0; pair < run.count; pair++) this.#note(hashOf(probe.setFrom(run, pair)));
+  }
+
+  #isOld(key: Key): boolean {
+    return this.#greatestOld !== undefined && key <= this.#greatestOld;
+  }
+
+  #note(hash: number): void {
     const bits = bitsOf(hash);
     // Each filter that is asked is a miss in the processor's cache: a key that only an older one has enters once more.
     if (holds(this.#filters[0]!, hash, bits)) return;
@@ -72,8 +84,7 @@ function holds(filter: Int32Array, hash: number, bits: number): boolean {
 const probe = new Probe();
 
 /** Four bytes at a time: copying a key costs less than asking for each of its characters. */
-function hashOf(key: Key): number {
-  const { words, length } = probe.set(key);
+function hashOf({ words, length }: Probe): number {
   let hash = length;
   for (let at = wordsFor(length) - 1; at >= 0; at--) {
     hash = Math.imul(hash ^ words[at]!, 0x9e37_79b1);

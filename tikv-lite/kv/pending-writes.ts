@@ -10,7 +10,8 @@ import { KeySpans } from './key-spans.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { WriteOperation } from './kv-engine.ts';
 import { livePair, mergePending, type PendingPair, TOMBSTONE } from './merge-scan.ts';
-import { RisingWrites, risingCount } from './rising-writes.ts';
+import { keyByKey, type PairRun } from './pair-run.ts';
+import { lastKeyOf, pendingValue, RisingWrites, risingCount } from './rising-writes.ts';
 
 const OVERHEAD_BYTES_PER_KEY = 64;
 const SMALL_KEY_COUNT = 512;
@@ -31,39 +32,53 @@ export class PendingWrites {
     return this.#sizeBytes;
   }
 
+  get rising(): readonly WriteOperation[] {
+    return this.#rising?.operations ?? [];
+  }
+
+  /** All others, which are newer. */
+  get scattered(): ReadonlyMap<Key, Uint8Array> {
+    return this.#values;
+  }
+
   /** TOMBSTONE when deleted, undefined when this overlay says nothing about the key. */
   get(key: Key): Uint8Array | undefined {
-    const value = this.#values.size === 0 ? undefined : this.#values.get(key);
-    if (value !== undefined || this.#rising === undefined) return value;
-    const operation = this.#rising.get(key);
-    return operation && pendingValue(operation);
+    return (this.#values.size === 0 ? undefined : this.#values.get(key)) ?? this.#rising?.get(key);
   }
 
   add(operations: readonly WriteOperation[]): void {
-    for (let i = this.#addRising(operations); i < operations.length; i++) {
-      this.#set(operations[i]!.key, pendingValue(operations[i]!));
+    for (let i = this.#addFirstRising(operations); i < operations.length; i++) {
+      const operation = operations[i]!;
+      if (operation.kind !== 'run') this.#set(operation.key, pendingValue(operation));
+      else if (!this.#addRising([operation])) this.add(operation.puts());
     }
   }
 
   /** Answers how many of the first operations it took. */
-  #addRising(operations: readonly WriteOperation[]): number {
+  #addFirstRising(operations: readonly WriteOperation[]): number {
     if (operations.length < MIN_RISING || this.#values.size > MAX_BESIDE_RISING) return 0;
-    const first = operations[0]!.key;
-    if (this.#rising !== undefined && first <= this.#rising.lastKey) return 0;
     const count = risingCount(operations);
-    if (count < MIN_RISING) return 0;
-    for (const key of this.#values.keys()) if (key >= first && key <= operations[count - 1]!.key) return 0;
-    const taken = operations.slice(0, count);
-    for (const operation of taken) this.#sizeBytes += sizeOf(operation.key, pendingValue(operation));
-    if (this.#rising === undefined) this.#rising = new RisingWrites(taken);
-    else for (const operation of taken) this.#rising.operations.push(operation);
-    return count;
+    return count >= MIN_RISING && this.#addRising(operations.slice(0, count)) ? count : 0;
+  }
+
+  /** False where older writes are in their way. */
+  #addRising(operations: WriteOperation[]): boolean {
+    const first = operations[0]!.key;
+    const last = lastKeyOf(operations.at(-1)!);
+    if (this.#rising !== undefined && first <= this.#rising.lastKey) return false;
+    for (const key of this.#values.keys()) if (key >= first && key <= last) return false;
+    for (const operation of operations)
+      this.#sizeBytes +=
+        operation.kind === 'run' ? sizeOfRun(operation) : sizeOf(operation.key, pendingValue(operation));
+    if (this.#rising === undefined) this.#rising = new RisingWrites(operations);
+    else for (const operation of operations) this.#rising.operations.push(operation);
+    return true;
   }
 
   /** Takes over older writes; keys that this overlay knows stay as they are. */
   addOlder(older: PendingWrites): void {
     for (const [key, value] of older.#values) if (this.get(key) === undefined) this.#set(key, value);
-    for (const operation of older.#rising?.operations ?? [])
+    for (const operation of keyByKey(older.rising))
       if (this.get(operation.key) === undefined) this.#set(operation.key, pendingValue(operation));
   }
 
@@ -88,7 +103,7 @@ export class PendingWrites {
   }
 
   *#allEntries({ operations }: RisingWrites): IterableIterator<[Key, Uint8Array]> {
-    for (const operation of operations) yield [operation.key, pendingValue(operation)];
+    for (const operation of keyByKey(operations)) yield [operation.key, pendingValue(operation)];
     yield* this.#values;
   }
 
@@ -105,8 +120,7 @@ export class PendingWrites {
   collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
     const newer = this.#collectValues(range, putLimit, reverse);
     if (this.#rising === undefined) return newer;
-    const rising = this.#rising.collect(range, putLimit + newer.length, reverse);
-    const older = rising.map((operation) => ({ key: operation.key, value: pendingValue(operation) }));
+    const older = this.#rising.collect(range, putLimit + newer.length, reverse);
     const merged = mergePending(newer, older, reverse);
     const last = livePair(merged, putLimit);
     return last < 0 ? merged : merged.slice(0, last + 1);
@@ -153,8 +167,8 @@ export class PendingWrites {
   }
 }
 
-function pendingValue(operation: WriteOperation): Uint8Array {
-  return operation.kind === 'put' ? operation.value : TOMBSTONE;
+function sizeOfRun({ sizeBytes, count }: PairRun): number {
+  return sizeBytes + count * OVERHEAD_BYTES_PER_KEY;
 }
 
 function sizeOf(key: Key, value: Uint8Array): number {

@@ -2,13 +2,22 @@
 
 import type { Key, KeyRange } from '../../base/index.ts';
 import { endOf } from './key-tree.ts';
-import type { WriteOperation } from './kv-engine.ts';
+import type { KeyOperation, WriteOperation } from './kv-engine.ts';
+import { type PendingPair, TOMBSTONE } from './merge-scan.ts';
 
 /** How many of the first operations have rising keys. */
 export function risingCount(operations: readonly WriteOperation[]): number {
   let count = Math.min(1, operations.length);
-  while (count < operations.length && operations[count]!.key > operations[count - 1]!.key) count++;
+  while (count < operations.length && operations[count]!.key > lastKeyOf(operations[count - 1]!)) count++;
   return count;
+}
+
+export function lastKeyOf(operation: WriteOperation): Key {
+  return operation.kind === 'run' ? operation.lastKey : operation.key;
+}
+
+export function pendingValue(operation: KeyOperation): Uint8Array {
+  return operation.kind === 'put' ? operation.value : TOMBSTONE;
 }
 
 export class RisingWrites {
@@ -20,35 +29,45 @@ export class RisingWrites {
   }
 
   get lastKey(): Key {
-    return this.operations[this.operations.length - 1]!.key;
+    return lastKeyOf(this.operations[this.operations.length - 1]!);
   }
 
-  get(key: Key): WriteOperation | undefined {
+  /** TOMBSTONE when deleted. */
+  get(key: Key): Uint8Array | undefined {
     if (key < this.operations[0]!.key || key > this.lastKey) return undefined;
-    const found = this.operations[this.#placeOf(key)]!;
-    return found.key === key ? found : undefined;
+    const found = this.operations[this.#countBelow(key)]!;
+    if (found.kind === 'run') return found.get(key);
+    return found.key === key ? pendingValue(found) : undefined;
   }
 
   /** Those inside `range` in scan order, up to the one with which there are `putLimit` puts. */
-  collect(range: KeyRange, putLimit: number, reverse: boolean): WriteOperation[] {
-    const from = this.#placeOf(range.start);
-    const to = this.#placeOf(endOf(range));
-    const found: WriteOperation[] = [];
+  collect(range: KeyRange, putLimit: number, reverse: boolean): PendingPair[] {
+    const from = this.#countBelow(range.start);
+    let to = this.#countBelow(endOf(range));
+    // It may begin inside.
+    if (this.operations[to]?.kind === 'run') to++;
+    const found: PendingPair[] = [];
     const step = reverse ? -1 : 1;
     for (let at = reverse ? to - 1 : from, puts = 0; at >= from && at < to && puts < putLimit; at += step) {
       const operation = this.operations[at]!;
-      found.push(operation);
-      if (operation.kind === 'put') puts++;
+      if (operation.kind === 'run') {
+        const pairs = operation.scan(range, putLimit - puts, reverse);
+        for (const pair of pairs) found.push(pair);
+        puts += pairs.length;
+      } else {
+        found.push({ key: operation.key, value: pendingValue(operation) });
+        if (operation.kind === 'put') puts++;
+      }
     }
     return found;
   }
 
-  /** Of the first one at or behind `key`. */
-  #placeOf(key: Key): number {
+  /** Of the operations that have lesser keys only. */
+  #countBelow(key: Key): number {
     let from = 0;
     for (let to = this.operations.length; from < to; ) {
       const middle = (from + to) >> 1;
-      if (this.operations[middle]!.key < key) from = middle + 1;
+      if (lastKeyOf(this.operations[middle]!) < key) from = middle + 1;
       else to = middle;
     }
     return from;

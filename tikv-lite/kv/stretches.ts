@@ -77,7 +77,11 @@ export class Stretches {
 
   written(operations: readonly WriteOperation[]): void {
     if (this.#all.length === 0 && this.#surveys.size === 0) return;
-    for (const { kind, key } of operations) if (kind === 'put') this.#put(key);
+    for (const operation of operations) {
+      if (operation.kind === 'put') this.#put(operation.key);
+      else if (operation.kind === 'run' && [...this.#all, ...this.#surveys].some((span) => operation.meets(span)))
+        this.written(operation.puts());
+    }
   }
 
   #put(key: Key): void {

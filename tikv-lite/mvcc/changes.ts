@@ -7,8 +7,9 @@
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import { PairRun } from '../kv/pair-run.ts';
 import { RecordSpace } from '../kv/record-space.ts';
-import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
+import { DATA_FAMILY, dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
 import { descendingTs } from './timestamp.ts';
 import {
@@ -104,6 +105,21 @@ export class Changes {
     const status = newestStatusOf(newest);
     const record = status === undefined ? this.#recordOf(version) : encodeVersion({ ...version, status }, this.#space);
     this.#put(dataKey(key), record);
+  }
+
+  /** Versions below all transactions, of rising keys that have no `d` record. Nobody who follows the store looks into a run. */
+  putOldest(keys: readonly Key[], values: readonly Uint8Array[]): void {
+    const records = new Array<Uint8Array>(values.length);
+    for (let i = 0; i < values.length; i++) {
+      const value = values[i]!;
+      records[i] =
+        i > 0 && value === values[i - 1]
+          ? records[i - 1]!
+          : encodeVersion({ kind: 'put', startTs: NO_TS, commitTs: NO_TS, value, order: undefined }, this.#space);
+    }
+    const run = new PairRun(DATA_FAMILY, keys, records);
+    this.operations.push(run);
+    this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
   }
 
   /** Entries of an index mostly say nothing beyond their keys: those that follow each other are one record. */

@@ -6,9 +6,10 @@
  * is the leader's no-op.
  */
 
-import { type Key, type KeyRange, writeBinary } from '../../base/index.ts';
+import { type Key, type KeyRange, viewOf, writeBinary } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import type { PairRun } from '../kv/pair-run.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -55,17 +56,50 @@ function sizedLength(length: number): number {
   return varintLength(length) + length;
 }
 
+function runLength(run: PairRun): number {
+  const { values } = run;
+  let length = run.sizeBytes + values.length;
+  for (let pair = 0; pair < values.length; pair++)
+    length += varintLength(run.keyLength(pair)) + varintLength(values[pair]!.length);
+  return length;
+}
+
+function putRun(buffer: Buffer, from: number, run: PairRun): number {
+  const view = viewOf(buffer);
+  const { values } = run;
+  let at = from;
+  for (let pair = 0; pair < values.length; pair++) {
+    const length = run.keyLength(pair);
+    buffer[at] = OPERATION_PUT;
+    at = putVarint(buffer, at + 1, length);
+    run.copyKey(pair, length, view, at);
+    at = putBytes(buffer, at + length, values[pair]!);
+  }
+  return at;
+}
+
+/** A run becomes its puts. */
 export function encodeWrite(epochVersion: number, operations: readonly WriteOperation[]): Buffer {
-  let size = 2 + varintLength(epochVersion) + varintLength(operations.length);
+  let size = 2 + varintLength(epochVersion);
+  let count = operations.length;
   for (const operation of operations) {
+    if (operation.kind === 'run') {
+      size += runLength(operation);
+      count += operation.count - 1;
+      continue;
+    }
     size += 1 + sizedLength(operation.key.length);
     if (operation.kind === 'put') size += sizedLength(operation.value.length);
   }
-  const buffer = Buffer.allocUnsafe(size);
+  const buffer = Buffer.allocUnsafe(size + varintLength(count));
   buffer[0] = FORMAT_VERSION;
   buffer[1] = KIND_WRITE;
-  let at = putVarint(buffer, putVarint(buffer, 2, epochVersion), operations.length);
+  let at = putVarint(buffer, putVarint(buffer, 2, epochVersion), count);
   for (const operation of operations) {
+    if (operation.kind === 'run') {
+      at = putRun(buffer, at, operation);
+      continue;
+    }
     buffer[at++] = operation.kind === 'put' ? OPERATION_PUT : OPERATION_DELETE;
     at = putKey(buffer, at, operation.key);
     if (operation.kind === 'put') at = putBytes(buffer, at, operation.value);

@@ -63,7 +63,10 @@ export class FlowMeter {
   noteWritten(operations: readonly WriteOperation[]): void {
     let bytes = 0;
     for (const operation of operations) {
-      bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
+      if (operation.kind === 'run') {
+        bytes += operation.sizeBytes;
+        this.#flow.keysWritten += operation.count - 1;
+      } else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
     }
     this.#flow.writeRequests++;
     this.#flow.keysWritten += operations.length;

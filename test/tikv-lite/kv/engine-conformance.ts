@@ -5,6 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
 import { type Key, type KeyRange, type KvPair, keyOf } from '../../../base/index.ts';
 import type { KvEngine, WriteOperation } from '../../../tikv-lite/index.ts';
+import { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
 
 export interface EngineUnderTest {
   readonly engine: KvEngine;
@@ -75,6 +76,23 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
       engine = subject.engine;
     });
     after(() => subject.dispose());
+
+    it('takes a run like its puts, in its place among the other operations', async () => {
+      const keys = Array.from({ length: 200 }, (_, i) => keyOf('k'.repeat(i + 1)));
+      const run = new PairRun(
+        'r',
+        keys,
+        keys.map((key) => Uint8Array.from(Buffer.from(String(key.length)))),
+      );
+      const expected = keys.slice(1).map((key) => `r${key}=${key.length}`);
+      for (const before of [[], [put(keyOf('rkk'), 'older')]]) {
+        const written = engine.write([...before, run, remove(keyOf('rk'))], { sync: true });
+        assert.deepEqual(readable(await engine.scan({ start: keyOf('r') }, 250, false)), expected);
+        await written;
+        assert.deepEqual(readable(await engine.scan({ start: keyOf('r') }, 250, true)), expected.toReversed());
+        await clear(engine);
+      }
+    });
 
     it('shows a write before its promise settles', async () => {
       const written = engine.write([put(keyOf('a'), '1'), put(keyOf('b'), '2')], { sync: false });

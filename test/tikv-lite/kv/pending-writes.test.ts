@@ -4,6 +4,7 @@ import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
+import { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
 import { PendingWrites } from '../../../tikv-lite/kv/pending-writes.ts';
 
 const KEYS = 1500;
@@ -16,6 +17,7 @@ const write = fc.record({
   count: fc.constantFrom(0, 3, 128, 300),
   stride: fc.integer({ min: 1, max: 2 }),
   deletesEvery: fc.constantFrom(2, 7, 1000),
+  runPairs: fc.constantFrom(0, 2, 100),
   strays: fc.array(place, { maxLength: 4 }),
 });
 
@@ -25,7 +27,7 @@ test('writes in key order and others over them are read as one map of the newest
     fc.property(fc.array(write, { maxLength: 5 }), reads, place, (writes, scans, removedFrom) => {
       const pending = new PendingWrites();
       const model = new Map<Key, Uint8Array>();
-      for (const [round, { first, count, stride, deletesEvery, strays }] of writes.entries()) {
+      for (const [round, { first, count, stride, deletesEvery, runPairs, strays }] of writes.entries()) {
         const places = [...Array.from({ length: count }, (_, i) => first + i * stride), ...strays];
         const operations = places.map(
           (n, i): WriteOperation =>
@@ -33,7 +35,20 @@ test('writes in key order and others over them are read as one map of the newest
               ? { kind: 'delete', key: keyAt(n) }
               : { kind: 'put', key: keyAt(n), value: Uint8Array.of(round, i) },
         );
-        pending.add(operations);
+        const puts = operations
+          .slice(0, Math.min(count, runPairs, deletesEvery - 1))
+          .filter((one) => one.kind === 'put');
+        const runs =
+          puts.length === 0
+            ? []
+            : [
+                new PairRun(
+                  '',
+                  puts.map(({ key }) => key),
+                  puts.map(({ value }) => value),
+                ),
+              ];
+        pending.add([...runs, ...operations.slice(puts.length)]);
         for (const operation of operations)
           model.set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
       }

@@ -2,6 +2,7 @@
 
 import { type Key, readBinary, writeBinary } from '../../../base/index.ts';
 import { ABOVE_ALL_KEYS } from '../key-tree.ts';
+import type { PairRun } from '../pair-run.ts';
 
 /** Longer keys are not cached. */
 const LONGEST_KEY_BYTES = 1024;
@@ -17,6 +18,7 @@ export class Probe {
   readonly bytes = new Uint8Array(LONGEST_KEY_BYTES + 8);
   readonly words = new Int32Array(this.bytes.buffer);
   length = 0;
+  readonly #view = new DataView(this.bytes.buffer);
 
   get isTooLong(): boolean {
     return this.length > LONGEST_KEY_BYTES;
@@ -43,11 +45,22 @@ export class Probe {
       at = COMPARED_BYTES;
     } else if (key.length <= SHORT_KEY) for (let i = 0; i < key.length; i++) bytes[at++] = key.charCodeAt(i);
     else at = Math.min(at + writeBinary(bytes, at, key), COMPARED_BYTES);
-    this.length = at;
-    bytes[at] = 0;
-    bytes[at + 1] = 0;
-    bytes[at + 2] = 0;
-    bytes[at + 3] = 0;
+    return this.#endAt(at);
+  }
+
+  setFrom(run: PairRun, pair: number): this {
+    const length = Math.min(run.keyLength(pair), COMPARED_BYTES);
+    run.copyKey(pair, length, this.#view, 0);
+    return this.#endAt(length);
+  }
+
+  #endAt(length: number): this {
+    const { bytes } = this;
+    this.length = length;
+    bytes[length] = 0;
+    bytes[length + 1] = 0;
+    bytes[length + 2] = 0;
+    bytes[length + 3] = 0;
     return this;
   }
 }

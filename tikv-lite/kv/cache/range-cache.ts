@@ -11,6 +11,7 @@
 import { type Key, type KeyRange, type KvPair, nextKey } from '../../../base/index.ts';
 import { ABOVE_ALL_KEYS, endOf } from '../key-tree.ts';
 import type { WriteOperation } from '../kv-engine.ts';
+import type { PairRun } from '../pair-run.ts';
 import { ABSENT, BOUNDARY, CONTINUOUS, Gathered, HIT, HITS, LONG, PRESENT, readValue, STATE } from './entries.ts';
 import { LONGEST_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
 import { PagePool } from './page-pool.ts';
@@ -188,6 +189,36 @@ export class RangeCache {
     return count;
   }
 
+  /**
+   * A run that falls into one gap; else false, and nothing is changed. `isWanted`: all of it enters. Else only its last pair, for the
+   * knowledge of what comes behind it.
+   */
+  putRun(run: PairRun, isWanted: boolean): boolean {
+    if (this.#seek(run.key) || run.lastKey >= this.#gapEnd()) return false;
+    const flags = this.#isInKnownGap() ? CONTINUOUS : 0;
+    const entered = isWanted ? this.#append(run, flags | PRESENT) : 0;
+    if (entered < run.count && flags === CONTINUOUS) {
+      this.#forgetGap();
+      this.#seek(run.lastKey);
+      this.#insert(run.lastKey, run.values.at(-1), CONTINUOUS);
+    }
+    this.#evict();
+    return true;
+  }
+
+  /** Where the first key was sought, up to a pair that is too long for a page. Answers how many; the tree stands behind them. */
+  #append(run: PairRun, flags: number): number {
+    const tree = this.#tree;
+    const { values } = run;
+    for (let pair = 0; pair < values.length; pair++) {
+      const probe = this.#probe.setFrom(run, pair);
+      if (probe.isTooLong || values[pair]!.length > LONGEST_VALUE_BYTES) return pair;
+      tree.insert(probe, values[pair]!);
+      tree.page.setFlags(tree.slot++, flags);
+    }
+    return values.length;
+  }
+
   delete(key: Key): void {
     if (!this.#seek(key)) return;
     const { page, slot } = this.#tree;
@@ -232,10 +263,15 @@ export class RangeCache {
     else if (this.#insert(key, value, CONTINUOUS)) this.#tree.page.setTag(this.#tree.slot, this.#past.addNothing());
   }
 
+  /** Keys below it belong where the last search has ended, which found nothing. */
+  #gapEnd(): Key {
+    const { page, slot } = this.#tree;
+    return slot < page.count ? page.key(slot) : (page.next?.low ?? ABOVE_ALL_KEYS);
+  }
+
   /** How many puts of rising keys follow each other in the gap of the first, which was sought last. */
   #putsInGap(operations: readonly WriteOperation[], from: number): number {
-    const { page, slot } = this.#tree;
-    const end = slot < page.count ? page.key(slot) : (page.next?.low ?? ABOVE_ALL_KEYS);
+    const end = this.#gapEnd();
     let to = from + 1;
     for (; operations[to]?.kind === 'put'; to++) {
       const { key } = operations[to]!;

@@ -3,7 +3,7 @@
  * its value, and in front of the next key.
  */
 
-import { bufferOver } from '../../../base/index.ts';
+import { bufferOver, viewOf } from '../../../base/index.ts';
 import { type Entries, PLACES } from './entries.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
 
@@ -151,10 +151,6 @@ export class SegmentBuilder {
     this.#bytes = Buffer.allocUnsafeSlow(FIRST_BYTES);
     this.#view = viewOf(this.#bytes);
   }
-}
-
-export function viewOf(bytes: Uint8Array): DataView {
-  return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
 /** Eight bytes a step, in two words. */

@@ -4,8 +4,8 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { type DiskFile, partOf } from '../../../base/index.ts';
-import { COPY_SLACK, KEY_SUFFIX_BYTES, type Segment, SegmentBuilder, viewOf } from './segment.ts';
+import { type DiskFile, partOf, viewOf } from '../../../base/index.ts';
+import { COPY_SLACK, KEY_SUFFIX_BYTES, type Segment, SegmentBuilder } from './segment.ts';
 import type { Segments, Shelf } from './segments.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
 import { uncompress, uncompressedLength } from './uncompress.ts';

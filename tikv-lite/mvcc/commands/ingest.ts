@@ -28,6 +28,13 @@ export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest
   const [first, last] = [pairs[0]!.key, pairs[pairs.length - 1]!.key];
   // Pairs of a whole index come in order: mostly one look tells that nothing lies between them.
   const isEmpty = reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
+  if (isEmpty && (!areDistinct || pairs.every(({ key }) => reader.lock(key) === undefined))) {
+    changes.putOldest(
+      pairs.map(({ key }) => key),
+      pairs.map(({ value }) => value),
+    );
+    return { changes, left };
+  }
   for (const { key, value } of pairs) {
     const newest = isEmpty ? undefined : reader.newest(key);
     if (newest !== undefined && isVersion(newest)) {
