@@ -13,14 +13,12 @@ interface Holder {
   readonly startedAt: string;
 }
 
-/** The kernel's start time of a process: field 22 of /proc/PID/stat; empty where there is no /proc. */
-async function startTimeOf(pid: number): Promise<string> {
-  try {
-    const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1');
-    return stat.slice(stat.lastIndexOf(')') + 2).split(' ')[19] ?? '';
-  } catch {
-    return '';
-  }
+/** What /proc/PID/stat says in its fields 22, 3 and 20; the time is empty where there is no /proc. */
+async function statusOf(pid: number): Promise<{ readonly startedAt: string; readonly hasEnded: boolean }> {
+  const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1').catch(() => '');
+  const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
+  // A process keeps its id until its parent asks how it ended, which the first one of a container may never do.
+  return { startedAt: fields[19] ?? '', hasEnded: fields[0] === 'Z' && fields[17] === '1' };
 }
 
 function isRunning(pid: number): boolean {
@@ -46,7 +44,8 @@ const heldHere = new Set<string>();
 
 async function holdsStill(path: string, { pid, startedAt }: Holder): Promise<boolean> {
   if (!isRunning(pid)) return false;
-  const runningSince = await startTimeOf(pid);
+  const { startedAt: runningSince, hasEnded } = await statusOf(pid);
+  if (hasEnded) return false;
   if (startedAt !== '' && runningSince !== '') return startedAt === runningSince;
   return pid !== process.pid || heldHere.has(path);
 }
@@ -90,7 +89,7 @@ async function release(path: string): Promise<void> {
 
 /** Takes the lock or rejects with DiskError ELOCKED, whose message names the process that holds it. */
 export async function lockFile(path: string): Promise<{ release(): Promise<void> }> {
-  const contents = `${process.pid} ${await startTimeOf(process.pid)}\n`;
+  const contents = `${process.pid} ${(await statusOf(process.pid)).startedAt}\n`;
   for (let attempt = 0; attempt < 3; attempt++) {
     try {
       await writeNew(path, contents);

@@ -56,6 +56,24 @@ test('the lock names its holder and falls to the next when the holder died', () 
     await (await disk.lock(path)).release();
   }));
 
+test('a holder that died is none, also while its parent has not noticed', { skip: process.platform !== 'linux' }, () =>
+  inTemporaryDirectory(async (directory) => {
+    const path = join(directory, 'LOCK');
+    const blocked = `const { readSync, writeSync } = require('node:fs');
+      writeSync(1, String(require('node:child_process').spawn('true').pid));
+      readSync(0, Buffer.alloc(1));`;
+    const parent = spawn(process.execPath, ['-e', blocked]);
+    try {
+      const [pid] = await once(parent.stdout, 'data');
+      while (!(await readFile(`/proc/${pid}/stat`, 'latin1')).includes(') Z '));
+      await writeFile(path, `${pid} `);
+      await (await disk.lock(path)).release();
+    } finally {
+      parent.kill('SIGKILL');
+    }
+  }),
+);
+
 test('of many who want a lock at the same time one gets it', () =>
   inTemporaryDirectory(async (directory) => {
     for (let round = 0; round < 20; round++) {
