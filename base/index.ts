@@ -2,7 +2,7 @@
 export { AssertionError, assert, assertNever, defined } from './assert.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
-export { bufferOver, partOf, readBinary, readUtf8, viewOf, writeBinary, writeUtf8 } from './codec/bytes.ts';
+export { bufferOver, copyBytes, partOf, readBinary, readUtf8, viewOf, writeBinary, writeUtf8 } from './codec/bytes.ts';
 export { keyFromBytes, keyOf, keyToBytes, lentKeyBytes, nextKey, prefixNextKey, prefixRange } from './codec/key.ts';
 export {
   type Decoded,

@@ -31,6 +31,21 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
+/** Fewer bytes are copied before a native call has begun. */
+const LOOPED_BYTES = 384;
+
+export function copyBytes(source: DataView, from: number, target: DataView, to: number, length: number): void {
+  if (length > LOOPED_BYTES) {
+    new View(target.buffer, target.byteOffset + to, length).set(
+      new View(source.buffer, source.byteOffset + from, length),
+    );
+    return;
+  }
+  let at = 0;
+  for (; at + 4 <= length; at += 4) target.setInt32(to + at, source.getInt32(from + at, true), true);
+  for (; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
+}
+
 export function readUtf8(bytes: Uint8Array, start: number, end: number): string {
   return utf8Slice.call(bytes, start, end);
 }

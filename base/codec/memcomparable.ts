@@ -132,6 +132,8 @@ export function decodeInt64(encoded: string, at = 0): number | bigint {
   checkRoom(encoded, at);
   const high = (readWord(encoded, at) ^ SIGN_BIT) | 0;
   const low = readWord(encoded, at + 4);
+  // A product would be a double to V8, and an object wherever it goes.
+  if (high === 0 && (low | 0) >= 0) return low | 0;
   if (high >= -0x200000 && high < 0x200000) {
     const value = high * TWO_32 + low;
     if (value >= -Number.MAX_SAFE_INTEGER) return value;

@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { type Key, type KvPair, keyFromBytes, viewOf } from '../../base/index.ts';
+import { copyBytes, type Key, type KvPair, keyFromBytes, viewOf } from '../../base/index.ts';
 import type { PackedRows } from '../../engine/index.ts';
 import type { BaseBlocks, FileIndex, IndexedBlock } from './block-index.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
@@ -20,8 +20,6 @@ const END_BYTES = 16;
 const FIRST_KEY_AT = HEADER_BYTES + PAIR_HEADER_BYTES;
 const DIGEST_DIGITS = 32;
 const BLOCK_BYTES = 1 << 20;
-/** Fewer are copied in a loop. */
-const LOOP_BYTES = 512;
 /** Of a single large value, and more than anything writes. */
 const MAX_BLOCK_BYTES = 1 << 30;
 
@@ -109,8 +107,8 @@ export class BlockWriter {
       const length = keyEnd - key + valueEnd - value;
       if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
       const at = this.#beginPair(keyEnd - key, valueEnd - value);
-      copyBytes(view, key, keyEnd, this.#view, at);
-      copyBytes(view, value, valueEnd, this.#view, at + keyEnd - key);
+      copyBytes(view, key, this.#view, at, keyEnd - key);
+      copyBytes(view, value, this.#view, at + keyEnd - key, valueEnd - value);
     }
   }
 
@@ -212,18 +210,6 @@ function passesCut(key: Key, base: BaseBlocks): boolean {
   let isPassed = false;
   for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
   return isPassed;
-}
-
-/** `copy` of a Buffer costs three times as much, and there are two for every pair. */
-function copyBytes(from: DataView, start: number, end: number, to: DataView, at: number): void {
-  const length = end - start;
-  if (length >= LOOP_BYTES) {
-    new Uint8Array(to.buffer, to.byteOffset + at).set(new Uint8Array(from.buffer, from.byteOffset + start, length));
-    return;
-  }
-  let done = 0;
-  for (; done + 4 <= length; done += 4) to.setInt32(at + done, from.getInt32(start + done, true), true);
-  for (; done < length; done++) to.setUint8(at + done, from.getUint8(start + done));
 }
 
 function hex(checksum: number): string {

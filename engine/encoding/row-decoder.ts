@@ -5,7 +5,7 @@
  * column's origin default (the row is older than the column).
  */
 
-import { AssertionError, assert, type Key, readUtf8 } from '../../base/index.ts';
+import { AssertionError, assert, type Key, readUtf8, viewOf } from '../../base/index.ts';
 import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, TableInfo } from '../schema/schema.ts';
 import { DateTime } from '../types/date-time.ts';
@@ -283,11 +283,14 @@ export function appendIntHandles(
   unsigned = false,
   offset = HANDLE_START,
 ): void {
+  const view = viewOf(bytes);
   for (let at = 0; at < 4 * count; at += 4) {
     const start = (places[at] as number) + offset;
-    const high = (bytes.readInt32BE(start) ^ SIGN_BIT) | 0;
+    const high = view.getInt32(start) ^ SIGN_BIT;
+    const low = view.getInt32(start + 4);
     const isSmall = high >= -0x1fffff && high < 0x200000;
-    if (isSmall && !(unsigned && high < 0)) vector.push(high * TWO_32 + bytes.readUInt32BE(start + 4));
+    if (high === 0 && low >= 0) vector.push(low);
+    else if (isSmall && !(unsigned && high < 0)) vector.push(high * TWO_32 + (low >>> 0));
     else vector.push(decodeIntHandle(bytes.toString('latin1', start, start + 8), unsigned));
   }
 }

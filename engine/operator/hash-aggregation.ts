@@ -94,7 +94,8 @@ export class HashAggregation implements Operator {
     const groups = isOneGroup ? firstGroup(batch.length) : this.#grouping.assign(batch, this.#context);
     for (const accumulator of this.#accumulators) {
       if (!isOneGroup) accumulator.reserve(this.#grouping.count);
-      accumulator.add(batch, groups, this.#context);
+      if (isOneGroup && accumulator.addRows !== undefined) accumulator.addRows(batch.length);
+      else accumulator.add(batch, groups, this.#context);
     }
     const followed = inTurn(this.#asides, (aside) => aside.follow(batch));
     if (isOneGroup) return followed;

@@ -12,7 +12,8 @@ export function countPairs(statement: Examining, pairs: readonly KvPair[]): void
 }
 
 export function countPacked(statement: Examining, { count, places }: Pick<PackedRows, 'count' | 'places'>): void {
-  if (count === 0) return;
+  let bytes = 0;
+  for (let at = 0; at < 4 * count; at += 2) bytes += places[at + 1]! - places[at]!;
   statement.rowsExamined += count;
-  statement.bytesExamined += places[4 * count - 1]! - places[0]!;
+  statement.bytesExamined += bytes;
 }

@@ -3,7 +3,7 @@
  * them: none of them makes an object or a string for a pair.
  */
 
-import { assert, type Key, type KeyRange, type KvPair, readBinary, viewOf } from '../../base/index.ts';
+import { assert, copyBytes, type Key, type KeyRange, type KvPair, readBinary, viewOf } from '../../base/index.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
 
@@ -52,11 +52,7 @@ export class PairRun {
 
   /** The first `length` bytes of a key. */
   copyKey(pair: number, length: number, target: DataView, to: number): void {
-    const source = this.#view;
-    const from = this.#starts[pair]!;
-    let at = 0;
-    for (; at + 4 <= length; at += 4) target.setInt32(to + at, source.getInt32(from + at, true), true);
-    for (; at < length; at++) target.setUint8(to + at, source.getUint8(from + at));
+    copyBytes(this.#view, this.#starts[pair]!, target, to, length);
   }
 
   /** Whether a key of the range lies between its first and its last. */

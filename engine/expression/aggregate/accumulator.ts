@@ -28,6 +28,8 @@ export interface Accumulator {
   reserve(count: number): void;
   /** Row i of the batch belongs to group `groups[i]`, or to none (NO_GROUP). */
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void;
+  /** So many rows belong to group 0; where nothing else of them matters. */
+  addRows?(count: number): void;
   /** Takes rows out of group 0 that were added to it, where that leaves exactly what the others make. */
   remove?(batch: Batch, context: EvaluationContext): void;
   /** The aggregate of a group; may be asked again and again while rows are added. */

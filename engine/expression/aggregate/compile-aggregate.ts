@@ -8,7 +8,7 @@ import { Distinct, GroupConcat, JsonAggregate } from './collecting.ts';
 import type { AggregateDescriptor } from './descriptor.ts';
 import { GeometryAggregate } from './geometries.ts';
 import { AnyValue, BitAggregate, ByteAggregate, Extreme, Variance } from './simple.ts';
-import { AverageMerge, Count, CountMerge, ExactSum, RealSum } from './sum.ts';
+import { AverageMerge, Count, CountMerge, CountRows, ExactSum, RealSum } from './sum.ts';
 
 export interface CompiledAggregate {
   readonly type: FieldType;
@@ -30,7 +30,7 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
   const arg = args[0]!;
   switch (name) {
     case 'count':
-      return () => new Count(args);
+      return () => (args.length === 0 ? new CountRows() : new Count(args));
     case 'count merge':
       return () => new CountMerge(arg);
     case 'sum':

@@ -10,11 +10,33 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { divideDecimals } from '../functions/arithmetic.ts';
 import { type Accumulator, GroupNumbers } from './accumulator.ts';
 
+/** COUNT(*). */
+export class CountRows implements Accumulator {
+  readonly #counts = new GroupNumbers();
+
+  reserve(count: number): void {
+    this.#counts.reserve(count);
+  }
+
+  add(_batch: Batch, groups: Int32Array): void {
+    const counts = this.#counts.values;
+    for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) counts[groups[i]!]!++;
+  }
+
+  addRows(count: number): void {
+    this.#counts.values[0]! += count;
+  }
+
+  result(group: number): Datum {
+    return this.#counts.values[group]!;
+  }
+}
+
 export class Count implements Accumulator {
   readonly #args: readonly CompiledExpression[];
   readonly #counts = new GroupNumbers();
 
-  /** Without arguments: COUNT(*). With several: rows in which none is NULL. */
+  /** Counts the rows in which none is NULL. */
   constructor(args: readonly CompiledExpression[]) {
     this.#args = args;
   }
@@ -26,9 +48,7 @@ export class Count implements Accumulator {
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void {
     const counts = this.#counts.values;
     const columns = this.#args.map((arg) => arg.evaluate(batch, context).values);
-    if (columns.length === 0) {
-      for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0) counts[groups[i]!]!++;
-    } else if (columns.length === 1) {
+    if (columns.length === 1) {
       const values = columns[0]!;
       for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && values[i] !== null) counts[groups[i]!]!++;
     } else {

@@ -8,12 +8,12 @@ const SEGMENT_BYTES = 1 << 20;
 const QUOTA_SEGMENTS = 10;
 
 /** Reads all segments of a table in order; answers how many were there. */
-function scan(segments: Segments, shelf: Shelf, count: number): number {
+function scan(segments: Segments, shelf: Shelf, count: number, isPassing = false): number {
   let found = 0;
   for (let number = 0; number < count; number++) {
     const known = shelf[number];
     if (known === undefined) {
-      segments.keep(new Segment(Buffer.alloc(SEGMENT_BYTES), new Int32Array(0)), shelf, number);
+      segments.keep(new Segment(Buffer.alloc(SEGMENT_BYTES), new Int32Array(0)), shelf, number, isPassing);
     } else {
       segments.touch(known);
       found++;
@@ -36,6 +36,13 @@ test('scans of more than fits find what the first one left, and memory is bounde
   for (let round = 0; round < 5; round++) assert.ok(scan(segments, shelf, 100) >= QUOTA_SEGMENTS);
   const kept = shelf.filter((segment) => segment !== undefined).length;
   assert.ok(kept <= QUOTA_SEGMENTS + 8, `${kept} are kept`);
+});
+
+test('a scan that passes leaves an eighth of the quota behind, beside its newest segments', () => {
+  const segments = new Segments(64 * SEGMENT_BYTES);
+  const shelf: Shelf = [];
+  scan(segments, shelf, 50, true);
+  assert.equal(shelf.filter((segment) => segment !== undefined).length, 8 + 8);
 });
 
 test('what nobody reads any more makes room', () => {

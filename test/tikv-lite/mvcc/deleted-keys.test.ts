@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type KeyRange, type KvPair, keyOf, nextKey, SeededRandom } from '../../../base/index.ts';
+import { type KeyRange, type KvPair, keyOf, nextKey, SeededRandom, viewOf } from '../../../base/index.ts';
 import { PackedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { type PackedScanPage, readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
@@ -17,8 +17,9 @@ function packedPairs(pairs: readonly KvPair[]): PackedPairs {
   const packed = new PackedPairs();
   for (const { key, value } of pairs) {
     const bytes = Buffer.concat([Buffer.from(key, 'latin1'), value]);
-    const at = packed.append(bytes, 0, bytes.length);
-    packed.add(at, at + key.length, at + key.length, at + bytes.length);
+    const at = packed.append(viewOf(bytes), 0, bytes.length);
+    const place = packed.extend(1);
+    packed.places.set([at, at + key.length, at + key.length, at + bytes.length], place);
   }
   return packed;
 }

@@ -58,6 +58,12 @@ export class Gathered {
     if ((flags & STATE) === LONG) this.hasLong = true;
   }
 
+  /** So many entries behind the one that was added last; none is long. */
+  extend(count: number): void {
+    this.#last!.to += count;
+    this.count += count;
+  }
+
   toPairs(): KvPair[] {
     const pairs: KvPair[] = [];
     for (const { page, from, to } of this.#runs) {

@@ -36,8 +36,8 @@ export class PagePool {
   #grow(): void {
     const count = Math.min(MOST_PAGES, Math.max(FEWEST_PAGES, this.#pages.length));
     const memory = newMemory(count * PAGE_WORDS);
-    const [bytes, words] = [Buffer.from(memory), new Int32Array(memory)];
-    for (let i = 0; i < count; i++) this.#pages.push(new Page(this.#pages.length, bytes, words, i * PAGE_WORDS));
+    const [bytes, words, view] = [Buffer.from(memory), new Int32Array(memory), new DataView(memory)];
+    for (let i = 0; i < count; i++) this.#pages.push(new Page(this.#pages.length, bytes, words, view, i * PAGE_WORDS));
     this.#free.push(...this.#pages.slice(-count).reverse());
   }
 }

@@ -47,19 +47,21 @@ export class Page {
   next: Page | undefined = undefined;
   /** The slot of the entry that came last. */
   newest = -1;
-  /** Two views of memory that it shares with other pages, and its first word there. */
+  /** Views of memory that it shares with other pages, and its first word there. */
   readonly #bytes: Buffer;
   readonly #words: Int32Array;
+  readonly #view: DataView;
   readonly #base: number;
   #prefixLength = 0;
   /** Where the records end. */
   #top = 0;
   #usedWords = 0;
 
-  constructor(number: number, bytes: Buffer, words: Int32Array, base: number) {
+  constructor(number: number, bytes: Buffer, words: Int32Array, view: DataView, base: number) {
     this.number = number;
     this.#bytes = bytes;
     this.#words = words;
+    this.#view = view;
     this.#base = base;
   }
 
@@ -142,24 +144,50 @@ export class Page {
     copyWords(this.#words, this.#valueAt(slot), target, to, wordsFor(this.valueLength(slot)));
   }
 
-  /** Adds the pairs `from` … `to` − 1. Records that lie one behind the other are copied together. */
+  /** Adds the pairs `from` … `to` − 1. Their records are copied in one piece, with whatever lies between them. */
   pack(from: number, to: number, packed: PackedPairs): void {
-    const farthest = (2 * this.#usedWords) / this.count;
-    for (let first = from, last = from; first < to; first = ++last) {
-      for (; last + 1 < to; last++) {
-        const step = this.#recordAt(last + 1) - this.#recordAt(last);
-        if (step < 0 || step > farthest) break;
-      }
-      const start = this.#recordAt(first);
-      const length = 4 * (this.#recordAt(last) + this.#recordWords(this.#recordAt(last)) - start);
-      const at = packed.append(this.#bytes, 4 * start, 4 * start + length);
-      for (let slot = first; slot <= last; slot++) {
-        const keyStart = at + 4 * (this.#recordAt(slot) + HEADER_WORDS - start);
-        const keyLength = this.keyLength(slot);
-        const valueStart = keyStart + 4 * wordsFor(keyLength);
-        packed.add(keyStart, keyStart + keyLength, valueStart, valueStart + this.valueLength(slot));
-      }
+    const words = this.#words;
+    const base = this.#base;
+    const [first, behind] = [this.#slotAt(from), this.#slotAt(to)];
+    const span = to - from === this.count ? { start: base, end: base + this.#top } : this.#spanOf(from, to);
+    const shift = packed.append(this.#view, 4 * span.start, 4 * span.end) - 4 * span.start;
+    let at = packed.extend(to - from);
+    const { places } = packed;
+    for (let slot = first; slot > behind; slot -= SLOT_WORDS) {
+      const record = base + (words[slot + 1]! & LOW_HALF);
+      const lengths = words[record]!;
+      const keyStart = shift + 4 * (record + HEADER_WORDS);
+      const valueStart = keyStart + 4 * wordsFor(lengths & LOW_HALF);
+      places[at++] = keyStart;
+      places[at++] = keyStart + (lengths & LOW_HALF);
+      places[at++] = valueStart;
+      places[at++] = valueStart + (lengths >> 16);
     }
+  }
+
+  /** The words in which the records of these entries lie. */
+  #spanOf(from: number, to: number): { readonly start: number; readonly end: number } {
+    let start = this.#recordAt(from);
+    let last = start;
+    for (let slot = from + 1; slot < to; slot++) {
+      const record = this.#recordAt(slot);
+      if (record < start) start = record;
+      if (record > last) last = record;
+    }
+    return { start, end: last + this.#recordWords(last) };
+  }
+
+  /** The first slot from `from` on, `to` at most, whose flags under `mask` are not `wanted`. Those before it get `hit` added, up to three times. */
+  passAlike(from: number, to: number, mask: number, wanted: number, hit: number): number {
+    const words = this.#words;
+    const most = (3 * hit) << 16;
+    let slot = from;
+    for (let at = this.#slotAt(from) + 1; slot < to; slot++, at -= SLOT_WORDS) {
+      const word = words[at]!;
+      if (((word >> 16) & mask) !== wanted) break;
+      if ((word & most) !== most) words[at] = word + (hit << 16);
+    }
+    return slot;
   }
 
   /** Whether an entry of so many words may be inserted now. */

@@ -25,6 +25,10 @@ type Put = Extract<WriteOperation, { kind: 'put' }>;
 /** The answer of `lookup` when the cache does not know. */
 export const UNKNOWN = Symbol('unknown');
 
+/** What most entries know: their value, and that nothing lies behind them. */
+const KNOWLEDGE = STATE | CONTINUOUS;
+const ORDINARY = PRESENT | CONTINUOUS;
+
 /** Pages that get another chance in one step, before the next ones go whatever they hold. */
 const MAX_SPARED = 64;
 /** New keys in one gap that are rather the end of a table than scattered. */
@@ -100,6 +104,11 @@ export class RangeCache {
         if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
         if (into.count >= limit) return true;
         isKnown = (flags & CONTINUOUS) !== 0;
+        if ((flags & KNOWLEDGE) !== ORDINARY) continue;
+        const most = Math.min(behind, slot + limit - into.count);
+        const more = page.passAlike(slot + 1, most, KNOWLEDGE, ORDINARY, isPassing ? 0 : HIT) - slot - 1;
+        into.extend(more);
+        slot += more;
       }
       if (behind < page.count || page.next === undefined || !isKnown) return isKnown;
       page = page.next;

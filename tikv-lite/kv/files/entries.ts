@@ -3,8 +3,12 @@
 /** Numbers kept of each entry or pair: where its key and its value start and end. The value of a deletion starts at −1. */
 export const PLACES = 4;
 
+export const NO_VIEW: DataView = new DataView(new ArrayBuffer(0));
+
 export interface Entries {
   readonly bytes: Buffer;
+  /** Of `bytes`. */
+  readonly view: DataView;
   readonly places: Int32Array;
   readonly count: number;
 }
@@ -12,13 +16,28 @@ export interface Entries {
 /** Where a key lies. */
 export interface KeyPlace {
   readonly bytes: Uint8Array;
+  readonly view: DataView;
   readonly keyStart: number;
   readonly keyEnd: number;
 }
 
 /** Both are known to begin with the same `shared` bytes. */
 export function compareKeys(a: KeyPlace, b: KeyPlace, shared: number): number {
-  return compareBytes(a.bytes, a.keyStart + shared, a.keyEnd, b.bytes, b.keyStart + shared, b.keyEnd);
+  return compareWith(a.view, a.keyStart, a.keyEnd, b, shared);
+}
+
+/** Four bytes at a time, as far as they are equal. */
+function compareWith(view: DataView, start: number, end: number, key: KeyPlace, shared: number): number {
+  const { view: other, keyStart } = key;
+  const longer = end - start - (key.keyEnd - keyStart);
+  const shorter = longer < 0 ? end - start : key.keyEnd - keyStart;
+  let at = shared;
+  while (at + 4 <= shorter && view.getInt32(start + at, true) === other.getInt32(keyStart + at, true)) at += 4;
+  for (; at < shorter; at++) {
+    const difference = view.getUint8(start + at) - other.getUint8(keyStart + at);
+    if (difference !== 0) return difference;
+  }
+  return longer;
 }
 
 /** The order of two runs of bytes. */
@@ -74,8 +93,7 @@ function search(entries: Entries, key: KeyPlace, from: number, end: number, shar
   return low;
 }
 
-function isBelow({ bytes, places }: Entries, entry: number, key: KeyPlace, shared: number): boolean {
+function isBelow({ view, places }: Entries, entry: number, key: KeyPlace, shared: number): boolean {
   const at = PLACES * entry;
-  const start = places[at]! + shared;
-  return compareBytes(bytes, start, places[at + 1]!, key.bytes, key.keyStart + shared, key.keyEnd) < 0;
+  return compareWith(view, places[at]!, places[at + 1]!, key, shared) < 0;
 }

@@ -1,5 +1,6 @@
 /** The writes of a log whose keys begin alike, in key order, the newest of each key. Sorted when they are first asked for. */
 
+import { viewOf } from '../../../base/index.ts';
 import { compareBytes, type Entries, PLACES } from './entries.ts';
 
 const FIRST_WRITES = 64;
@@ -64,7 +65,7 @@ export class LogKeys {
   /** What is added later is not among them. */
   sorted(): Entries {
     if (!this.#isSorted) this.#sort();
-    return { bytes: this.#bytes, places: this.#places, count: this.#count };
+    return { bytes: this.#bytes, view: viewOf(this.#bytes), places: this.#places, count: this.#count };
   }
 
   /**

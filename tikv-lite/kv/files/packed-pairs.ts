@@ -3,22 +3,14 @@
  * or one log they are places in its bytes; else they are copied into a buffer of the page's own.
  */
 
-import type { Key, KvPair } from '../../../base/index.ts';
-import { type Entries, PLACES } from './entries.ts';
+import { copyBytes, type Key, type KvPair, viewOf } from '../../../base/index.ts';
+import { type Entries, NO_VIEW, PLACES } from './entries.ts';
 import type { Segment } from './segment.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
 
 const NOTHING: Buffer = Buffer.alloc(0);
 const FIRST_PAIRS = 1024;
 const FIRST_BYTES = 256 << 10;
-
-/** Fewer bytes are copied before a native call has begun. */
-const SHORT_RUN = 64;
-
-function copyBytes(source: Buffer, start: number, end: number, target: Buffer, at: number): void {
-  if (end - start > SHORT_RUN) source.copy(target, at, start, end);
-  else for (let from = start, to = at; from < end; from++, to++) target[to] = source[from]!;
-}
 
 /** Whether all of them lie between the first and the last, and hardly anything else. A log has them in any order. */
 function areTogether(places: Int32Array, from: number, to: number): boolean {
@@ -34,6 +26,7 @@ function areTogether(places: Int32Array, from: number, to: number): boolean {
 
 export class PackedPairs {
   bytes: Buffer = NOTHING;
+  #view = NO_VIEW;
   /** The bytes belong to somebody else, who leaves them as they are for as long as the page is read. */
   #isBorrowed = false;
   /** Bytes in use, pairs or not. */
@@ -77,47 +70,46 @@ export class PackedPairs {
       larger.set(this.bytes.subarray(0, at));
       if (this.bytes !== NOTHING) giveBackMemory(this.bytes.buffer as ArrayBuffer);
       this.bytes = larger;
+      this.#view = viewOf(larger);
     }
     return at;
   }
 
   /** Copies bytes to its own, and answers where. */
-  append(bytes: Buffer, start: number, end: number): number {
+  append(source: DataView, start: number, end: number): number {
     const at = this.reserve(end - start);
-    copyBytes(bytes, start, end, this.bytes, at);
+    copyBytes(source, start, this.#view, at, end - start);
     return at;
   }
 
-  add(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
-    this.#makeRoom(1);
-    const { places } = this;
-    let at = PLACES * this.count++;
-    places[at++] = keyStart;
-    places[at++] = keyEnd;
-    places[at++] = valueStart;
-    places[at] = valueEnd;
+  /** So many pairs more; answers where in `places` the caller tells of them. */
+  extend(pairs: number): number {
+    this.#makeRoom(pairs);
+    this.count += pairs;
+    return PLACES * (this.count - pairs);
   }
 
   /** The entries `from` … `to` − 1, deletions left out. While they all come from one buffer they are read there. */
-  addEntries({ bytes, places }: Entries, from: number, to: number): void {
+  addEntries({ bytes, view, places }: Entries, from: number, to: number): void {
     if (this.bytes === NOTHING) {
       this.bytes = bytes;
+      this.#view = view;
       this.#isBorrowed = true;
     }
     this.#makeRoom(to - from);
     if (this.#isBorrowed && this.bytes === bytes) this.#addPlaces(places, from, to, 0);
-    else this.#copy(bytes, places, from, to);
+    else this.#copy(view, places, from, to);
   }
 
-  #copy(bytes: Buffer, places: Int32Array, from: number, to: number): void {
+  #copy(view: DataView, places: Int32Array, from: number, to: number): void {
     const start = places[PLACES * from]!;
     const end = places[PLACES * to - 1]!;
     // What lies between them, or elsewhere, stays behind.
     if (to - from > 1 && !areTogether(places, from, to)) {
-      for (let entry = from; entry < to; entry++) this.#copy(bytes, places, entry, entry + 1);
+      for (let entry = from; entry < to; entry++) this.#copy(view, places, entry, entry + 1);
       return;
     }
-    this.#addPlaces(places, from, to, this.append(bytes, start, end) - start);
+    this.#addPlaces(places, from, to, this.append(view, start, end) - start);
   }
 
   #addPlaces(others: Int32Array, from: number, to: number, shift: number): void {
@@ -144,7 +136,8 @@ export class PackedPairs {
 
   /** Into bytes of its own. Values that start below 0 are still to come: they stay so. */
   #moveIn(): void {
-    const { bytes, places, count } = this;
+    const { places, count } = this;
+    const view = this.#view;
     this.bytes = NOTHING;
     this.#isBorrowed = false;
     if (count === 0) return;
@@ -152,7 +145,7 @@ export class PackedPairs {
     for (let pair = 0; pair < count; pair += step) {
       const start = places[PLACES * pair]!;
       const end = places[PLACES * (pair + step) - 1]!;
-      const at = this.append(bytes, start, end);
+      const at = this.append(view, start, end);
       for (let i = PLACES * pair; i < PLACES * (pair + step); i++) if (places[i]! >= 0) places[i]! += at - start;
     }
   }

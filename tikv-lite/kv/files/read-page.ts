@@ -1,6 +1,6 @@
 /** One page out of everything that knows something of a range: of each key the newest word counts. */
 
-import { type Key, type KeyRange, keyToBytes } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyToBytes, viewOf } from '../../../base/index.ts';
 import type { PendingPair } from '../merge-scan.ts';
 import { compareKeys, type KeyPlace } from './entries.ts';
 import type { LevelView } from './level-files.ts';
@@ -48,7 +48,7 @@ function stretchOf({ start, end }: KeyRange): Stretch {
 
 function placeOf(key: Key): KeyPlace {
   const bytes = keyToBytes(key);
-  return { bytes, keyStart: 0, keyEnd: bytes.length };
+  return { bytes, view: viewOf(bytes), keyStart: 0, keyEnd: bytes.length };
 }
 
 /**

@@ -19,11 +19,13 @@ const FIRST_ENTRIES = 4096;
 
 export class Segment implements Entries {
   readonly bytes: Buffer;
+  readonly view: DataView;
   readonly places: Int32Array;
   readonly count: number;
-  /** For whoever keeps it: when it was read last, and what to do when it goes. */
+  /** For whoever keeps it: when it was read last, what to do when it goes, and whether hardly anybody has wanted it before. */
   usedAt = 0;
   leave: () => void = () => {};
+  isPassing = false;
   readonly #memory: ArrayBuffer;
   #holders = 0;
 
@@ -34,6 +36,7 @@ export class Segment implements Entries {
     this.places.set(places);
     this.bytes = Buffer.from(this.#memory, places.byteLength, bytes.length);
     this.bytes.set(bytes);
+    this.view = viewOf(this.bytes);
     this.count = places.length / PLACES;
   }
 

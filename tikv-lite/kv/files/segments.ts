@@ -8,6 +8,8 @@ import type { Segment } from './segment.ts';
 /** The newest ones stay until the scan that wants them has gone on. */
 const NEWEST = 16;
 const NEWEST_BYTES = 8 << 20;
+/** Passing ones stay only while less of the quota is taken. */
+const PASSING_SHARE = 1 / 8;
 /** Ages without a read after which a segment makes room. */
 const LONG_AGES = 2;
 
@@ -36,7 +38,8 @@ export class Segments {
   }
 
   /** It stands at `number` of `shelf` for as long as it is kept. */
-  keep(segment: Segment, shelf: Shelf, number: number): void {
+  keep(segment: Segment, shelf: Shelf, number: number, isPassing = false): void {
+    segment.isPassing = isPassing;
     shelf[number] = segment;
     segment.hold();
     segment.leave = () => {
@@ -69,13 +72,20 @@ export class Segments {
   }
 
   #makeRoom(settled: Segment): void {
+    if (settled.isPassing && this.#sizeBytes - this.#newestBytes > this.#quotaBytes * PASSING_SHARE)
+      this.#drop(settled);
     while (this.#sizeBytes - this.#newestBytes > this.#quotaBytes) {
       const [oldest] = this.#all;
       const isUnused = oldest !== undefined && this.#age - oldest.usedAt >= LONG_AGES;
-      const leaving = isUnused ? oldest : settled;
-      if (!this.#all.delete(leaving)) return;
-      this.#sizeBytes -= leaving.sizeBytes;
-      leaving.leave();
+      if (!this.#drop(isUnused ? oldest : settled)) return;
     }
+  }
+
+  /** False where it has gone already. */
+  #drop(segment: Segment): boolean {
+    if (!this.#all.delete(segment)) return false;
+    this.#sizeBytes -= segment.sizeBytes;
+    segment.leave();
+    return true;
   }
 }

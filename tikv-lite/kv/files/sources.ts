@@ -3,9 +3,9 @@
  * places in the bytes of the page.
  */
 
-import { bytesOfPairs } from '../../../base/index.ts';
+import { bytesOfPairs, viewOf } from '../../../base/index.ts';
 import { type PendingPair, TOMBSTONE } from '../merge-scan.ts';
-import { type Entries, findEntry, findNext, type KeyPlace, PLACES } from './entries.ts';
+import { type Entries, findEntry, findNext, type KeyPlace, NO_VIEW, PLACES } from './entries.ts';
 import type { PackedPairs } from './packed-pairs.ts';
 import type { Segment } from './segment.ts';
 import type { OpenTable, Table } from './table.ts';
@@ -21,6 +21,7 @@ export interface Stretch {
 export abstract class Source implements KeyPlace {
   protected readonly page: PackedPairs;
   protected readonly stretch: Stretch;
+  view = NO_VIEW;
   keyStart = 0;
   keyEnd = 0;
   state: 'entry' | 'end' | 'waiting' = 'end';
@@ -95,6 +96,7 @@ export abstract class EntriesSource extends Source {
     if (!this.openNext()) return false;
     const entries = this.entries!;
     const { end } = this.stretch;
+    this.view = entries.view;
     this.#listEnd = end === undefined ? entries.count : findEntry(entries, end);
     this.#isLastList = this.#listEnd < entries.count;
     return true;
@@ -212,5 +214,5 @@ function entriesOf(pairs: readonly PendingPair[]): Entries {
     filled += value.length;
     places[at++] = filled;
   }
-  return { bytes, places, count: pairs.length };
+  return { bytes, view: viewOf(bytes), places, count: pairs.length };
 }

@@ -21,6 +21,9 @@ const CHUNK_BYTES = 512 << 10;
 const SEGMENT_BLOCKS = 64;
 const SEGMENT_BYTES = 128 << 10;
 
+/** New memory for a segment that stays costs more than unpacking it again: the system clears it, and V8 marks its heap for it. */
+const PASSING_READS = 2;
+
 /** Consecutive segments as they lie in the file. */
 interface Chunk {
   readonly start: number;
@@ -69,6 +72,7 @@ export class Table {
   /** The first block of each segment, and behind them the number of blocks. */
   readonly #firstBlocks: readonly number[];
   readonly #atHand: Shelf = [];
+  readonly #unpackings: Uint8ClampedArray;
   /** Read last, until its last segment is unpacked. */
   #chunk: Chunk | undefined;
 
@@ -104,6 +108,7 @@ export class Table {
       if (isFull) firstBlocks.push(block);
     }
     this.#firstBlocks = [...firstBlocks, starts.length];
+    this.#unpackings = new Uint8ClampedArray(firstBlocks.length);
   }
 
   static async open(file: DiskFile, segments: Segments): Promise<Table> {
@@ -157,7 +162,7 @@ export class Table {
     if (chunk === undefined || this.#starts[first]! < chunk.start) return undefined;
     if (this.#ends[end - 1]! + TRAILER_BYTES > chunk.start + chunk.bytes.length) return undefined;
     const segment = this.#unpack(chunk, first, end);
-    this.#segments.keep(segment, this.#atHand, number);
+    this.#segments.keep(segment, this.#atHand, number, ++this.#unpackings[number]! <= PASSING_READS);
     if (this.#ends[end - 1]! + TRAILER_BYTES === chunk.start + chunk.bytes.length) this.#setChunk(undefined);
     return segment;
   }
