@@ -9,7 +9,6 @@
 
 import type { Key } from '../../base/index.ts';
 import { Probe } from './cache/probe.ts';
-import { wordsFor } from './cache/words.ts';
 import { ABOVE_ALL_KEYS } from './key-tree.ts';
 import type { PairRun } from './pair-run.ts';
 
@@ -84,13 +83,8 @@ function holds(filter: Int32Array, hash: number, bits: number): boolean {
 const probe = new Probe();
 
 /** Four bytes at a time: copying a key costs less than asking for each of its characters. */
-function hashOf({ words, length }: Probe): number {
-  let hash = length;
-  for (let at = wordsFor(length) - 1; at >= 0; at--) {
-    hash = Math.imul(hash ^ words[at]!, 0x9e37_79b1);
-    hash ^= hash >>> 15;
-  }
-  return stirred(hash);
+function hashOf(key: Probe): number {
+  return stirred(key.hash());
 }
 
 function stirred(hash: number): number {

@@ -18,6 +18,28 @@ export interface PageWatcher {
 const JOINED_FILL = 0.8;
 export const NO_VALUE = new Uint8Array(0);
 
+const HINTS = 256;
+
+/** Where keys were found lately, by their hashes. */
+class PageHints {
+  readonly #hashes = new Int32Array(HINTS);
+  readonly #pages = new Array<Page | undefined>(HINTS).fill(undefined);
+
+  get(hash: number): Page | undefined {
+    return this.#hashes[hash & (HINTS - 1)] === hash ? this.#pages[hash & (HINTS - 1)] : undefined;
+  }
+
+  set(hash: number, page: Page): void {
+    this.#hashes[hash & (HINTS - 1)] = hash;
+    this.#pages[hash & (HINTS - 1)] = page;
+  }
+
+  /** A page has left the level. */
+  forget(): void {
+    this.#pages.fill(undefined);
+  }
+}
+
 export class PageTree {
   /** Where the last search ended: at the key, or where it belongs. That may be behind the last entry of the page. */
   page: Page;
@@ -28,10 +50,13 @@ export class PageTree {
   /** From the second page on. Its tags are the numbers of the pages. */
   #above: PageTree | undefined;
   readonly #low = new Probe();
+  /** Of the lowest level. */
+  readonly #hints: PageHints | undefined;
 
   constructor(pool: PagePool, watcher?: PageWatcher) {
     this.#pool = pool;
     this.#watcher = watcher;
+    this.#hints = watcher && new PageHints();
     this.#first = pool.take();
     this.#first.low = '' as Key;
     this.page = this.#first;
@@ -42,12 +67,23 @@ export class PageTree {
   seek(probe: Probe): boolean {
     // It is often near the one before.
     let found = this.page.search(probe);
-    if (this.#above !== undefined && !belongsTo(this.page, found, probe)) {
-      this.page = this.#above.#pageUpTo(probe);
-      found = this.page.search(probe);
-    }
+    if (this.#above !== undefined && !belongsTo(this.page, found, probe)) found = this.#seekFar(this.#above, probe);
     this.slot = found < 0 ? ~found : found;
     return found >= 0;
+  }
+
+  /** A key that is written is sought three times: for its lock, for its commit, and when that is applied. */
+  #seekFar(above: PageTree, probe: Probe): number {
+    const hash = this.#hints === undefined ? 0 : probe.hash();
+    const hinted = this.#hints?.get(hash);
+    if (hinted !== undefined) {
+      this.page = hinted;
+      const found = hinted.search(probe);
+      if (belongsTo(hinted, found, probe)) return found;
+    }
+    this.page = above.#pageUpTo(probe);
+    this.#hints?.set(hash, this.page);
+    return this.page.search(probe);
   }
 
   /** The key was sought last, and not found. `page` and `slot` are the new entry's afterwards. */
@@ -123,6 +159,7 @@ export class PageTree {
     above.seek(above.#low.set(page.low));
     above.remove(above.page, above.slot, above.slot + 1);
     this.#watcher?.removed(page);
+    this.#hints?.forget();
     this.#pool.giveBack(page);
   }
 }

@@ -3,6 +3,7 @@
 import { type Key, readBinary, writeBinary } from '../../../base/index.ts';
 import { ABOVE_ALL_KEYS } from '../key-tree.ts';
 import type { PairRun } from '../pair-run.ts';
+import { wordsFor } from './words.ts';
 
 /** Longer keys are not cached. */
 const LONGEST_KEY_BYTES = 1024;
@@ -26,6 +27,15 @@ export class Probe {
 
   get key(): Key {
     return readBinary(this.bytes, 0, this.length) as Key;
+  }
+
+  hash(): number {
+    let hash = this.length;
+    for (let at = wordsFor(this.length) - 1; at >= 0; at--) {
+      hash = Math.imul(hash ^ this.words[at]!, 0x9e37_79b1);
+      hash ^= hash >>> 15;
+    }
+    return hash;
   }
 
   isBelow(key: Key): boolean {
