@@ -41,6 +41,7 @@ function connect({ host, port }: Target): Promise<Connection> {
 }
 
 async function costOf(target: Target, work: () => Promise<unknown>): Promise<Cost> {
+  await untilAtRest(target.pid);
   resetPeak(target.pid);
   const before = cpuMicros(target.pid) ?? 0;
   const startedAt = performance.now();

@@ -76,7 +76,8 @@ async function measured(
   };
 }
 
-function load(target: Target, options: Load): Promise<Measured> {
+async function load(target: Target, options: Load): Promise<Measured> {
+  await untilAtRest(target.pid);
   return measured(target, async () => {
     const startedAt = performance.now();
     await prepare(target, options);
