@@ -6,6 +6,7 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
 import {
   DATA_FAMILY,
   HISTORY_FAMILY,
@@ -41,9 +42,11 @@ export interface FoundChange extends CommittedChange {
   needsOldValue: boolean;
 }
 
-/** Whether an operation puts a record that may be a version no reader has seen. */
-export function mayCommit(operation: WriteOperation): operation is Extract<WriteOperation, { kind: 'put' }> {
-  return operation.kind === 'put' && operation.key.charCodeAt(0) === DATA && isNews(operation.value);
+/** The record of an operation, the first one of a run, if it may be a version that no reader has seen. */
+export function newRecordOf(operation: WriteOperation): Uint8Array | undefined {
+  if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA) return undefined;
+  const record = operation.kind === 'run' ? operation.values[0]! : operation.value;
+  return isNews(record) ? record : undefined;
 }
 
 /** What was put below all transactions (`mvcc/commands/ingest.ts`) is told to nobody. */
@@ -61,6 +64,7 @@ export function committedVersions(
   let commitTs: Ts | undefined;
   for (let i = 0; i < operations.length; i++) {
     const operation = operations[i] as WriteOperation;
+    if (operation.kind === 'run') addFirstVersions(found, operation, withoutIndexes);
     if (operation.kind !== 'put') continue;
     const family = operation.key.charCodeAt(0);
     if (withoutIndexes && family === DATA && isIndexKey(operation.key, DATA_FAMILY.length)) continue;
@@ -87,6 +91,20 @@ export function committedVersions(
   return found;
 }
 
+/** Of `Changes.putFirstVersions`. */
+function addFirstVersions(found: FoundChange[], run: PairRun, withoutIndexes: boolean): void {
+  const first = newRecordOf(run);
+  if (first === undefined) return;
+  const [startTs, commitTs] = [startTsOf(first), commitTsOf(first)];
+  for (let pair = 0; pair < run.count; pair++) {
+    const key = run.keyAt(pair, DATA_FAMILY.length);
+    if (withoutIndexes && isIndexKey(key, 0)) continue;
+    const record = run.values[pair]!;
+    const value = valueBytesOf(record);
+    found.push({ key, startTs, commitTs, value, oldValue: undefined, order: orderOf(record), needsOldValue: false });
+  }
+}
+
 /** Whether the `d` record of `dataKey` was written for this status alone. */
 function isStatusOf(before: WriteOperation | undefined, dataKey: Key): boolean {
   if (before?.kind !== 'put' || before.key.charCodeAt(0) !== STATUS) return false;
@@ -108,7 +126,7 @@ export class AppliedWrite {
   constructor(entry: Uint8Array, operations: readonly WriteOperation[], prewritten?: PrewrittenKeys) {
     this.#operations = prewritten === undefined ? operations : [];
     this.prewritten = prewritten;
-    this.sizeBytes = entry.length + OPERATION_OVERHEAD * operations.length;
+    this.sizeBytes = entry.length + OPERATION_OVERHEAD * keyCountOf(operations);
   }
 
   /** Made when the first of them takes it, the same for all. */

@@ -12,7 +12,7 @@ import type { WriteOperation } from '../kv/kv-engine.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
-import { mayCommit } from './committed-versions.ts';
+import { newRecordOf } from './committed-versions.ts';
 import type { KeptWrites } from './kept-writes.ts';
 import { MAX_RECENT_BYTES } from './limits.ts';
 
@@ -57,9 +57,9 @@ export class RecentWrites {
   add(entry: Uint8Array, operations: readonly WriteOperation[]): boolean {
     let hasCommits = false;
     for (const operation of operations) {
-      if (!mayCommit(operation)) continue;
+      const value = newRecordOf(operation);
+      if (value === undefined) continue;
       hasCommits = true;
-      const { value } = operation;
       if (!isCommittedAfter(value, this.#high, this.#low)) continue;
       this.#high = commitHighOf(value);
       this.#low = commitLowOf(value);

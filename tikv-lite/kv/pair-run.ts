@@ -42,8 +42,9 @@ export class PairRun {
     return this.values.length;
   }
 
-  keyAt(pair: number): Key {
-    return readBinary(this.#bytes, this.#starts[pair]!, this.#starts[pair + 1]!) as Key;
+  /** Without its first `skipped` bytes. */
+  keyAt(pair: number, skipped = 0): Key {
+    return readBinary(this.#bytes, this.#starts[pair]! + skipped, this.#starts[pair + 1]!) as Key;
   }
 
   keyLength(pair: number): number {
@@ -89,6 +90,12 @@ export class PairRun {
     }
     return from;
   }
+}
+
+export function keyCountOf(operations: readonly WriteOperation[]): number {
+  let count = 0;
+  for (const operation of operations) count += operation.kind === 'run' ? operation.count : 1;
+  return count;
 }
 
 /** For those to whom runs are of no use. */

@@ -6,6 +6,7 @@
 import { defined, type Key, type KeyRange, nextKey } from '../../base/index.ts';
 import type { WriteOperation } from './kv-engine.ts';
 import { livePair, mergePending, type PendingPair } from './merge-scan.ts';
+import { keyCountOf } from './pair-run.ts';
 import { PendingWrites } from './pending-writes.ts';
 
 /** A batch is closed beyond this: making one blocks the event loop for some 10 ms per MB. */
@@ -64,7 +65,7 @@ export class WriteQueue {
 
   add(operations: readonly WriteOperation[], sync: boolean): Generation {
     let newest = this.newest;
-    const isClosed = (this.#isFlying && this.#generations.length === 1) || operations.length >= OWN_GENERATION;
+    const isClosed = (this.#isFlying && this.#generations.length === 1) || keyCountOf(operations) >= OWN_GENERATION;
     if (newest === undefined || isClosed || newest.writes.sizeBytes >= MAX_GENERATION_BYTES) {
       newest = new Generation(new PendingWrites());
       this.#generations.push(newest);

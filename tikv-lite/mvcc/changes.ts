@@ -43,6 +43,10 @@ export interface CommittedVersion {
   readonly order?: number | undefined;
 }
 
+type FirstVersion = Pick<CommittedVersion, 'value' | 'order'> & { readonly key: Key };
+
+/** A run goes to LevelDB in one turn of the event loop. */
+const RUN_PAIRS = 1024;
 /** Bytes of an operation beside its key and value, roughly. */
 const OPERATION_OVERHEAD = 8;
 /** From here on their records share buffers. */
@@ -107,19 +111,28 @@ export class Changes {
     this.#put(dataKey(key), record);
   }
 
-  /** Versions below all transactions, of rising keys that have no `d` record. Nobody who follows the store looks into a run. */
-  putOldest(keys: readonly Key[], values: readonly Uint8Array[]): void {
-    const records = new Array<Uint8Array>(values.length);
-    for (let i = 0; i < values.length; i++) {
-      const value = values[i]!;
-      records[i] =
-        i > 0 && value === values[i - 1]
-          ? records[i - 1]!
-          : encodeVersion({ kind: 'put', startTs: NO_TS, commitTs: NO_TS, value, order: undefined }, this.#space);
+  /** Of rising keys that have no `d` record. Whoever follows the store takes all versions of a run for those of one commit. */
+  putFirstVersions(puts: readonly FirstVersion[], startTs: Ts, commitTs: Ts): void {
+    if (commitTs > this.newestTs) this.newestTs = commitTs;
+    for (let from = 0; from < puts.length; from += RUN_PAIRS) {
+      const run = this.#runOf(puts.slice(from, from + RUN_PAIRS), startTs, commitTs);
+      this.operations.push(run);
+      this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
     }
-    const run = new PairRun(DATA_FAMILY, keys, records);
-    this.operations.push(run);
-    this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
+  }
+
+  #runOf(puts: readonly FirstVersion[], startTs: Ts, commitTs: Ts): PairRun {
+    const keys: Key[] = [];
+    const records: Uint8Array[] = [];
+    for (let i = 0; i < puts.length; i++) {
+      const { key, value, order } = puts[i]!;
+      const isAsBefore = i > 0 && value === puts[i - 1]!.value && order === puts[i - 1]!.order;
+      keys.push(key);
+      records.push(
+        isAsBefore ? records[i - 1]! : encodeVersion({ kind: 'put', startTs, commitTs, value, order }, this.#space),
+      );
+    }
+    return new PairRun(DATA_FAMILY, keys, records);
   }
 
   /** Entries of an index mostly say nothing beyond their keys: those that follow each other are one record. */

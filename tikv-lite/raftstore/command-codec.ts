@@ -9,7 +9,7 @@
 import { type Key, type KeyRange, viewOf, writeBinary } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import type { PairRun } from '../kv/pair-run.ts';
+import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -80,18 +80,13 @@ function putRun(buffer: Buffer, from: number, run: PairRun): number {
 
 /** A run becomes its puts. */
 export function encodeWrite(epochVersion: number, operations: readonly WriteOperation[]): Buffer {
-  let size = 2 + varintLength(epochVersion);
-  let count = operations.length;
+  const count = keyCountOf(operations);
+  let size = 2 + varintLength(epochVersion) + varintLength(count);
   for (const operation of operations) {
-    if (operation.kind === 'run') {
-      size += runLength(operation);
-      count += operation.count - 1;
-      continue;
-    }
-    size += 1 + sizedLength(operation.key.length);
+    size += operation.kind === 'run' ? runLength(operation) : 1 + sizedLength(operation.key.length);
     if (operation.kind === 'put') size += sizedLength(operation.value.length);
   }
-  const buffer = Buffer.allocUnsafe(size + varintLength(count));
+  const buffer = Buffer.allocUnsafe(size);
   buffer[0] = FORMAT_VERSION;
   buffer[1] = KIND_WRITE;
   let at = putVarint(buffer, putVarint(buffer, 2, epochVersion), count);

@@ -4,6 +4,7 @@ import type { PeerId } from '../../base/index.ts';
 import type { Flow, PeerDescriptor } from '../../pd/index.ts';
 import type { Status } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import { keyCountOf } from '../kv/pair-run.ts';
 import { DOWN_AFTER_MS } from './limits.ts';
 import type { RegionReport } from './region-kv.ts';
 
@@ -63,13 +64,11 @@ export class FlowMeter {
   noteWritten(operations: readonly WriteOperation[]): void {
     let bytes = 0;
     for (const operation of operations) {
-      if (operation.kind === 'run') {
-        bytes += operation.sizeBytes;
-        this.#flow.keysWritten += operation.count - 1;
-      } else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
+      if (operation.kind === 'run') bytes += operation.sizeBytes;
+      else bytes += operation.key.length + (operation.kind === 'put' ? operation.value.length : 0);
     }
     this.#flow.writeRequests++;
-    this.#flow.keysWritten += operations.length;
+    this.#flow.keysWritten += keyCountOf(operations);
     this.#flow.bytesWritten += bytes;
     this.#uncheckedBytes += bytes;
   }

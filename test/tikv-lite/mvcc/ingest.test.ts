@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
-import { committedVersions, mayCommit } from '../../../tikv-lite/feed/committed-versions.ts';
+import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
 import { ingest } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { KeySpace } from './key-space.ts';
@@ -10,7 +10,7 @@ import { KeySpace } from './key-space.ts';
 function put(space: KeySpace, keys: string, areDistinct = false): string {
   const pairs = [...keys].map((key) => ({ key: keyOf(key), value: Buffer.from('old') }));
   const { changes, left } = ingest(space.reader, { pairs, areDistinct });
-  assert.ok(!changes.operations.some(mayCommit), 'followers do not hear of it');
+  assert.ok(!changes.operations.some(newRecordOf), 'followers do not hear of it');
   assert.deepEqual(committedVersions(changes.operations), []);
   space.apply(changes);
   return left.join('');

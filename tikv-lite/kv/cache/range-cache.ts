@@ -203,9 +203,15 @@ export class RangeCache {
    * knowledge of what comes behind it.
    */
   putRun(run: PairRun, isWanted: boolean): boolean {
-    if (this.#seek(run.key) || run.lastKey >= this.#gapEnd()) return false;
+    // Whoever has looked whether its keys are free may have left an entry at the first.
+    const from = run.count > 1 && this.#seek(run.key) ? 1 : 0;
+    if (this.#seek(run.keyAt(from)) || run.lastKey >= this.#gapEnd()) return false;
+    if (from > 0) {
+      this.#update(run.key, run.values[0]!);
+      this.#seek(run.keyAt(from));
+    }
     const flags = this.#isInKnownGap() ? CONTINUOUS : 0;
-    const entered = isWanted ? this.#append(run, flags | PRESENT) : 0;
+    const entered = isWanted ? this.#append(run, from, flags) : from;
     if (entered < run.count && flags === CONTINUOUS) {
       this.#forgetGap();
       this.#seek(run.lastKey);
@@ -215,15 +221,17 @@ export class RangeCache {
     return true;
   }
 
-  /** Where the first key was sought, up to a pair that is too long for a page. Answers how many; the tree stands behind them. */
-  #append(run: PairRun, flags: number): number {
+  /** From the pair that was sought last up to one that is too long for a page, which is answered; the tree stands in front of that. */
+  #append(run: PairRun, from: number, flags: number): number {
     const tree = this.#tree;
     const { values } = run;
-    for (let pair = 0; pair < values.length; pair++) {
+    const past = flags === CONTINUOUS ? this.#past.addNothing() : FORGOTTEN;
+    for (let pair = from; pair < values.length; pair++) {
       const probe = this.#probe.setFrom(run, pair);
       if (probe.isTooLong || values[pair]!.length > LONGEST_VALUE_BYTES) return pair;
       tree.insert(probe, values[pair]!);
-      tree.page.setFlags(tree.slot++, flags);
+      tree.page.setTag(tree.slot, past);
+      tree.page.setFlags(tree.slot++, flags | PRESENT);
     }
     return values.length;
   }

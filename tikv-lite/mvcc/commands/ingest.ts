@@ -29,10 +29,7 @@ export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest
   // Pairs of a whole index come in order: mostly one look tells that nothing lies between them.
   const isEmpty = reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
   if (isEmpty && (!areDistinct || pairs.every(({ key }) => reader.lock(key) === undefined))) {
-    changes.putOldest(
-      pairs.map(({ key }) => key),
-      pairs.map(({ value }) => value),
-    );
+    changes.putFirstVersions(pairs, NO_TS, NO_TS);
     return { changes, left };
   }
   for (const { key, value } of pairs) {

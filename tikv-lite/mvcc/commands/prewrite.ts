@@ -71,6 +71,8 @@ const NO_CHANGES = new Changes();
 const NOTHING_THERE: Checked = { kind: 'write', own: undefined, newest: undefined };
 /** More than so many mutations are worth one look at their whole range. */
 const MANY_MUTATIONS = 12;
+/** So many new keys are written as runs. */
+const RUN_MUTATIONS = 128;
 /** What the keys of the records of one table have in common: table and kind. */
 const KIND_LENGTH = 11;
 
@@ -89,31 +91,32 @@ class Prewrite {
   readonly #request: PrewriteRequest;
   readonly #isPessimistic: boolean;
   readonly #promisesCommitTs: boolean;
-  /** Row P2: nothing was ever committed or rolled back from the one key to the other. */
-  #emptyFrom = '' as Key;
-  #emptyTo = '' as Key;
+  /** The mutations from here on rise, and nothing was ever committed or rolled back on their keys (row P2). */
+  #firstNew: number;
 
   constructor(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest) {
     this.#reader = reader;
     this.#maxTs = maxTs;
     this.#request = request;
+    this.#firstNew = request.mutations.length;
     this.#isPessimistic = request.forUpdateTs !== NO_TS;
     this.#promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
   }
 
   keysLookedAt(): readonly Key[] {
     this.#lookForNothing();
-    return this.#request.mutations.map(({ key }) => key).filter((key) => !this.#isNew(key));
+    const { mutations, areKeysNew } = this.#request;
+    return areKeysNew === true ? [] : mutations.slice(0, this.#firstNew).map(({ key }) => key);
   }
 
   run(): PrewriteResult {
-    const { mutations } = this.#request;
+    const { mutations, areKeysNew } = this.#request;
     this.#lookForNothing();
     const checked: Checked[] = [];
     const locked: KeyError[] = [];
     let assertionFailure: KeyError | undefined;
     for (const mutation of mutations) {
-      const outcome = this.#check(mutation);
+      const outcome = this.#check(mutation, areKeysNew === true || checked.length >= this.#firstNew);
       checked.push(outcome);
       if (outcome.kind !== 'failed') continue;
       const { error } = outcome;
@@ -138,26 +141,14 @@ class Prewrite {
    */
   #lookForNothing(): void {
     const { mutations, areKeysNew } = this.#request;
-    if (areKeysNew === true || mutations.length <= MANY_MUTATIONS) return;
-    const { key, action } = mutations.at(-1)!;
+    if (mutations.length <= MANY_MUTATIONS) return;
+    const { key: last, action } = mutations.at(-1)!;
     if (this.#isPessimistic && action !== 'constraint-check') return;
-    const kind = key.length > KIND_LENGTH ? key.slice(0, KIND_LENGTH) : '';
-    let [first, last] = [key, key];
-    for (let i = mutations.length - 2; i >= 0; i--) {
-      const other = mutations[i]!.key;
-      if (!other.startsWith(kind)) break;
-      if (other < first) first = other;
-      if (other > last) last = other;
-    }
-    const range = { start: dataKey(first), end: `${dataKey(last)}\0` as Key };
-    if (this.#reader.page(range, 1).length > 0) return;
-    this.#emptyFrom = first;
-    this.#emptyTo = last;
-  }
-
-  #isNew(key: Key): boolean {
-    if (this.#request.areKeysNew === true) return true;
-    return key <= this.#emptyTo && key >= this.#emptyFrom && this.#emptyTo !== '';
+    const kind = last.length > KIND_LENGTH ? last.slice(0, KIND_LENGTH) : '';
+    let first = mutations.length - 1;
+    while (first > 0 && mutations[first - 1]!.key < mutations[first]!.key && mutations[first - 1]!.key >= kind) first--;
+    const range = { start: dataKey(mutations[first]!.key), end: `${dataKey(last)}\0` as Key };
+    if (areKeysNew === true || this.#reader.page(range, 1).length === 0) this.#firstNew = first;
   }
 
   /** The commit_ts bound is out of reach, or an earlier attempt left locks: ordinary two-phase locks always work. */
@@ -165,7 +156,7 @@ class Prewrite {
     return prewrite(this.#reader, this.#maxTs, { ...this.#request, tryOnePc: false, secondaries: undefined });
   }
 
-  #check(mutation: Mutation): Checked {
+  #check(mutation: Mutation, isNew: boolean): Checked {
     const { key, op } = mutation;
     const request = this.#request;
     if (mustNotExist(mutation)) this.#maxTs.advance(request.startTs);
@@ -183,7 +174,7 @@ class Prewrite {
     }
     if (lock !== undefined) return this.#metOwnPrewrite(mutation, lock);
     if (action === 'pessimistic-check') return this.#amend(mutation);
-    return this.#checkConstraints(mutation, action, undefined);
+    return this.#checkConstraints(mutation, action, undefined, isNew);
   }
 
   /** Rows 2 and 3. */
@@ -217,13 +208,13 @@ class Prewrite {
   }
 
   /** Rows 10 to 12. */
-  #checkConstraints(mutation: Mutation, action: PessimisticAction, own: Lock | undefined): Checked {
+  #checkConstraints(mutation: Mutation, action: PessimisticAction, own: Lock | undefined, isNew = false): Checked {
     const request = this.#request;
     const needed = this.#isPessimistic
       ? action === 'constraint-check' || request.isRetryRequest === true
       : request.skipConstraintCheck !== true;
     let newest: Uint8Array | undefined | 'unread' = 'unread';
-    if (this.#isNew(mutation.key)) newest = undefined;
+    if (isNew) newest = undefined;
     else if (needed) {
       newest = this.#reader.newest(mutation.key);
       const error = this.#constraintError(mutation, newest);
@@ -398,7 +389,8 @@ class Prewrite {
       if (promised > commitTs) commitTs = promised;
     }
     const changes = new Changes(mutations.length);
-    for (let i = 0; i < mutations.length; i++) {
+    const singles = this.#endsInRun(checked) ? this.#firstNew : mutations.length;
+    for (let i = 0; i < singles; i++) {
       const outcome = checked[i]!;
       if (outcome.kind !== 'write') continue;
       const { key, op, value, order } = mutations[i]!;
@@ -412,6 +404,7 @@ class Prewrite {
       }
       if (outcome.own !== undefined) changes.removeLock(key, outcome.own);
     }
+    if (singles < mutations.length) changes.putFirstVersions(mutations.slice(singles), startTs, commitTs);
     if (this.#request.areKeysNew === true) return { kind: 'one-pc', commitTs, changes, guard: undefined };
     const guard: Lock = {
       kind: 'put',
@@ -428,6 +421,15 @@ class Prewrite {
       isGuard: true,
     };
     return { kind: 'one-pc', commitTs, changes, guard };
+  }
+
+  /** Whether the new keys are many, and nothing is to be done for them but to write their values. */
+  #endsInRun(checked: readonly Checked[]): boolean {
+    const { mutations } = this.#request;
+    if (mutations.length - this.#firstNew < RUN_MUTATIONS) return false;
+    for (let i = this.#firstNew; i < mutations.length; i++)
+      if (checked[i] !== NOTHING_THERE || lockKindOf(mutations[i]!.op) !== 'put') return false;
+    return true;
   }
 
   #conflict(key: Key, conflictStartTs: Ts, conflictCommitTs: Ts, reason: WriteConflictReason): KeyError {
