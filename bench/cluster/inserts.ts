@@ -64,7 +64,7 @@ async function openCluster(stores: number, options: InsertOptions): Promise<Cont
 }
 
 async function openEmbedded(): Promise<Contender> {
-  const server = await startServer();
+  const server = await startServer({ isMeasured: true });
   return {
     name: 'embedded',
     target: { name: 'embedded', host: server.host, port: server.sqlPort, pid: server.child.pid },
