@@ -25,7 +25,7 @@ if (files.length === 0) {
   process.exit(1);
 }
 
-const MAX_FILES_PER_PROCESS = 12;
+const MAX_FILES_PER_PROCESS = 30;
 /** For all tests of a process: one that fails may leave something open, which would keep its process for ever. */
 const LIMIT_MS = 900_000;
 /** They look at whole processes, or keep a core busy for long. */

@@ -44,7 +44,7 @@ export async function runBackup(argv: readonly string[]): Promise<number> {
     },
   });
   const [seconds, rounds] = [Number(flags.seconds), Number(flags.rounds)];
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   const target = await mkdtemp(join(flags.below, 'shoal-bench-backup-'));
   try {
     const address = { host: server.host, port: server.sqlPort };

@@ -80,7 +80,6 @@ export async function benchFailover(options: FailoverOptions): Promise<FailoverR
       drivers,
       stores,
       gateways: 1,
-      isMeasured: true,
       ...(networks && { siteOf: (name) => networks.siteOf(name) }),
     });
     await untilReplicated(cluster, stores);

@@ -49,7 +49,6 @@ async function openCluster(stores: number, options: InsertOptions): Promise<Cont
   const cluster: ClusterProcesses = await startCluster({
     stores,
     gateways: 1,
-    isMeasured: true,
     nodeArguments: options.nodeArguments,
   });
   const [gateway] = cluster.gateways;
@@ -64,7 +63,7 @@ async function openCluster(stores: number, options: InsertOptions): Promise<Cont
 }
 
 async function openEmbedded(): Promise<Contender> {
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   return {
     name: 'embedded',
     target: { name: 'embedded', host: server.host, port: server.sqlPort, pid: server.child.pid },

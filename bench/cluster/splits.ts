@@ -91,7 +91,7 @@ async function untilLeadersAreSpread(connection: Connection): Promise<void> {
 }
 
 export async function benchSplits({ regions, clients, rows, seconds }: SplitOptions): Promise<SplitReport> {
-  const cluster = await startCluster({ stores: 3, gateways: 1, isMeasured: true });
+  const cluster = await startCluster({ stores: 3, gateways: 1 });
   const connections: Connection[] = [];
   try {
     await untilReplicated(cluster, 3);

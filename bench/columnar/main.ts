@@ -105,7 +105,7 @@ export async function runColumnar(argv: readonly string[]): Promise<number> {
     },
   });
   const [scale, seconds] = [Number(flags.scale), Number(flags.seconds)];
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   try {
     const target: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
     await load(target, scale);

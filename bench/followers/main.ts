@@ -154,7 +154,7 @@ export async function runFollowers(argv: readonly string[]): Promise<number> {
   });
   const [seconds, megabytes] = [Number(flags.seconds), Number(flags.megabytes)];
   const peer = await openPeer(flags.peer);
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   try {
     const shoal = await measure(
       { name: 'Shoal', host: server.host, port: server.sqlPort, pid: undefined },

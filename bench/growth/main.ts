@@ -115,12 +115,7 @@ class Growth {
     const nodeArguments = heapMb === undefined ? [] : [`--max-old-space-size=${heapMb}`];
     const dataDirectory = await mkdtemp(join(tmpdir(), 'shoal-growth-'));
     const peer = await openPeer(url);
-    return new Growth(
-      dataDirectory,
-      nodeArguments,
-      await startServer({ isMeasured: true, dataDirectory, nodeArguments }),
-      peer,
-    );
+    return new Growth(dataDirectory, nodeArguments, await startServer({ dataDirectory, nodeArguments }), peer);
   }
 
   get #shoal(): Target {
@@ -146,11 +141,7 @@ class Growth {
   async restart(rows: number): Promise<Line> {
     await this.#server.kill();
     const shoal = await startCost(async () => {
-      this.#server = await startServer({
-        isMeasured: true,
-        dataDirectory: this.#dataDirectory,
-        nodeArguments: this.#nodeArguments,
-      });
+      this.#server = await startServer({ dataDirectory: this.#dataDirectory, nodeArguments: this.#nodeArguments });
       return this.#shoal;
     });
     const { restart } = this.#peer;

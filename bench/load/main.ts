@@ -107,7 +107,7 @@ export async function runLoad(argv: readonly string[]): Promise<number> {
   });
   const rows = Number(flags.rows);
   const peer = await openPeer(flags.peer);
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
   try {
     const own = await measure(shoal, rows);

@@ -121,7 +121,7 @@ export async function runNeighbours(argv: readonly string[]): Promise<number> {
   if (!flags.json) console.log(HEADER);
   const peer = flags.alone ? undefined : await openPeer(flags.peer);
   try {
-    const server = await startServer(flags.turns ? { nodeArguments: watchTurns() } : { isMeasured: true });
+    const server = await startServer(flags.turns ? { nodeArguments: watchTurns() } : {});
     const { host, sqlPort: port, child } = server;
     let own: readonly Finding[];
     try {

@@ -148,7 +148,7 @@ export async function runOltp(argv: readonly string[]): Promise<number> {
   const scripts = flags.only === undefined ? SCRIPTS : flags.only.split(',');
   const peer = await openPeer(flags.peer);
   const startedAt = performance.now();
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   const readyMs = performance.now() - startedAt;
   const shoal: Target = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
   const idleMb = residentMb(server.child.pid ?? 0);

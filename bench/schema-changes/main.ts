@@ -119,7 +119,7 @@ export async function runSchemaChanges(argv: readonly string[]): Promise<number>
   const rows = Number(flags.rows);
   const peer = flags.alone ? undefined : await openPeer(flags.peer);
   try {
-    const server = await startServer({ isMeasured: true });
+    const server = await startServer();
     const own = { name: 'Shoal', host: server.host, port: server.sqlPort, pid: server.child.pid };
     const report = (name: string) => (finding: Finding) => {
       if (!flags.json) console.log(describe(name, finding));

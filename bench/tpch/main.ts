@@ -91,7 +91,7 @@ export async function runTpch(argv: readonly string[]): Promise<number> {
   const isDuckDb = flags.peer === 'duckdb';
   const peer = isDuckDb ? undefined : await openPeer(flags.peer);
   const peerName = isDuckDb ? 'DuckDB' : 'MySQL';
-  const server = flags.server === undefined ? await startServer({ isMeasured: true }) : undefined;
+  const server = flags.server === undefined ? await startServer() : undefined;
   const url = new URL(flags.server ?? `mysql://root@${server?.host}:${server?.sqlPort}`);
   const port = Number(url.port);
   const shoal: Target = { name: 'Shoal', host: url.hostname, port, pid: server?.child.pid ?? listenerOn(port) };

@@ -29,7 +29,7 @@ test('V8 takes the bytecode of the build, and is offered none under other flags'
 });
 
 test('a server from bytecode loads its other files, too', async () => {
-  const server = await startServer({ isMeasured: true });
+  const server = await startServer();
   try {
     const connection = await createConnection({ uri: server.url, ssl: { rejectUnauthorized: false } });
     await assert.rejects(connection.query('SELECT * FROM nothing.there'), { errno: 1049 });

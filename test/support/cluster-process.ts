@@ -33,7 +33,6 @@ export interface ClusterOptions {
   /** One site per member, by its name. */
   readonly siteOf?: ((name: string) => Site) | undefined;
   readonly nodeArguments?: ((name: string) => readonly string[]) | undefined;
-  readonly isMeasured?: boolean | undefined;
   /** The checkout that a member runs from, asked at each start; undefined for this one. */
   readonly checkoutOf?: ((name: string) => string | undefined) | undefined;
   /** Settings of all members as variables. */
@@ -121,7 +120,6 @@ export async function startCluster(options: ClusterOptions): Promise<ClusterProc
       startRole(kind, [...args(`${site.host}:${port}`), '--status-port', '0'], {
         wrapper: site.wrapper,
         nodeArguments: options.nodeArguments?.(name),
-        isMeasured: options.isMeasured,
         environment: options.environment,
         checkout: options.checkoutOf?.(name),
       }),

@@ -27,8 +27,6 @@ export interface RoleOptions {
   readonly wrapper?: readonly string[] | undefined;
   /** Arguments of node itself, e.g. a profiler. */
   readonly nodeArguments?: readonly string[] | undefined;
-  /** As users start it, with stacks that name places in what was built. */
-  readonly isMeasured?: boolean | undefined;
   /** Settings as variables, e.g. SHOAL_STORE_REGION_SPLIT_MB. */
   readonly environment?: Readonly<Record<string, string>> | undefined;
   /** The checkout that it runs from, built; undefined for this one. */
@@ -65,8 +63,6 @@ export async function startRole(
     // As `npm start` has it.
     '--v8-pool-size=0',
     ...(options.nodeArguments ?? []),
-    // To read them takes a process the better part of a second, at its first error.
-    ...(options.isMeasured === true ? [] : ['--enable-source-maps']),
     join(options.checkout ?? thisCheckout, 'dist', 'cli', 'shoal.cjs'),
     command,
     '--json',

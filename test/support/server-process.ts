@@ -15,8 +15,6 @@ export interface ServerOptions {
   readonly environment?: Readonly<Record<string, string>>;
   /** Arguments of node itself, e.g. a profiler. */
   readonly nodeArguments?: readonly string[];
-  /** As users start it, without source maps. */
-  readonly isMeasured?: boolean;
 }
 
 export interface ServerProcess {
@@ -42,7 +40,6 @@ export async function startServer(options: ServerOptions = {}): Promise<ServerPr
   const { child, roles, end } = await startRole('start', args, {
     nodeArguments: options.nodeArguments,
     environment: options.environment,
-    isMeasured: options.isMeasured,
   });
   const sql = roles.get('sql');
   const status = roles.get('status');
