@@ -11,14 +11,11 @@ import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
+import { indexOfText } from '../text/find-characters.ts';
+import { ANY_CHARACTER, ANY_SEQUENCE, type Element, fitsPattern } from '../text/wildcards.ts';
 import { needsRoom } from '../working-memory.ts';
 
 type Matcher = (text: string) => boolean;
-
-const ANY_SEQUENCE = 0;
-const ANY_CHARACTER = 1;
-/** A pattern element: a literal character, `%` or `_`. */
-type Element = string | typeof ANY_SEQUENCE | typeof ANY_CHARACTER;
 
 function parsePattern(pattern: string, mark: string): Element[] {
   const elements: Element[] = [];
@@ -103,12 +100,12 @@ function literalMatcher(elements: readonly Element[]): Matcher | undefined {
   if (others.length === 0 && last === '') return (text) => text.startsWith(first);
   if (others.length === 0 && first === '') return (text) => text.endsWith(last);
   const [only = ''] = others;
-  if (others.length === 1 && first === '' && last === '') return (text) => text.includes(only);
+  if (others.length === 1 && first === '' && last === '') return (text) => indexOfText(text, only, 0) >= 0;
   return (text) => {
     if (!text.startsWith(first)) return false;
     let at = first.length;
     for (const literal of others) {
-      const found = text.indexOf(literal, at);
+      const found = indexOfText(text, literal, at);
       if (found < 0) return false;
       at = found + literal.length;
     }
@@ -116,31 +113,9 @@ function literalMatcher(elements: readonly Element[]): Matcher | undefined {
   };
 }
 
-/** Greedy matching with one point of return, the last `%`: quadratic at worst. */
 function generalMatcher(elements: readonly Element[], collation: Collation): Matcher {
   const equal = (left: string, right: string) => left === right || collation.equalCharacters(left, right);
-  return (text) => {
-    const characters = hasNoPairs(text) ? text : [...text];
-    let at = 0;
-    let element = 0;
-    let returnElement = -1;
-    let returnAt = 0;
-    while (at < characters.length) {
-      const current = elements[element];
-      if (current === ANY_SEQUENCE) {
-        returnElement = ++element;
-        returnAt = at;
-      } else if (current !== undefined && (current === ANY_CHARACTER || equal(current, characters[at]!))) {
-        element++;
-        at++;
-      } else if (returnElement >= 0) {
-        element = returnElement;
-        at = ++returnAt;
-      } else return false;
-    }
-    while (elements[element] === ANY_SEQUENCE) element++;
-    return element === elements.length;
-  };
+  return (text) => fitsPattern(hasNoPairs(text) ? text : [...text], elements, equal);
 }
 
 function hasNoPairs(text: string): boolean {

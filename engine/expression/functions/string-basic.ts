@@ -22,7 +22,7 @@ import {
   takeCodePoints,
   unitIndex,
 } from '../text/code-points.ts';
-import { indexOfCharacters } from '../text/find-characters.ts';
+import { indexOfCharacters, indexOfText, LONGEST_NATIVE_NEEDLE, splitText } from '../text/find-characters.ts';
 import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
 import { constantNumber } from './constant-number.ts';
 import { isNumeric, isTextual } from './type-groups.ts';
@@ -140,7 +140,7 @@ function substringFunction(name: string): FunctionDefinition {
 /** Everything before the `count`-th delimiter; from the right when negative. */
 function substringIndex(text: string, delimiter: string, count: number): string {
   if (delimiter === '' || count === 0) return '';
-  const parts = text.split(delimiter);
+  const parts = splitText(text, delimiter);
   if (Math.abs(count) >= parts.length) return text;
   return (count > 0 ? parts.slice(0, count) : parts.slice(count)).join(delimiter);
 }
@@ -210,7 +210,7 @@ function locate(text: string, needle: string, start: number, collation: Collatio
   const total = codePointLength(text);
   if (needle === '') return start <= total + 1 ? start : 0;
   if (collation.isBinary) {
-    const found = text.indexOf(needle, unitIndex(text, start - 1));
+    const found = indexOfText(text, needle, unitIndex(text, start - 1));
     return found < 0 ? 0 : codePointLength(text.slice(0, found)) + 1;
   }
   const characters = hasSurrogates(text) ? [...text] : text;
@@ -293,7 +293,7 @@ function replaceInPieces(text: string, from: string, to: string): string {
   const pieces: string[] = [];
   let piece = '';
   let at = 0;
-  for (let next = text.indexOf(from); next >= 0; next = text.indexOf(from, at)) {
+  for (let next = indexOfText(text, from, 0); next >= 0; next = indexOfText(text, from, at)) {
     piece += text.slice(at, next) + to;
     at = next + from.length;
     if (piece.length < PIECE_LENGTH) continue;
@@ -312,7 +312,8 @@ const replace = scalar({
   result: textResult(({ originals }) => lengthOf(originals[0]) * Math.max(1, lengthOf(originals[2]))),
   evaluate: (context, text, from, to) => {
     if (from === '') return text;
-    const result = text.length > PIECE_LENGTH ? replaceInPieces(text, from, to) : text.replaceAll(from, () => to);
+    const isLong = text.length > PIECE_LENGTH || from.length > LONGEST_NATIVE_NEEDLE;
+    const result = isLong ? replaceInPieces(text, from, to) : text.replaceAll(from, () => to);
     return result.length > context.maxAllowedPacket ? tooLongForPacket(context, 'replace') : result;
   },
 });

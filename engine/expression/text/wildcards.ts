@@ -1,0 +1,118 @@
+/** Whether a text fits a pattern of characters, `%` and `_`, in a time that is bounded by their lengths, not by their product. */
+
+import { sqlErrors } from '../../errors/sql-errors.ts';
+
+export const ANY_SEQUENCE = 0;
+export const ANY_CHARACTER = 1;
+/** A literal character, `%` or `_`. No `%` follows another. */
+export type Element = string | typeof ANY_SEQUENCE | typeof ANY_CHARACTER;
+
+type Likeness = (left: string, right: string) => boolean;
+
+/** Steps that either way may take for each character of the text, and beyond that. */
+const STEPS_PER_CHARACTER = 8;
+const GREEDY_STEPS = 1 << 16;
+/** A tenth of a second, and worth a thousand million greedy ones. */
+const PARALLEL_STEPS = 1 << 25;
+/** Of the parallel way: a comparison of two characters, a word of memory. */
+const STEPS_PER_COMPARISON = 16;
+const STEPS_PER_WORD = 8;
+
+/** Throws 3699 where thousands of characters nearly fit again and again. */
+export function fitsPattern(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean {
+  return fitsGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
+}
+
+/** With one point of return, the last `%`. Undefined where it returns too often. */
+function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean | undefined {
+  let at = 0;
+  let element = 0;
+  let returnElement = -1;
+  let returnAt = 0;
+  for (let repeated = 0; at < text.length; ) {
+    const current = elements[element];
+    if (current === ANY_SEQUENCE) {
+      returnElement = ++element;
+      returnAt = at;
+    } else if (current !== undefined && (current === ANY_CHARACTER || areAlike(current, text[at]!))) {
+      element++;
+      at++;
+    } else if (returnElement >= 0) {
+      repeated += at - returnAt;
+      if (repeated > GREEDY_STEPS + STEPS_PER_CHARACTER * text.length) return undefined;
+      element = returnElement;
+      at = ++returnAt;
+    } else return false;
+  }
+  return element + (elements[element] === ANY_SEQUENCE ? 1 : 0) === elements.length;
+}
+
+/** All ways at once (Baeza-Yates and Gonnet): bit n says that the text so far fits the pattern up to its n-th character. */
+export class ParallelMatch {
+  readonly #areAlike: Likeness;
+  /** Characters of the pattern, `_` included. */
+  readonly #length: number;
+  /** Where a `%` follows, and where `_` stands. */
+  readonly #staying: Int32Array;
+  readonly #any: Int32Array;
+  readonly #bitsOfLiterals = new Map<string, number[]>();
+  /** Where a character of the text fits. */
+  readonly #masks = new Map<string, Int32Array>();
+  #steps = 0;
+
+  constructor(elements: readonly Element[], areAlike: Likeness) {
+    this.#areAlike = areAlike;
+    this.#staying = new Int32Array((elements.length >> 5) + 2);
+    this.#any = new Int32Array(this.#staying.length);
+    let bit = 0;
+    for (const element of elements) {
+      if (element === ANY_SEQUENCE) setBit(this.#staying, bit);
+      else if (element === ANY_CHARACTER) setBit(this.#any, ++bit);
+      else if (this.#bitsOfLiterals.has(element)) this.#bitsOfLiterals.get(element)!.push(++bit);
+      else this.#bitsOfLiterals.set(element, [++bit]);
+    }
+    this.#length = bit;
+  }
+
+  fits(text: ArrayLike<string>): boolean {
+    const staying = this.#staying;
+    const reached = new Int32Array(staying.length);
+    setBit(reached, 0);
+    // Words before the last `%` that was reached tell nothing any more, and those behind `last` are empty.
+    let first = 0;
+    let last = 0;
+    for (let at = 0; at < text.length; at++) {
+      const mask = this.#maskOf(text[at]!);
+      this.#steps += last - first;
+      if (this.#steps > PARALLEL_STEPS + STEPS_PER_CHARACTER * at) throw sqlErrors.regexpTimeOut();
+      for (let word = first, carry = 0; word <= last + 1; word++) {
+        const bits = reached[word]!;
+        const stayed = bits & staying[word]!;
+        reached[word] = (((bits << 1) | carry) & mask[word]!) | stayed;
+        carry = bits >>> 31;
+        if (stayed !== 0) first = word;
+      }
+      for (last++; last > first && reached[last] === 0; ) last--;
+    }
+    return (reached[this.#length >> 5]! & (1 << this.#length)) !== 0;
+  }
+
+  #maskOf(character: string): Int32Array {
+    let mask = this.#masks.get(character);
+    if (mask !== undefined) return mask;
+    mask = this.#any.slice();
+    for (const [literal, bits] of this.#bitsOfLiterals) {
+      if (!this.#areAlike(literal, character)) continue;
+      for (const bit of bits) setBit(mask, bit);
+      this.#steps += bits.length;
+    }
+    this.#steps += STEPS_PER_COMPARISON * this.#bitsOfLiterals.size + STEPS_PER_WORD * (mask.length + 32);
+    this.#masks.set(character, mask);
+    return mask;
+  }
+}
+
+/** A shift counts modulo 32. */
+function setBit(words: Int32Array, bit: number): void {
+  words[bit >> 5]! |= 1 << bit;
+}

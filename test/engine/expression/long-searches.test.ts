@@ -1,0 +1,47 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { likeMatcher } from '../../../engine/expression/functions/like.ts';
+import { indexOfText, splitText } from '../../../engine/expression/text/find-characters.ts';
+import { ANY_CHARACTER, ANY_SEQUENCE, type Element, ParallelMatch } from '../../../engine/expression/text/wildcards.ts';
+import { binaryCollation } from '../../../engine/index.ts';
+
+test('all ways at once find what a regular expression finds', () => {
+  const part = fc.tuple(fc.constantFrom('a', 'a', 'B', '_', '%'), fc.constantFrom(1, 2, 15, 31, 32), fc.nat(9));
+  fc.assert(
+    fc.property(fc.array(part, { maxLength: 7 }), (parts) => {
+      const pattern = parts
+        .map(([sign, count]) => sign.repeat(count))
+        .join('')
+        .replace(/%+/g, '%');
+      const text = parts
+        .map(([sign, count, luck]) => (sign === 'B' ? 'b' : 'a').repeat(luck === 0 ? count - 1 : count))
+        .join('');
+      const elements = [...pattern].map(
+        (sign): Element => (sign === '%' ? ANY_SEQUENCE : sign === '_' ? ANY_CHARACTER : sign),
+      );
+      const expected = new RegExp(`^${pattern.replaceAll('_', '.').replaceAll('%', '.*')}$`, 'i').test(text);
+      assert.equal(new ParallelMatch(elements, (left, right) => left.toLowerCase() === right).fits(text), expected);
+    }),
+    { numRuns: 2000 },
+  );
+});
+
+test('LIKE answers where a pattern nearly fits everywhere, and gives up where both are huge', () => {
+  const text = 'a'.repeat(1_000_000);
+  const like = (pairs: number) => likeMatcher(`%${'a_'.repeat(pairs)}b%`, '\\', binaryCollation);
+  assert.equal(like(200)(text), false);
+  assert.equal(like(200)(`${text}ba`), true);
+  assert.throws(() => like(100_000)(text), /Timeout exceeded/);
+});
+
+test('a long needle that nearly fits everywhere is found', () => {
+  const side = 'a'.repeat(100_000);
+  const needle = `${side}b${side}`;
+  const before = 'a'.repeat(1_000_000);
+  const text = `${before}${needle}c${needle}`;
+  assert.equal(indexOfText(text, needle, 0), before.length);
+  assert.equal(indexOfText(before, needle, 0), -1);
+  assert.deepEqual(splitText(text, needle), [before, 'c', '']);
+  assert.equal(likeMatcher(`%${needle}%`, '\\', binaryCollation)(before), false);
+});
