@@ -96,6 +96,7 @@ export { ownText } from './own-text.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { SoftMap } from './soft-map.ts';
+export { type GiveWay, sortInTurns } from './sort-in-turns.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

@@ -282,7 +282,7 @@ export {
   type JsonTemporal,
   jsonObject,
 } from './types/json.ts';
-export { type NumberPrefix, parseDoublePrefix, parseIntegerPrefix, restIsSpace } from './types/number-parse.ts';
+export { type NumberPrefix, parseDoublePrefix, restIsSpace } from './types/number-parse.ts';
 export { doubleCastText, doubleText, fixedText, floatCastText, floatText } from './types/number-text.ts';
 export {
   clampTime,

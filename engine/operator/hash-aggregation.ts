@@ -29,6 +29,20 @@ export function firstGroup(length: number): Int32Array {
   return length <= MAX_BATCH_ROWS ? FIRST_GROUP.subarray(0, length) : new Int32Array(length);
 }
 
+/** No row of the groups `from` … `to` − 1 follows. */
+export function finishGroups(
+  accumulators: readonly Accumulator[],
+  from: number,
+  to: number,
+  context: EvaluationContext,
+): ValueOrPromise<void> {
+  return inTurn(accumulators, (accumulator) => {
+    if (accumulator.finish === undefined) return;
+    const groups = Array.from({ length: to - from }, (_, i) => from + i);
+    return inTurn(groups, (group) => accumulator.finish?.(group, context));
+  });
+}
+
 export class HashAggregation implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
@@ -131,6 +145,10 @@ export class HashAggregation implements Operator {
     const end = Math.min(start + MAX_BATCH_ROWS, total);
     this.#position = end;
     if (start >= end) return this.#emitRest();
+    return chain(finishGroups(this.#accumulators, start, end, this.#context), () => this.#results(start, end));
+  }
+
+  #results(start: number, end: number): Batch {
     const keys = this.#grouping.keys.slice(start, end);
     const results = this.#accumulators.map((accumulator, c) => {
       const values = new Array<Datum>(end - start);

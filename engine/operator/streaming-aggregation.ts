@@ -3,7 +3,7 @@
  * those of a batch together. Output as of HashAggregation.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import type { CompiledAggregate } from '../expression/aggregate/compile-aggregate.ts';
 import { type Comparator, comparatorOf, nullsFirst } from '../expression/compare.ts';
@@ -13,7 +13,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { RowStore, sliceBatch } from '../vector/row-store.ts';
-import { firstGroup } from './hash-aggregation.ts';
+import { finishGroups, firstGroup } from './hash-aggregation.ts';
 import type { Operator } from './operator.ts';
 import { pull } from './pull.ts';
 
@@ -71,24 +71,29 @@ export class StreamingAggregation implements Operator {
     this.#accumulators = [];
   }
 
-  #last(): Batch | null {
+  #last(): ValueOrPromise<Batch | null> {
     this.#ended = true;
     if (this.#count === 0) return null;
     const closed = new RowStore(this.output);
-    this.#close([this.#openKeys], closed);
-    return closed.view();
+    return chain(this.#closeOpen(closed), () => closed.view());
   }
 
-  #consume(batch: Batch): Batch | undefined {
+  #closeOpen(closed: RowStore): ValueOrPromise<void> {
+    const finished = finishGroups(this.#accumulators, this.#count - 1, this.#count, this.#context);
+    return chain(finished, () => this.#close([this.#openKeys], closed));
+  }
+
+  #consume(batch: Batch): ValueOrPromise<Batch | undefined> {
     const closed = new RowStore(this.output);
     const isFull = this.#count >= MANY_GROUPS || this.#accumulators.some(({ heldBytes }) => heldBytes !== undefined);
-    const rest = isFull && this.#count > 0 ? this.#finishOpen(batch, closed) : batch;
-    if (rest.length > 0) this.#add(rest, closed);
-    return closed.length === 0 ? undefined : closed.view();
+    return chain(isFull && this.#count > 0 ? this.#finishOpen(batch, closed) : batch, (rest) => {
+      if (rest.length > 0) this.#add(rest, closed);
+      return closed.length === 0 ? undefined : closed.view();
+    });
   }
 
   /** Adds the rows of the open group; where it ends, new accumulators begin, and the rows behind it are left. */
-  #finishOpen(batch: Batch, closed: RowStore): Batch {
+  #finishOpen(batch: Batch, closed: RowStore): ValueOrPromise<Batch> {
     const columns = this.#keysOf(batch);
     let end = 0;
     while (end < batch.length && this.#isSame(columns, end, this.#openKeys)) end++;
@@ -98,9 +103,10 @@ export class StreamingAggregation implements Operator {
       for (const accumulator of this.#accumulators) accumulator.add(rows, groups, this.#context);
     }
     if (end === batch.length) return sliceBatch(batch, end, end);
-    this.#close([this.#openKeys], closed);
-    this.#beginAnew();
-    return sliceBatch(batch, end, batch.length);
+    return chain(this.#closeOpen(closed), () => {
+      this.#beginAnew();
+      return sliceBatch(batch, end, batch.length);
+    });
   }
 
   #add(batch: Batch, closed: RowStore): void {

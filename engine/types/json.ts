@@ -14,6 +14,7 @@
  * | OBJECT           | `ReadonlyMap`, keys in MySQL's order: shorter first, then by bytes |
  */
 
+import { type GiveWay, sortInTurns } from '../../base/index.ts';
 import { compareCodePoints } from '../charset/binary-order.ts';
 import type { DateTime } from './date-time.ts';
 import type { Decimal } from './decimal.ts';
@@ -79,13 +80,41 @@ export function compareJsonKeys(left: string, right: string): number {
   return Buffer.byteLength(left) - Buffer.byteLength(right) || compareCodePoints(left, right);
 }
 
+interface SizedMember {
+  readonly key: string;
+  readonly value: JsonNode;
+  readonly bytes: number;
+}
+
+/** `compareJsonKeys`, with each key measured once. */
+function compareSized(left: SizedMember, right: SizedMember): number {
+  return left.bytes - right.bytes || compareCodePoints(left.key, right.key);
+}
+
 /** An object from members in any order; a later member replaces an earlier one of the same key. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
-  const sized: { readonly key: string; readonly value: JsonNode; readonly bytes: number }[] = [];
+  const sized: SizedMember[] = [];
   for (const [key, value] of members) sized.push({ key, value, bytes: Buffer.byteLength(key) });
-  // `compareJsonKeys`, with each key measured once. Equal keys stay in their order.
-  if (sized.length > 1) sized.sort((left, right) => left.bytes - right.bytes || compareCodePoints(left.key, right.key));
+  if (sized.length > 1) sized.sort(compareSized);
   const object = new Map<string, JsonNode>();
   for (const { key, value } of sized) object.set(key, value);
+  return object;
+}
+
+const MEMBERS_PER_TURN = 2048;
+
+/** The same of very many. */
+export async function jsonObjectInTurns(
+  members: Iterable<readonly [string, JsonNode]>,
+  giveWay: GiveWay,
+): Promise<JsonObject> {
+  function* sized(): Generator<SizedMember> {
+    for (const [key, value] of members) yield { key, value, bytes: Buffer.byteLength(key) };
+  }
+  const object = new Map<string, JsonNode>();
+  for (const [i, { key, value }] of (await sortInTurns(sized(), giveWay, compareSized)).entries()) {
+    object.set(key, value);
+    if (i % MEMBERS_PER_TURN === 0) await giveWay();
+  }
   return object;
 }

@@ -1,8 +1,8 @@
 /** From the values of a sample to a distribution. */
 
+import { sortInTurns } from '../../base/index.ts';
 import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
 import type { Distribution, FrequentValue } from './distribution.ts';
-import { sortedKeys } from './sorted-keys.ts';
 
 const MAX_FREQUENT = 100;
 const BUCKETS = 100;
@@ -25,7 +25,7 @@ export async function buildDistribution(sample: ColumnSample, breathe: () => Pro
   const { counts } = values;
   const nullShare = rows === 0 ? 0 : nulls / rows;
   const distinct = estimateDistinct(counts, fraction);
-  const keys = await sortedKeys(values.keys(), breathe);
+  const keys = await sortInTurns(values.keys(), breathe);
   const byKey = keys.map((key) => [key, values.rowsOf(key)] as const);
   await breathe();
   const isKnownWhole = counts.distinct <= MAX_FREQUENT && (fraction >= 1 || counts.inOnePage === 0);

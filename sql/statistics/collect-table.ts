@@ -3,7 +3,7 @@
  * one of them at a time are in memory.
  */
 
-import { defined, type KvPair, type Random } from '../../base/index.ts';
+import { defined, type KvPair, type Random, sortInTurns } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -21,7 +21,6 @@ import { type CollectedTable, type ColumnStatistics, type IndexStatistics, keyTy
 import { estimateDistinct, ValueCounter } from './distinct-values.ts';
 import { type CountedValue, histogramDocument } from './histogram.ts';
 import { type RowSample, sampleRows } from './row-sample.ts';
-import { sortedKeys } from './sorted-keys.ts';
 import { hasKeys, valueKey } from './value-keys.ts';
 
 export interface CollectOptions {
@@ -129,7 +128,7 @@ async function histogramOf(
     }
     await breathe();
   }
-  const keys = await sortedKeys(counted.keys(), breathe);
+  const keys = await sortInTurns(counted.keys(), breathe);
   const values = keys.map((key) => counted.get(key) as CountedValue);
   const found = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
   return histogramDocument(type, found, buckets, nowMicros);

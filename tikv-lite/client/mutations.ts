@@ -4,7 +4,7 @@
  * are asked for.
  */
 
-import type { Key, Ts } from '../../base/index.ts';
+import { type GiveWay, type Key, sortInTurns, type Ts } from '../../base/index.ts';
 import type { Mutation } from '../mvcc/commands/prewrite.ts';
 import type { BufferedWrite, Membuffer } from './membuffer.ts';
 import type { PackedWrites } from './packed-writes.ts';
@@ -26,10 +26,9 @@ export interface ManyMutations {
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number;
 }
 
-/** Keys that are sorted in one turn, taken from packed writes in order, and steps of a merge. */
-const SORTED_PER_TURN = 4096;
+/** Locked keys that are looked up in packed writes in one turn, and keys that are taken from them in order. */
+const LOCKED_PER_TURN = 4096;
 const ORDERED_PER_TURN = 1024;
-const MERGED_PER_TURN = 16_384;
 
 /** All at once. */
 export function mutationsOf(writes: Writes): Mutation[] {
@@ -50,9 +49,6 @@ export function mutationsOf(writes: Writes): Mutation[] {
   return mutations;
 }
 
-/** Lets others have their turn; throws when the work shall end. */
-type GiveWay = () => Promise<void>;
-
 /** Of a transaction that writes no more. */
 export async function manyMutationsOf(writes: Writes, giveWay: GiveWay): Promise<ManyMutations> {
   const { packed } = writes.buffer;
@@ -60,7 +56,7 @@ export async function manyMutationsOf(writes: Writes, giveWay: GiveWay): Promise
   let count = 0;
   for (const key of writes.locked?.keys() ?? []) {
     if (!packed.noteLocked(key)) packed.set(key, LOCK_ONLY);
-    if (++count % SORTED_PER_TURN === 0) await giveWay();
+    if (++count % LOCKED_PER_TURN === 0) await giveWay();
   }
   const order = new Uint32Array(packed.size);
   count = 0;
@@ -171,51 +167,6 @@ function* touchedKeys({ buffer, locked }: Writes): Generator<Key> {
   yield* buffer.keys();
   if (locked === undefined) return;
   for (const key of locked.keys()) if (buffer.get(key) === undefined) yield key;
-}
-
-/** Distinct keys in ascending order; nobody else waits long for it. */
-export async function sortInTurns(keys: Iterable<Key>, giveWay: GiveWay): Promise<readonly Key[]> {
-  let runs: Key[][] = [];
-  let run: Key[] = [];
-  const close = (): void => {
-    const last = runs.at(-1)?.at(-1);
-    run.sort();
-    // Rows are mostly written in the order of their keys.
-    if (last !== undefined && run.length > 0 && run[0]! > last) for (const key of run) runs.at(-1)!.push(key);
-    else runs.push(run);
-    run = [];
-  };
-  for (const key of keys) {
-    run.push(key);
-    if (run.length < SORTED_PER_TURN) continue;
-    close();
-    await giveWay();
-  }
-  close();
-  while (runs.length > 1) {
-    const merged: Key[][] = [];
-    for (let i = 0; i < runs.length; i += 2) {
-      const other = runs[i + 1];
-      merged.push(other === undefined ? runs[i]! : await mergeInTurns(runs[i]!, other, giveWay));
-    }
-    runs = merged;
-  }
-  return runs[0]!;
-}
-
-async function mergeInTurns(a: readonly Key[], b: readonly Key[], giveWay: GiveWay): Promise<Key[]> {
-  const merged: Key[] = [];
-  let i = 0;
-  let j = 0;
-  while (i < a.length || j < b.length) {
-    const pauseAt = merged.length + MERGED_PER_TURN;
-    while (merged.length < pauseAt && (i < a.length || j < b.length)) {
-      const takesA = j >= b.length || (i < a.length && a[i]! < b[j]!);
-      merged.push(takesA ? a[i++]! : b[j++]!);
-    }
-    await giveWay();
-  }
-  return merged;
 }
 
 function mutationOf(isPessimistic: boolean, hasLock: boolean, key: Key, write: BufferedWrite): Mutation | undefined {

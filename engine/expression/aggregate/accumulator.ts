@@ -32,6 +32,8 @@ export interface Accumulator {
   addRows?(count: number): void;
   /** Takes rows out of group 0 that were added to it, where that leaves exactly what the others make. */
   remove?(batch: Batch, context: EvaluationContext): void;
+  /** No row of the group follows. A promise where `result` would take long: that work is done now, and gives way to others. */
+  finish?(group: number, context: EvaluationContext): Promise<void> | undefined;
   /** The aggregate of a group; may be asked again and again while rows are added. */
   result(group: number, context: EvaluationContext): Datum;
 }

@@ -1,9 +1,10 @@
 /** Aggregates that keep what they see: GROUP_CONCAT, JSON_ARRAYAGG, JSON_OBJECTAGG, and the filter behind DISTINCT. */
 
+import { type GiveWay, sortInTurns } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { Json, type JsonNode, jsonObject } from '../../types/json.ts';
+import { Json, type JsonNode, jsonObject, jsonObjectInTurns } from '../../types/json.ts';
 import type { Batch } from '../../vector/batch.ts';
 import { datumBytes } from '../../vector/row-store.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
@@ -93,9 +94,23 @@ export class Distinct implements Accumulator, DistinctValues {
     return compositeKey(parts);
   }
 
+  finish(group: number, context: EvaluationContext): Promise<void> | undefined {
+    return this.#inner.finish?.(group, context);
+  }
+
   result(group: number, context: EvaluationContext): Datum {
     return this.#inner.result(group, context);
   }
+}
+
+/** Of a group that is not sorted in one go. */
+const MANY_ITEMS = 2048;
+
+function givingWay(context: EvaluationContext): GiveWay {
+  return () => {
+    context.checkInterrupted();
+    return context.yieldIfDue?.();
+  };
 }
 
 interface Piece {
@@ -108,6 +123,8 @@ interface Collected {
   pieces: Piece[];
   /** Characters of all pieces. */
   length: number;
+  /** Of a large group that is finished. */
+  ordered?: readonly Piece[];
 }
 
 /** Heap bytes of a piece beside its text, roughly. */
@@ -200,10 +217,19 @@ export class GroupConcat implements Accumulator {
       : this.#texts[column]!(value);
   }
 
+  finish(group: number, context: EvaluationContext): Promise<void> | undefined {
+    const collected = this.#groups[group]!;
+    if (this.#order.length === 0 || collected.pieces.length < MANY_ITEMS) return undefined;
+    const compare = (left: Piece, right: Piece): number => this.#compare(left, right);
+    return sortInTurns(collected.pieces.toReversed(), givingWay(context), compare).then((ordered) => {
+      collected.ordered = ordered;
+    });
+  }
+
   result(group: number, context: EvaluationContext): Datum {
-    const { pieces } = this.#groups[group]!;
+    const { pieces, ordered } = this.#groups[group]!;
     if (pieces.length === 0) return null;
-    const text = this.#join(this.#ordered(pieces), maxLengthOf(context), context);
+    const text = this.#join(ordered ?? this.#ordered(pieces), maxLengthOf(context), context);
     return this.#type.class === 'bytes' ? bytesOfBinaryString(text) : text;
   }
 
@@ -251,6 +277,8 @@ export class JsonAggregate implements Accumulator {
   readonly #toNode: (value: Exclude<Datum, null>) => JsonNode;
   readonly #keyText: (value: Exclude<Datum, null>) => string;
   readonly #items: [string, JsonNode][][] = [];
+  /** Of large groups that are finished. */
+  readonly #objects = new Map<number, JsonNode>();
   #bytes = 0;
 
   constructor(args: readonly CompiledExpression[], expressions: readonly Expression[]) {
@@ -289,9 +317,16 @@ export class JsonAggregate implements Accumulator {
     return this.#keyText(key);
   }
 
+  finish(group: number, context: EvaluationContext): Promise<void> | undefined {
+    const items = this.#items[group]!;
+    if (this.#args.length === 1 || items.length < MANY_ITEMS) return undefined;
+    return jsonObjectInTurns(items, givingWay(context)).then((object) => void this.#objects.set(group, object));
+  }
+
   result(group: number): Datum {
     const items = this.#items[group]!;
     if (items.length === 0) return null;
-    return new Json(this.#args.length === 2 ? jsonObject(items) : items.map(([, node]) => node));
+    if (this.#args.length === 1) return new Json(items.map(([, node]) => node));
+    return new Json(this.#objects.get(group) ?? jsonObject(items));
   }
 }

@@ -1,7 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, untilNextTurn } from '../../../base/index.ts';
-import { sortInTurns } from '../../../tikv-lite/client/mutations.ts';
+import { type Key, keyOf, sortInTurns, untilNextTurn } from '../../../base/index.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
 const KEYS = 10_000;
