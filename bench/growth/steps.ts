@@ -46,6 +46,7 @@ function statement(name: string, sql: string): Step {
 export const STEPS: readonly Step[] = [
   { name: 'load', run: load },
   statement('count', 'SELECT COUNT(*) FROM growth'),
+  statement('count where', 'SELECT COUNT(*) FROM growth WHERE shop < 250'),
   statement('group', 'SELECT shop, COUNT(*), SUM(k) FROM growth GROUP BY shop'),
   statement('order', 'SELECT * FROM growth ORDER BY name LIMIT 10'),
   statement('update', 'UPDATE growth SET k = k + 1 WHERE id % 10 = 3'),

@@ -79,7 +79,7 @@ export function tableIdOfKey(key: Key): TableId | undefined {
 }
 
 export function isRecordKey(key: Key): boolean {
-  return key.length > INFIX_END && key.slice(ID_END, INFIX_END) === RECORD_INFIX;
+  return key.length > INFIX_END && key[ID_END + 1] === RECORD_INFIX[1] && key[ID_END] === RECORD_INFIX[0];
 }
 
 export function isIndexKey(key: Key): boolean {

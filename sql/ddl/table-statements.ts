@@ -20,6 +20,7 @@ import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { WrittenRow } from '../executor/written-rows.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
+import { countFromEmpty } from '../table/table-scan.ts';
 import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
 import {
   changeSchema,
@@ -52,7 +53,9 @@ export async function createTable(
     if (table !== undefined) putNewTable(schema, database, table);
     return table;
   });
-  if (created !== undefined) warnOfTwins(context, database, created);
+  if (created === undefined) return undefined;
+  warnOfTwins(context, database, created);
+  await countFromEmpty(context.catalog.storage, created);
   return created;
 }
 
@@ -358,7 +361,7 @@ async function moveAllocators(
 /** A new key range makes all rows unreachable at once; the old range is destroyed afterwards. */
 export async function truncateTable(context: DefinitionContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
-  const old = await changeSchema(context, (schema) => {
+  const [old, emptied] = await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
     const table = schema.table(database, name);
     if (table === undefined || table.view !== undefined) throw sqlErrors.noSuchTable(database, name);
@@ -376,7 +379,8 @@ export async function truncateTable(context: DefinitionContext, node: ddl.Trunca
     schema.transaction.delete(tableKey(table.databaseId, table.id));
     for (const key of allocatorKeys(table)) schema.transaction.delete(key);
     schema.discardTable(table);
-    return table;
+    return [table, empty] as const;
   });
   forgetAllocators(context, old);
+  await countFromEmpty(context.catalog.storage, emptied);
 }

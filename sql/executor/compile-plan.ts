@@ -44,6 +44,7 @@ import type {
   PhysicalPlan,
   PhysicalScan,
 } from '../planner/physical-plan.ts';
+import { compileCountedRows } from './counted-rows.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
@@ -165,7 +166,9 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       if (isOrdered === true) {
         return (context) => new StreamingAggregation(child(context), groupBy, aggregates, context.evaluation);
       }
-      return (context) => new HashAggregation(child(context), groupBy, aggregates, context.evaluation, groupOfNothing);
+      const hashed: OperatorFactory = (context) =>
+        new HashAggregation(child(context), groupBy, aggregates, context.evaluation, groupOfNothing);
+      return mayLeaveOut(plan.child) ? compileCountedRows(plan, hashed) : hashed;
     }
     case 'expand': {
       const child = pacedFor(plan, compilePlan(plan.child));

@@ -4,6 +4,7 @@ import type { Expression } from '../../engine/index.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
 import { buildAppliedJoin } from './applied-join.ts';
 import { estimateRows } from './cardinality.ts';
+import { countedTable } from './counted-table.ts';
 import { columnUids } from './expressions.ts';
 import { determinedKeys } from './functional-dependency.ts';
 import { mapRanges } from './key-ranges.ts';
@@ -24,7 +25,7 @@ import { partitionAccess } from './partition-access.ts';
 import { buildApply } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';
-import type { PhysicalPlan } from './physical-plan.ts';
+import type { PhysicalAggregate, PhysicalPlan } from './physical-plan.ts';
 import { Resolver } from './resolve.ts';
 import { optimize } from './rules/optimize.ts';
 
@@ -79,7 +80,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       const path = source && groupedPath(source, plan.groupBy);
       const isOrdered = source !== undefined && path !== undefined;
       const child = isOrdered ? buildPath(source, path, context) : buildPhysical(plan.child, context);
-      return aggregate(plan, child, isOrdered, context);
+      return { ...aggregate(plan, child, isOrdered, context), countedTable: source && countedTable(plan, source) };
     }
     case 'expand': {
       const child = buildPhysical(plan.child, context);
@@ -236,7 +237,12 @@ function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'co
 
 /* ------------------------------------------------------------------ order */
 
-function aggregate(plan: Aggregation, child: PhysicalPlan, isOrdered: boolean, context: BuildContext): PhysicalPlan {
+function aggregate(
+  plan: Aggregation,
+  child: PhysicalPlan,
+  isOrdered: boolean,
+  context: BuildContext,
+): PhysicalAggregate {
   const resolver = new Resolver(child.columns, context.outer);
   const aggregates = plan.aggregates.map(({ uid, descriptor }) => ({
     uid,

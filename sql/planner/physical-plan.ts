@@ -3,6 +3,7 @@
  * then right); free columns have become parameters. A plan is immutable and shared by all executions.
  */
 
+import type { TableId } from '../../base/index.ts';
 import type { Datum, Expression, IndexInfo, JsonTablePart, TableInfo } from '../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../tikv-lite/index.ts';
 import type { VirtualTable } from '../catalog/virtual-schema.ts';
@@ -304,6 +305,8 @@ export interface PhysicalAggregate extends PhysicalBase {
   readonly isOrdered?: boolean | undefined;
   /** Positions in `groupBy` whose values follow from the others. */
   readonly determined?: readonly number[] | undefined;
+  /** Each aggregate is the number of all records of this table. */
+  readonly countedTable?: TableId | undefined;
 }
 
 export interface PhysicalExpand extends PhysicalBase {

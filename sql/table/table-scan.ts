@@ -1,8 +1,8 @@
 /** All records of a table, those of its partitions one after the other. */
 
 import { isPromise, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
-import { type EvaluationContext, recordRanges, type TableInfo } from '../../engine/index.ts';
-import type { Reader, Scanner } from '../../tikv-lite/index.ts';
+import { type EvaluationContext, recordRange, recordRanges, type TableInfo } from '../../engine/index.ts';
+import { type Reader, type Scanner, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 
 type ScanOptions = Parameters<Reader['scan']>[1];
 
@@ -105,5 +105,17 @@ export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boo
     return (await scanner.next(1)).length === 0;
   } finally {
     scanner.close();
+  }
+}
+
+/** Has the store count the records of a table from its beginning, so that not even the first COUNT(*) reads them. */
+export async function countFromEmpty(storage: Storage, table: TableInfo): Promise<void> {
+  if (storage.isRemote === true) return;
+  try {
+    const snapshot = storage.snapshot(await storage.currentTs());
+    const count = snapshot.countRecords?.(table.id);
+    if (count?.kind === 'wanted' && (await isEmptyRange(snapshot, recordRange(table.id)))) count.tell(0);
+  } catch (error) {
+    if (!(error instanceof TransactionError)) throw error;
   }
 }

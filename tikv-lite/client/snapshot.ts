@@ -11,16 +11,17 @@ import {
   type KvPair,
   MAX_TS,
   optional,
+  type TableId,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { PackedRows } from '../../engine/index.ts';
+import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
-import { LockedRead, type RegionService } from '../txn/region-service.ts';
+import { LockedRead, type RecordCount, type RegionService } from '../txn/region-service.ts';
 import { type BackOff, MAX_EAGER_ATTEMPTS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
@@ -137,30 +138,35 @@ export class SnapshotReader implements Snapshot {
   scanKnown(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
     const [first] = ranges;
     if (first === undefined) return [];
-    this.#context.garbage.require(this.#at.ts);
-    const region = this.#context.router.locate(first.start);
-    if (isPromise(region) || region.scanKnown === undefined) return undefined;
-    if (!ranges.every((range) => holds(region.range, range))) return undefined;
-    try {
-      return region.scanKnown(ranges, this.#at, limit);
-    } catch (error) {
-      if (isRetryable(error)) return undefined;
-      throw regionFailure(error);
-    }
+    return this.#askAtOnce(first.start, (region) =>
+      ranges.every((range) => holds(region.range, range)) ? region.scanKnown?.(ranges, this.#at, limit) : undefined,
+    );
   }
 
   getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
     const [first] = keys;
     if (first === undefined) return [];
+    return this.#askAtOnce(first, (region) =>
+      keys.every((key) => rangeContains(region.range, key)) ? region.getKnown?.(keys, this.#at) : undefined,
+    );
+  }
+
+  countRecords(table: TableId): RecordCount | undefined {
+    const range = recordRange(table);
+    return this.#askAtOnce(range.start, (region) =>
+      holds(region.range, range) ? region.countRecords?.(table, this.#at) : undefined,
+    );
+  }
+
+  /** Undefined where the region of the key is not at hand, or has to be asked again. */
+  #askAtOnce<R>(key: Key, ask: (region: RegionService) => R | undefined): R | undefined {
     this.#context.garbage.require(this.#at.ts);
-    const region = this.#context.router.locate(first);
-    if (isPromise(region) || region.getKnown === undefined) return undefined;
-    if (!keys.every((key) => rangeContains(region.range, key))) return undefined;
+    const region = this.#context.router.locate(key);
+    if (isPromise(region)) return undefined;
     try {
-      return region.getKnown(keys, this.#at);
+      return ask(region);
     } catch (error) {
-      if (isRetryable(error)) return undefined;
-      throw regionFailure(error);
+      return noneIfRetryable(error);
     }
   }
 

@@ -3,10 +3,11 @@
  * directly and mostly answers synchronously; over the network the same calls go to the leaders of the regions.
  */
 
-import type { Key, KeyRange, KvPair, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Datum, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
+import type { RecordCount } from '../txn/region-service.ts';
 
 export interface Storage {
   /** The regions are reached over a network. */
@@ -127,6 +128,8 @@ export interface Reader {
   scanKnown?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
   /** The same for single keys: the pairs of those that exist, in the order of `keys`. */
   getKnown?(keys: readonly Key[]): readonly KvPair[] | undefined;
+  /** Without reading them. Absent, or undefined, where they have to be read and the store does not want to know. */
+  countRecords?(table: TableId): RecordCount | undefined;
   /**
    * Computes a DAG where the data lies. Undefined where that is not possible, as for ranges with buffered writes of the
    * transaction: then the caller runs it over `scan`.

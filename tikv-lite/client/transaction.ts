@@ -11,12 +11,13 @@ import {
   type KvPair,
   MAX_TS,
   NO_TS,
+  type TableId,
   type Ts,
   untilNextTurn,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, sessionKindOf } from '../feed/statement-order.ts';
-import type { Done, PessimisticLockReply, RegionService } from '../txn/region-service.ts';
+import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS, MAX_EAGER_ATTEMPTS } from './back-off.ts';
 import { type ClientContext, contextForReads, newBackOff } from './client-context.ts';
 import { commitTransaction } from './committer.ts';
@@ -149,6 +150,10 @@ export class ClientTransaction implements Transaction {
 
   getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
     return this.#reader.getKnown(keys);
+  }
+
+  countRecords(table: TableId): RecordCount | undefined {
+    return this.#reader.countRecords(table);
   }
 
   currentReader(forUpdateTs: Ts): Reader {

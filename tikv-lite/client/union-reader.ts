@@ -1,6 +1,15 @@
 /** A snapshot with a transaction's own writes on top. Scans see the buffer as it was when they were opened. */
 
-import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
+import {
+  chain,
+  isPromise,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  type TableId,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { RecordCount } from '../txn/region-service.ts';
 import type { BufferedWrite, Membuffer } from './membuffer.ts';
 import type { SnapshotReader } from './snapshot.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from './storage.ts';
@@ -50,6 +59,10 @@ export class UnionReader implements Reader {
 
   getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
     return this.#buffer.size === 0 ? this.#snapshot.getKnown(keys) : undefined;
+  }
+
+  countRecords(table: TableId): RecordCount | undefined {
+    return this.#buffer.size === 0 ? this.#snapshot.countRecords(table) : undefined;
   }
 
   select(request: DagSelect): DagStream | undefined {

@@ -6,6 +6,7 @@
  */
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
+import { HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { PairRun } from '../kv/pair-run.ts';
 import { RecordSpace } from '../kv/record-space.ts';
@@ -43,6 +44,14 @@ export interface CommittedVersion {
   readonly order?: number | undefined;
 }
 
+/** What one commit does to the number of a table's records. */
+export interface Growth {
+  readonly prefix: Key;
+  readonly commitTs: Ts;
+  /** Undefined where a version goes between older ones. */
+  records: number | undefined;
+}
+
 type FirstVersion = Pick<CommittedVersion, 'value' | 'order'> & { readonly key: Key };
 
 /** A run goes to LevelDB in one turn of the event loop. */
@@ -55,6 +64,7 @@ const MANY_KEYS = 32;
 export class Changes {
   readonly operations: WriteOperation[] = [];
   readonly locks: LockChange[] = [];
+  readonly growths: Growth[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
   /** Of the versions and statuses among them. */
@@ -89,7 +99,9 @@ export class Changes {
   /** Makes a version the newest one, or places it where its commit_ts belongs. `newest` is the key's `d` record. */
   putVersion(key: Key, newest: Uint8Array | undefined, version: CommittedVersion): void {
     if (version.commitTs > this.newestTs) this.newestTs = version.commitTs;
-    if (version.kind === 'delete' && (newest === undefined || !isPut(newest))) this.#markDeletion(key, version);
+    const wasThere = newest !== undefined && isPut(newest);
+    if (version.kind === 'delete' && !wasThere) this.#markDeletion(key, version);
+    if (wasThere !== (version.kind === 'put')) this.#grow(key, version.commitTs, wasThere ? -1 : 1);
     if (newest === undefined) {
       this.#put(dataKey(key), this.#recordOf(version));
       return;
@@ -102,6 +114,7 @@ export class Changes {
     if (commitTsOf(newest) > version.commitTs) {
       const record = encodeVersion(version);
       this.#put(historyKeyOf(escaped, record), record);
+      this.#grow(key, version.commitTs, undefined);
       return;
     }
     this.#copies ??= [];
@@ -119,6 +132,20 @@ export class Changes {
       this.operations.push(run);
       this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
     }
+    // Keys rise: where the first and the last begin alike, all do.
+    const first = puts[0]?.key;
+    if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
+      this.#grow(first, commitTs, puts.length);
+    else for (const { key } of puts) this.#grow(key, commitTs, 1);
+  }
+
+  #grow(key: Key, commitTs: Ts, records: number | undefined): void {
+    if (!isRecordKey(key)) return;
+    const prefix = key.slice(0, HANDLE_START) as Key;
+    const last = this.growths.at(-1);
+    if (last?.prefix !== prefix || last.commitTs !== commitTs || last.records === undefined || records === undefined)
+      this.growths.push({ prefix, commitTs, records });
+    else last.records += records;
   }
 
   #runOf(puts: readonly FirstVersion[], startTs: Ts, commitTs: Ts): PairRun {

@@ -24,7 +24,10 @@ export interface RequestContext {
 }
 
 /** What goes over the network; the others are for callers in the same process. */
-export type RegionMethod = Exclude<keyof RegionService, 'range' | 'scanKnown' | 'getKnown' | 'scanPacked' | 'ingest'>;
+export type RegionMethod = Exclude<
+  keyof RegionService,
+  'range' | 'scanKnown' | 'getKnown' | 'countRecords' | 'scanPacked' | 'ingest'
+>;
 export type RegionArguments<M extends RegionMethod> = Parameters<RegionService[M]>;
 export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<RegionService[M]>>;
 

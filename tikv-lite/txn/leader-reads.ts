@@ -135,6 +135,14 @@ export class LeaderReads
     return this.#notedPairs(getKnown(reader, keys, at));
   }
 
+  /** Whether all that will ever be committed in the range at or below `ts` is applied. */
+  isSettled(range: KeyRange, ts: Ts): boolean {
+    this.#maxTs.advance(ts);
+    checkRange(this.#kv, range);
+    this.#read();
+    return !this.#locks.mayBlock(range, ts);
+  }
+
   /** Up to the first lock in the way. Undefined where `scan` is as fast, or has to settle a lock. */
   scanPacked(
     range: KeyRange,

@@ -19,6 +19,7 @@ import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
 import { NewestWrites } from './newest-writes.ts';
+import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
 
@@ -63,6 +64,7 @@ export interface WriteHooks {
 export class LeaderWrites {
   readonly newest = new NewestWrites();
   readonly garbage = new GarbageDue();
+  readonly counts = new RecordCounts();
   readonly #parts: LeaderWritesParts;
   /** Proposals whose outcome is open. */
   #inFlight = 0;
@@ -204,6 +206,7 @@ export class LeaderWrites {
       hooks?.onApplied();
       this.applyLocks(changes);
       this.garbage.written(changes.newestTs);
+      this.counts.applied(changes.growths);
     };
     if (changes.operations.length === 0) {
       onApplied();

@@ -35,8 +35,14 @@ export class NewestWrites {
     }
   }
 
+  /** Nothing that is known of the key is newer. */
+  boundOf(key: Key): Ts {
+    const own = this.#byGroup.get(groupOf(key)) ?? NO_TS;
+    return own > this.#inherited ? own : this.#inherited;
+  }
+
   /** Whether all that is known of the keys is certainly older than `ts`. */
   areOlder(keys: readonly Key[], ts: Ts): boolean {
-    return this.#inherited < ts && keys.every((key) => (this.#byGroup.get(groupOf(key)) ?? NO_TS) < ts);
+    return keys.every((key) => this.boundOf(key) < ts);
   }
 }

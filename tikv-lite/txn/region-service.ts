@@ -5,7 +5,7 @@
  * Every call may throw or reject with RegionError: the client then routes anew, backs off, or reports 'undetermined'.
  */
 
-import type { Key, KeyRange, KvPair, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Key, KeyRange, KvPair, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
@@ -64,6 +64,11 @@ export type PessimisticLockReply =
     }
   | Failed;
 
+/** The records of a table at one timestamp. Who is told that their number is wanted counts them at that time, all of them. */
+export type RecordCount =
+  | { readonly kind: 'known'; readonly records: number }
+  | { readonly kind: 'wanted'; readonly tell: (records: number) => void };
+
 export interface RegionService {
   readonly range: KeyRange;
 
@@ -86,6 +91,8 @@ export interface RegionService {
   scanKnown?(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined;
   /** The same for single keys. */
   getKnown?(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined;
+  /** Of a table that lies in the region. Absent, or undefined, where they have to be read and nobody wants to know. */
+  countRecords?(table: TableId, at: ReadTs): RecordCount | undefined;
 
   /** Like a forward scan of many keys. Absent, or undefined, where `scan` is to be asked. */
   scanPacked?(

@@ -20,10 +20,12 @@ import {
   MAX_TS,
   NO_TS,
   type RegionId,
+  type TableId,
   type Timers,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { recordRange } from '../../engine/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
 import { rangeContains } from '../kv/key-tree.ts';
@@ -64,6 +66,7 @@ import type {
   GcSlice,
   PessimisticLockReply,
   PrewriteReply,
+  RecordCount,
   RegionService,
 } from './region-service.ts';
 
@@ -329,6 +332,7 @@ export class TransactionRegion implements RegionService {
         if (load !== this.#loads) return;
         this.#locks.retain(this.range);
         this.#writes.garbage.forget();
+        this.#writes.counts.forget();
         this.#isLoaded = true;
         this.#announceServing();
       },
@@ -409,6 +413,12 @@ export class TransactionRegion implements RegionService {
 
   getKnown(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
     return this.#reads.getKnown(keys, at);
+  }
+
+  countRecords(table: TableId, { ts }: ReadTs): RecordCount | undefined {
+    const range = recordRange(table);
+    if (!this.#isSynced || !this.#reads.isSettled(range, ts)) return undefined;
+    return this.#writes.counts.at(range.start, ts, this.#writes.newest.boundOf(range.start));
   }
 
   scanPacked(
@@ -630,8 +640,12 @@ export class TransactionRegion implements RegionService {
 
   async destroyRange(range: KeyRange): Promise<void> {
     checkRange(this.#kv, range);
-    for (const family of [DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY, LOCK_FAMILY] as const)
-      await this.#kv.destroyRange(familyRange(family, range));
+    try {
+      for (const family of [DATA_FAMILY, HISTORY_FAMILY, STATUS_FAMILY, LOCK_FAMILY] as const)
+        await this.#kv.destroyRange(familyRange(family, range));
+    } finally {
+      this.#writes.counts.forget(range);
+    }
   }
 
   async #loadLocks(): Promise<void> {
