@@ -65,14 +65,16 @@ export class KeyOrder {
     return 0;
   }
 
-  /** The same by the first key only. */
-  compareFirst(left: Batch, leftRow: number, right: Batch, rightRow: number): number {
+  /** The rows whose first key does not come behind that of `last`, a batch of one row. */
+  notBehind(batch: Batch, last: Batch): readonly number[] {
     const { column, descending } = this.#keys[0]!;
-    const order = this.#comparators[0]!(
-      left.columns[column]!.values[leftRow]!,
-      right.columns[column]!.values[rightRow]!,
-    );
-    return descending ? -order : order;
+    const compare = this.#comparators[0]!;
+    const { values } = batch.columns[column]!;
+    const bound = last.columns[column]!.values[0]!;
+    const sign = descending ? -1 : 1;
+    const rows: number[] = [];
+    for (let i = 0; i < batch.length; i++) if (sign * compare(values[i]!, bound) <= 0) rows.push(i);
+    return rows;
   }
 
   /** Characters that all texts of the first key begin with; what is not a text has none. */

@@ -7,22 +7,16 @@ import type { Batch } from '../vector/batch.ts';
 import type { KeyOrder } from './key-order.ts';
 
 export class RowBound {
-  #last: { readonly order: KeyOrder; readonly row: Batch; readonly head: number } | undefined;
+  #last: { readonly order: KeyOrder; readonly row: Batch } | undefined;
 
   /** `row` is the last of those that are kept, as a batch of one row. */
-  moveTo(order: KeyOrder, row: Batch, head: number): void {
-    this.#last = { order, row, head };
+  moveTo(order: KeyOrder, row: Batch): void {
+    this.#last = { order, row };
   }
 
   /** The rows that may still count, of a batch with the column of the first key; undefined: all of them. */
   passing(batch: Batch): readonly number[] | undefined {
     if (this.#last === undefined) return undefined;
-    const { order, row, head } = this.#last;
-    const heads = order.heads(batch, 0);
-    const rows: number[] = [];
-    for (let i = 0; i < heads.length; i++) {
-      if (heads[i]! < head || (heads[i] === head && order.compareFirst(batch, i, row, 0) <= 0)) rows.push(i);
-    }
-    return rows;
+    return this.#last.order.notBehind(batch, this.#last.row);
   }
 }

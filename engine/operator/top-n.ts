@@ -180,7 +180,7 @@ class BestRows {
     if (kept.length < this.#keep || kept.length === 0) return;
     const last = kept.slice(kept.length - 1, kept.length);
     this.#bound = { row: last, head: order.heads(last, 0)[0]! };
-    this.#shared?.moveTo(order, last, this.#bound.head);
+    this.#shared?.moveTo(order, last);
   }
 
   /** Rows of the sorted whole, the first columns of them; undefined past the end. */
