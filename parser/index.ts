@@ -27,4 +27,5 @@ export { type ScriptStatement, splitScript } from './split-script.ts';
 export type { ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
 export { nestingTooDeep } from './syntax-error.ts';
+export { isSameUnion } from './unions.ts';
 export { withoutSecrets } from './url-secrets.ts';

@@ -5,6 +5,8 @@ export const MAX_NESTING = 250;
 
 /** Set operations on one level, which make a tree that leans to the left: 1436 beyond it. */
 export const MAX_SET_OPERATIONS = 500;
+/** Behind so many of them, as many UNIONs of one kind are one operand and count once (`unions.ts`). */
+export const UNION_GROUP = 64;
 
 /** IF in the last argument of IF: 1436 beyond it, about where MySQL's stack ends. So many stay calls in each other. */
 export const MAX_IF_CHAIN = 1_850;

@@ -32,11 +32,12 @@ import type {
 import { ExpressionParser } from './expression-parser.ts';
 import { parseHints } from './hint-text.ts';
 import { JoinChain, type JoinOperator } from './join-chain.ts';
-import { MAX_SET_OPERATIONS } from './limits.ts';
+import { MAX_SET_OPERATIONS, UNION_GROUP } from './limits.ts';
 import { nameOfAlias, resultName } from './result-name.ts';
 import { decodeSource } from './source.ts';
 import { derivedTableNeedsAlias, misplacedInto, nestingTooDeep, repeatedInto, wrongUsage } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
+import { isSameUnion } from './unions.ts';
 
 const INTERSECT_LEVEL = 2;
 /** What may follow a table of FROM. */
@@ -44,6 +45,7 @@ const BEHIND_TABLES = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
 ] as const; // biome-ignore format: a list of words
+const SET_OPERATORS = { INTERSECT: 'intersect', UNION: 'union', EXCEPT: 'except' } as const;
 const UNION_LEVEL = 1;
 
 /** Words after SELECT that change no result. */
@@ -110,27 +112,35 @@ export class QueryParser extends ExpressionParser {
   #setOperations(minimum: number): QueryBody {
     let left = this.#queryPrimary();
     let count = 0;
+    /** Operands in the last one of `left`. */
+    let grouped = 0;
     for (;;) {
       const level = this.is('INTERSECT') ? INTERSECT_LEVEL : this.isAny('UNION', 'EXCEPT') ? UNION_LEVEL : 0;
       if (level < minimum) return left;
-      if (++count > MAX_SET_OPERATIONS) throw nestingTooDeep();
       if (this.#takeEarlyInto() !== undefined || (left.kind === 'query' && left.into !== undefined))
         throw misplacedInto();
-      const operators = { INTERSECT: 'intersect', UNION: 'union', EXCEPT: 'except' } as const;
-      const operator = operators[this.expectOneOf('INTERSECT', 'UNION', 'EXCEPT')];
+      const operator = SET_OPERATORS[this.expectOneOf('INTERSECT', 'UNION', 'EXCEPT')];
       const all = this.accept('ALL');
       if (!all) this.accept('DISTINCT');
       const right = this.#setOperations(level + 1);
-      const operation: SetOperation = {
+      const { end } = this;
+      const joined = (first: QueryBody): SetOperation => ({
         kind: 'set-operation',
         operator,
         all,
-        left,
+        left: first,
         right,
-        start: left.start,
-        end: this.end,
-      };
-      left = operation;
+        start: first.start,
+        end,
+      });
+      if (count >= UNION_GROUP && grouped < UNION_GROUP && isSameUnion(left, { operator, all })) {
+        left = { ...left, right: joined(left.right), end };
+        grouped++;
+      } else {
+        if (++count > MAX_SET_OPERATIONS) throw nestingTooDeep();
+        left = joined(left);
+        grouped = 1;
+      }
     }
   }
 

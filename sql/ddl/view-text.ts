@@ -14,6 +14,7 @@ import type {
   SelectItem,
   TableReference,
 } from '../../parser/index.ts';
+import { isSameUnion } from '../../parser/index.ts';
 import { ExpressionText } from '../planner/expression-text.ts';
 import { quoteIdentifier } from '../planner/quoting.ts';
 import { type FromText, fromText, type NamedColumn } from './from-text.ts';
@@ -120,7 +121,8 @@ class ViewPrinter {
         // A chain is read from the left, but for INTERSECT, which binds tighter.
         const isChain = first.kind === 'set-operation' && (operator !== 'intersect' || first.operator === 'intersect');
         const left = isChain ? this.#body(first, scope, named, []) : this.#operand(first, scope, named);
-        const right = this.#operand(body.right, scope, named);
+        const isGroup = isSameUnion(body.right, body);
+        const right = isGroup ? this.#body(body.right, scope, named, []) : this.#operand(body.right, scope, named);
         const text = `${left.text} ${body.operator}${body.all ? ' all' : ''} ${right.text}`;
         return { text: `${text}${this.#order(orderBy, scope, left.columns)}`, columns: left.columns };
       }

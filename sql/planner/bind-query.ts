@@ -7,6 +7,7 @@
 import { assertNever } from '../../base/index.ts';
 import { aggregateTypes, castToAggregated, type Expression, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { isSameUnion } from '../../parser/index.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -154,11 +155,11 @@ function operandsOf(node: ast.SetOperation): ast.QueryBody[] {
     left.all === node.all &&
     (node.operator !== 'except' || left === node)
   ) {
-    operands.unshift(left.right);
+    operands.push(...(isSameUnion(left.right, node) ? operandsOf(left.right).reverse() : [left.right]));
     left = left.left;
   }
-  operands.unshift(left);
-  return operands;
+  operands.push(left);
+  return operands.reverse();
 }
 
 /** An order among the rows of a branch means something together with a limit only. */

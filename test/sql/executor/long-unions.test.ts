@@ -1,0 +1,42 @@
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { MemoryStorage } from '../support/memory-storage.ts';
+import { SqlHarness } from '../support/sql-harness.ts';
+
+let sql: SqlHarness;
+
+before(async () => {
+  sql = await SqlHarness.open(new MemoryStorage());
+  await sql.query('CREATE DATABASE d');
+  await sql.query('USE d');
+});
+
+after(() => sql.close());
+
+function union(operator: string, values: readonly (number | string)[]): string {
+  return values.map((value) => `SELECT ${value} AS a`).join(` ${operator} `);
+}
+
+async function valuesOf(query: string): Promise<readonly string[]> {
+  return (await sql.query(query)).rows.map(String);
+}
+
+const numbers = Array.from({ length: 2000 }, (_, i) => i);
+
+test('thousands of UNIONs answer their rows in order', async () => {
+  assert.deepEqual(await valuesOf(union('UNION ALL', numbers)), numbers.map(String));
+});
+
+test('each operator of a long chain takes all that stands before it', async () => {
+  const some = numbers.slice(0, 300);
+  const chain = `${union('UNION ALL', some)} UNION ${union('UNION', some)} EXCEPT SELECT 7 UNION ALL ${union('UNION ALL', some)}`;
+  assert.deepEqual(await valuesOf(`SELECT COUNT(*), SUM(a = 7) FROM (${chain}) u`), ['599,1']);
+});
+
+test('the type of a long chain is that of all its branches at once, in a view too', async () => {
+  const values = ["'x'", ...numbers.slice(0, 600), '1.5'];
+  const expected = ['x', ...numbers.slice(0, 600).map(String), '1.5'];
+  assert.deepEqual(await valuesOf(union('UNION ALL', values)), expected);
+  await sql.query(`CREATE VIEW v AS ${union('UNION ALL', values)}`);
+  assert.deepEqual(await valuesOf('SELECT * FROM v'), expected);
+});
