@@ -80,7 +80,9 @@ function nearest(
   right: readonly Position[],
   distance: (a: Position, b: Position) => number,
 ) {
-  return Math.min(...left.flatMap((a) => right.map((b) => distance(a, b))));
+  let least = Number.POSITIVE_INFINITY;
+  for (const a of left) for (const b of right) least = Math.min(least, distance(a, b));
+  return least;
 }
 
 const distance = spatial('st_distance', [2, 3], numberType, (name, left, right, unit) => {
