@@ -3,7 +3,7 @@
  * temporary file where there is one, once more than a quota is in memory; their addresses stay.
  */
 
-import { defined, type TemporaryFile, type TemporaryFiles } from '../../base/index.ts';
+import { defined, partOf, type TemporaryFile, type TemporaryFiles } from '../../base/index.ts';
 
 const BLOCK_BYTES = 1 << 20;
 /** Read ahead of someone who reads on where the last read ended. */
@@ -70,7 +70,7 @@ export class ByteArena {
   /** Shared bytes: nobody may change them. */
   read(address: number, length: number): Buffer {
     const { block, at } = this.#find(address);
-    if (block.bytes !== undefined) return block.bytes.subarray(at, at + length);
+    if (block.bytes !== undefined) return partOf(block.bytes, at, at + length);
     return this.#readFile(block, at, length);
   }
 

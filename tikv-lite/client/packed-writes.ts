@@ -7,6 +7,7 @@
  */
 
 import { type Key, type KeyRange, MIN_KEY, readBinary, type TemporaryFiles, writeBinary } from '../../base/index.ts';
+import { Probe } from '../kv/cache/probe.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import { ByteArena } from './byte-arena.ts';
 import type { BufferedWrite } from './membuffer.ts';
@@ -19,7 +20,7 @@ const RUN_KEYS = 4096;
 /** Shorter values stay beside their keys. */
 const SHORT_VALUE = 16;
 const TABLES = 256;
-const FIRST_SLOTS = 64;
+const FIRST_SLOTS = 256;
 
 const DELETION = 1;
 const MUST_NOT_EXIST = 2;
@@ -173,6 +174,7 @@ export class PackedWrites {
 
   /** The newest entries in the order of their keys. */
   *entriesInOrder(): Generator<number> {
+    if (this.#recent.size > 0) this.#closeRun();
     for (const { key, entry } of this.#inOrder(MIN_KEY, ABOVE_ALL_KEYS, false)) {
       const { block, at } = this.#at(entry);
       const newest = block.flags[at]! & IS_REPLACED ? this.#newest(key, block.hash[at]!) : entry;
@@ -238,7 +240,7 @@ export class PackedWrites {
 
   #closeRun(): void {
     const keys = [...this.#recent.keys()].sort();
-    this.#runs.push(Uint32Array.from(keys, (key) => this.#recent.get(key)!));
+    this.#runs.push(new Uint32Array(keys.map((key) => this.#recent.get(key)!)));
     this.#recent = new Map();
     this.#recentTree = undefined;
   }
@@ -335,7 +337,8 @@ export class PackedWrites {
   }
 
   #grow(table: Table): void {
-    const live = table.slots.filter((entry) => entry !== 0 && entry !== GONE);
+    const live: number[] = [];
+    for (const entry of table.slots) if (entry !== 0 && entry !== GONE) live.push(entry);
     const slots = new Uint32Array(Math.max(FIRST_SLOTS, 2 ** Math.ceil(Math.log2((live.length + 1) * 4))));
     const mask = slots.length - 1;
     for (const entry of live) {
@@ -349,18 +352,19 @@ export class PackedWrites {
 }
 
 /** In a slot: something was here, look on. */
-const GONE = 0xffff_ffff;
+const GONE = 0x7fff_ffff;
 const BYTES_PER_ENTRY = 45;
 /** With its place in a table and in the order. */
 const ENTRY_BYTES = 64;
 
-/** FNV-1a with a last stir: keys of a table differ in few bits. */
+const probe = new Probe();
+
+/** With a last stir: keys of a table differ in few bits. Thirty of them are a small integer to every V8. */
 function hashOf(key: Key): number {
-  let hash = 0x811c_9dc5;
-  for (let i = 0; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x0100_0193);
-  hash ^= hash >>> 15;
-  hash = Math.imul(hash, 0x2c1b_3c6d);
-  return (hash ^ (hash >>> 13)) >>> 0;
+  let hash = probe.set(key).hash();
+  for (let i = probe.length; i < key.length; i++) hash = Math.imul(hash ^ key.charCodeAt(i), 0x0100_0193);
+  hash = Math.imul(hash ^ (hash >>> 15), 0x2c1b_3c6d);
+  return (hash ^ (hash >>> 13)) & 0x3fff_ffff;
 }
 
 function* keysOfTree(tree: KeyTree<number>, start: Key, end: Key, reverse: boolean): Generator<Keyed> {
