@@ -117,6 +117,10 @@ class DerivedEvaluation implements EvaluationContext {
   yieldIfDue(): Promise<void> | undefined {
     return this.#base.yieldIfDue?.();
   }
+
+  beforeLongCall(): void {
+    this.#base.beforeLongCall?.();
+  }
 }
 
 /** A context that counts the warnings on their way to `base`. */

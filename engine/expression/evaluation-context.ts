@@ -43,6 +43,8 @@ export interface EvaluationContext {
   checkInterrupted(): void;
   /** A promise when the statement has held the event loop for too long: operators wait for it between batches. */
   readonly yieldIfDue?: (() => Promise<void> | undefined) | undefined;
+  /** A call is about to begin that gives way to nobody, for long. Throws StatementSuspended where the statement can go on elsewhere. */
+  readonly beforeLongCall?: (() => void) | undefined;
   /** Memory account of the statement; throws when over quota. */
   readonly memory: MemoryTracker;
   /** Where operators go on when memory gets short. Without it everything is held in memory, as far as the quota goes. */

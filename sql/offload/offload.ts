@@ -33,11 +33,16 @@ export class Offload implements PlanOffload {
     session: RunningSession,
     writer: ResultWriter,
   ): ValueOrPromise<StatementOutcome> | undefined {
+    const hasMetLongCall = run.longCalls === 'met';
+    run.longCalls = 'stay';
     if (!(plan instanceof SelectPlan) || plan.isWrite || !this.helpers.isUsable) return undefined;
     const { isEndless, hasPatterns } = unslicedCalls(plan.physical);
-    const isAlone = isEndless || (hasPatterns && mayMatchLong(run));
+    const isAlone = isEndless || hasMetLongCall || (hasPatterns && mayMatchLong(run));
     const mustGo = isAlone || this.#isForced;
-    if (!mustGo && !this.#isHeavy(plan, run.parameters)) return undefined;
+    if (!mustGo && !this.#isHeavy(plan, run.parameters)) {
+      run.longCalls = 'move';
+      return undefined;
+    }
     const relay = relayOf({ plan, run, session, writer });
     if (relay === undefined) return undefined;
     for (const warning of plan.physical.context.warnings) run.warn(warning);

@@ -30,8 +30,8 @@ export function relayOf(
 ): Relay | undefined {
   const query = packedQuery(plan);
   if (query === undefined) return undefined;
-  // A limit of the session's cuts batches, which packets are not.
-  const rowFormat = run.selectLimit === undefined ? writer.rowFormat : undefined;
+  // A limit of the session's cuts batches, which packets are not; so do rows that were sent before.
+  const rowFormat = run.selectLimit === undefined && run.sentRows === 0 ? writer.rowFormat : undefined;
   const task: Task = {
     parameters: run.parameters,
     rowFormat,

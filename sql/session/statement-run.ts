@@ -17,6 +17,7 @@ import {
   type SqlError,
   type SqlMode,
   type SqlWarning,
+  StatementSuspended,
   sqlErrors,
   type TableInfo,
   type TimeZone,
@@ -96,6 +97,8 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   hasSentColumns = false;
   /** Rows that went to the client; a statement that runs again leaves them out. */
   sentRows = 0;
+  /** Whether a long call sends it to a helper, or has done so. */
+  longCalls: 'stay' | 'move' | 'met' = 'stay';
   /** Rows that are answered at most. */
   selectLimit: number | undefined;
   /** For FOUND_ROWS(); undefined: the number of rows answered. */
@@ -170,6 +173,12 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
 
   whenRedone(undo: () => void): void {
     this.#undo = undo;
+  }
+
+  beforeLongCall(): void {
+    if (this.longCalls === 'stay') return;
+    this.longCalls = 'met';
+    throw new StatementSuspended(Promise.resolve());
   }
 
   /** It runs from its start again. */

@@ -41,6 +41,10 @@ export class QuietEvaluation implements EvaluationContext {
 
   checkInterrupted(): void {}
 
+  beforeLongCall(): void {
+    unknown();
+  }
+
   currentMicros(): number {
     return this.statementMicros;
   }

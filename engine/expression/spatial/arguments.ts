@@ -10,6 +10,7 @@ import { readGeometry, writeGeometry } from '../../geometry/wkb.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { bigintType, booleanType, bytesType, doubleType, UNKNOWN_LENGTH } from '../result-types.ts';
 import { variadic } from '../scalar.ts';
 
@@ -21,6 +22,20 @@ export const truthType: FieldType = { ...booleanType(), nullable: true };
 
 type Value = Exclude<Datum, null>;
 
+/** Of geometries with so many points the library takes a tenth of a second, and more than twice as long for twice as many. */
+const MANY_POINTS: readonly (readonly [RegExp, number])[] = [
+  [/^st_(?:buffer|union|intersection|(?:sym)?difference)$/, 256],
+  [/^st_(?:contains|within|intersects|disjoint|equals|touches|crosses|overlaps|\w*distance\w*)$/, 2048],
+  [/^st_(?:issimple|isvalid|validate|convexhull|simplify)$/, 2048],
+];
+const POINT_BYTES = 16;
+
+function bytesOfGeometries(values: readonly Value[]): number {
+  let bytes = 0;
+  for (const value of values) if (value instanceof Uint8Array) bytes += value.length;
+  return bytes;
+}
+
 /** NULL where an argument is NULL. The body gets the function's name for its messages. */
 export function spatial(
   name: string,
@@ -29,7 +44,9 @@ export function spatial(
   body: (name: string, ...values: Value[]) => Datum,
   kind: 'any' | 'real' = 'any',
 ): FunctionDefinition {
-  const evaluate = (_context: unknown, values: Value[]): Datum => {
+  const manyPoints = MANY_POINTS.find(([names]) => names.test(name))?.[1];
+  const evaluate = (context: EvaluationContext, values: Value[]): Datum => {
+    if (manyPoints !== undefined && bytesOfGeometries(values) > manyPoints * POINT_BYTES) context.beforeLongCall?.();
     try {
       return body(name, ...values);
     } catch (error) {

@@ -110,6 +110,31 @@ describe('queries in a helper process', () => {
     }
   });
 
+  it('takes a query over where it meets a large geometry, whatever was sent before', async () => {
+    const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
+    const [first, other] = [await plain.connect({ multipleStatements: true }), await plain.connect()];
+    const line = (points: number, y: number): string =>
+      `ST_GeomFromText('LINESTRING(${Array.from({ length: points }, (_, x) => `${x} ${y + (x % 2)}`)})')`;
+    try {
+      const small = Array.from({ length: 3000 }, (_, id) => `(${id}, POINT(0, ${-id}))`);
+      await first.query('create database g; use g; create table t (id int primary key, g geometry)');
+      await first.query(`insert into t values ${small}, (3000, ${line(3000, 7)}), (3001, POINT(3, 4))`);
+      const distances = 'select id, st_distance(g, point(0, 0)) as d from t';
+      assert.equal((await rowsOf(first, `${distances} where id < 3000`)).length, 3000);
+      assert.equal(plain.sql.offload?.queries, 0);
+      const expected = [...small.map((_, id) => ({ id, d: id })), { id: 3000, d: 7 }, { id: 3001, d: 5 }];
+      assert.deepEqual(await rowsOf(first, distances), expected);
+      assert.equal(plain.sql.offload?.queries, 1);
+      const endless = first.query(`select st_frechetdistance(${line(90_000, 0)}, ${line(90_000, 5)})`);
+      const interrupted = assert.rejects(endless, { errno: 1317 });
+      while (Number(plain.sql.offload?.queries) < 2) await other.query('select 1');
+      await other.query(`kill query ${first.threadId}`);
+      await interrupted;
+    } finally {
+      await plain.close();
+    }
+  });
+
   it('runs queries again that shared the helper of one that was killed', async () => {
     const fresh = await startSqlServer(undefined, { helpers: helperSettings });
     const first = await fresh.connect({ multipleStatements: true });
