@@ -44,7 +44,7 @@ const STATEMENTS: Readonly<Record<string, Statement>> = {
     parameters: (rows) => Array.from({ length: 10 }, () => anyId(rows)),
     count: 200,
   },
-  count: { sql: 'SELECT COUNT(*) FROM t', parameters: () => [], count: 2 },
+  count: { sql: 'SELECT COUNT(*) FROM t WHERE id >= 0', parameters: () => [], count: 2 },
   group: { sql: 'SELECT k % 100, COUNT(*), SUM(id) FROM t GROUP BY k % 100', parameters: () => [], count: 2 },
 };
 
