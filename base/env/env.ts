@@ -51,6 +51,11 @@ export interface Timers {
   after(delayMs: number, callback: () => void): TimerHandle;
   /** Runs `callback` in a later turn of the event loop, after pending I/O was seen. */
   nextTurn(callback: () => void): void;
+  /**
+   * The same for a slice of long work, in a turn that no other slice has: however many are at work, a small write waits for one
+   * slice in each of its turns. Without it `nextTurn` serves.
+   */
+  ownTurn?(callback: () => void): void;
 }
 
 export interface Random {

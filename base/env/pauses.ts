@@ -25,9 +25,10 @@ export async function within<T>(timers: Timers, limitMs: number, awaited: Promis
   }
 }
 
-/** Resolves in a later turn of the event loop: other work gets its turn. */
+/** Ends a slice of long work: resolves in a later turn of the event loop, behind the slices of others. */
 export function untilNextTurn(timers: Timers): Promise<void> {
   return new Promise((resolve) => {
-    timers.nextTurn(resolve);
+    if (timers.ownTurn === undefined) timers.nextTurn(resolve);
+    else timers.ownTurn(resolve);
   });
 }

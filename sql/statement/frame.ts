@@ -3,7 +3,7 @@
  * inside another one has that one's frame for a parent: what it takes counts for both, and what ends the outer one ends it.
  */
 
-import type { Env } from '../../base/index.ts';
+import { type Env, untilNextTurn } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
 import { requireHeap } from './heap-room.ts';
 
@@ -66,18 +66,9 @@ export class Frame implements MemoryTracker {
     if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
     if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
     this.#slices++;
-    const turn = this.#host.nextTurn?.();
-    if (turn !== undefined) {
-      return turn.then(() => {
-        this.#sliceStartMs = clock.monotonicMs();
-      });
-    }
-    return new Promise((resolve) =>
-      timers.nextTurn(() => {
-        this.#sliceStartMs = clock.monotonicMs();
-        resolve();
-      }),
-    );
+    return (this.#host.nextTurn?.() ?? untilNextTurn(timers)).then(() => {
+      this.#sliceStartMs = clock.monotonicMs();
+    });
   }
 
   checkInterrupted(): void {

@@ -2,6 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto';
 import type { Clock, Env, Random, TimerHandle, Timers } from '../env.ts';
+import { ownTurn } from './own-turns.ts';
 import { realDisk } from './real-disk.ts';
 import { realHost } from './real-host.ts';
 import { realNetwork } from './real-network.ts';
@@ -24,6 +25,7 @@ const realTimers: Timers = {
   nextTurn(callback: () => void): void {
     setImmediate(callback);
   },
+  ownTurn,
 };
 
 const realRandom: Random = {
