@@ -73,6 +73,8 @@ export class Registered {
   parts: readonly FollowedPart[];
   isInitialized = false;
   holder: OpenTransaction | undefined;
+  /** Somebody sees to the holder's locks, or will in a while. */
+  isSettling = false;
   /** Of large transactions, by start_ts. */
   readonly #prewritten = new Map<Ts, PrewrittenChanges>();
 

@@ -356,13 +356,13 @@ export class Subscription implements FeedSubscription {
 
   /** A transaction that lives is waited for; one that does not is cleared away, by whoever comes by. */
   #heldUp(registered: Registered, holder: OpenTransaction | undefined): void {
-    const isSettling = registered.holder !== undefined;
     registered.holder = holder;
-    if (!isSettling) this.#settle(registered);
+    if (!registered.isSettling) this.#settle(registered);
   }
 
   #settle(registered: Registered): void {
     const { holder, regionRange, requestId } = registered;
+    registered.isSettling = holder !== undefined;
     if (holder === undefined || this.#registered.get(requestId) !== registered) return;
     const again = (): void => {
       this.#timers.after(SETTLE_MS, () => this.#settle(registered));
