@@ -12,6 +12,7 @@
  */
 
 import { isPromise, type Key, MAX_TS, NO_TS, type Ts, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import type { CommitRequest } from '../mvcc/commands/commit.ts';
 import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import type { Done, PrewriteReply, RegionService } from '../txn/region-service.ts';
@@ -78,6 +79,14 @@ interface Committed {
 interface PrewriteMode {
   readonly isAsync: boolean;
   readonly minCommitTs: Ts;
+}
+
+/** Some of many mutations. */
+interface Piece {
+  readonly start: number;
+  readonly end: number;
+  /** The pieces below this key are done. */
+  readonly from: Key | undefined;
 }
 
 interface Batch {
@@ -394,58 +403,41 @@ class Committer implements Beating {
   #commitAll(commitTs: Ts): Promise<void> {
     const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_COMMIT_BACK_OFF_MS);
-    if (this.#many !== undefined && !this.#context.router.isRemote)
-      return this.#commitMany(this.#many, commitTs, backOff);
-    return this.#forAllKeys(this.#keys(), (keys) =>
-      forEachRegion(this.#context, keys, backOff, (region, group) => region.commit({ keys: group, startTs, commitTs })),
-    );
+    const commit = (keys: readonly Key[], told?: Pick<CommitRequest, 'known' | 'from'>): Promise<void> =>
+      forEachRegion(this.#context, keys, backOff, (region, group) =>
+        region.commit({ keys: group, startTs, commitTs, ...told }),
+      );
+    const many = this.#many;
+    if (many === undefined) return this.#lastOfAll(inPieces(this.#context, this.#keys(), commit));
+    const { garbage, router } = this.#context;
+    const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
+      if (router.isRemote || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
+      // In one process the store is told once more what it wrote into the locks, and need not read them.
+      const mutations = many.slice(start, end);
+      const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
+      return commit(lockingKeys(mutations), { known, from });
+    };
+    return this.#lastOfAll(this.#forPieces(many, commitPiece));
   }
 
-  /** In one process the store is told once more what it wrote into the locks, and need not read them. */
-  async #commitMany(many: ManyMutations, commitTs: Ts, backOff: BackOff): Promise<void> {
-    const { startTs, buffer } = this.#committing;
-    const { garbage, timers } = this.#context;
+  /** Nobody asks the buffer after it. */
+  #lastOfAll(work: Promise<void>): Promise<void> {
+    return work.finally(() => this.#committing.buffer.release());
+  }
+
+  /** Takes the locks away that many mutations may have, in the order of their keys. */
+  #forPieces(many: ManyMutations, work: (piece: Piece) => Promise<void>): Promise<void> {
     /** Where the pieces that are under way begin. */
     const open = new Set<number>();
     let at = 0;
-    try {
-      await inTurns(timers, this.#batch.pieces, () => {
-        if (at >= this.#begun) return undefined;
-        const from = at;
-        open.add(from);
-        const [oldest = from] = open;
-        const [first] = many.keys(oldest, oldest + 1);
-        at = this.#endOfPiece(many, from);
-        const mutations = many.slice(from, Math.min(at, this.#begun));
-        const known =
-          garbage.safePoint < commitTs ? new Map(mutations.map((mutation) => [mutation.key, mutation])) : undefined;
-        return forEachRegion(this.#context, lockingKeys(mutations), backOff, (region, keys) =>
-          region.commit({ keys, startTs, commitTs, known, from: known && first }),
-        ).then(() => void open.delete(from));
-      });
-    } finally {
-      buffer.release();
-    }
-  }
-
-  /** For `few`, or those of many that may have a lock, piece after piece: the last that is asked of them. */
-  async #forAllKeys(few: readonly Key[], work: (keys: readonly Key[]) => Promise<void>): Promise<void> {
-    const { buffer } = this.#committing;
-    try {
-      if (this.#many === undefined) await inPieces(this.#context, few, work);
-      else await this.#forMany(this.#many, work);
-    } finally {
-      buffer.release();
-    }
-  }
-
-  #forMany(many: ManyMutations, work: (keys: readonly Key[]) => Promise<void>): Promise<void> {
-    let at = 0;
     return inTurns(this.#context.timers, this.#batch.pieces, () => {
       if (at >= this.#begun) return undefined;
-      const from = at;
-      at = this.#endOfPiece(many, from);
-      return work(many.keys(from, Math.min(at, this.#begun)));
+      const start = at;
+      open.add(start);
+      const [oldest = start] = open;
+      const [from] = many.keys(oldest, oldest + 1);
+      at = this.#endOfPiece(many, start);
+      return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
     });
   }
 
@@ -499,10 +491,25 @@ class Committer implements Beating {
   async #undo(): Promise<void> {
     const { startTs } = this.#committing;
     const backOff = newBackOff(this.#context, MAX_CLEAN_UP_BACK_OFF_MS);
-    await this.#forAllKeys(this.#prewritten, (piece) =>
-      forEachRegion(this.#context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs })),
+    const rollBack = (piece: readonly Key[]): Promise<void> =>
+      forEachRegion(this.#context, piece, backOff, (region, keys) => region.batchRollback({ keys, startTs }));
+    const many = this.#many;
+    await this.#lastOfAll(
+      many === undefined
+        ? inPieces(this.#context, this.#prewritten, rollBack)
+        : rollBack([this.#primary]).then(() => this.#removeLocks(many, backOff)),
     );
     await unlock(this.#context, this.#committing, backOff);
+  }
+
+  /** The primary is rolled back: keys without a lock need no record of that. */
+  #removeLocks(many: ManyMutations, backOff: BackOff): Promise<void> {
+    const { startTs } = this.#committing;
+    return this.#forPieces(many, ({ start, end, from }) =>
+      forEachRegion(this.#context, many.keys(start, end), backOff, (region, keys) =>
+        region.resolveLock({ keys, startTs, commitTs: NO_TS, from }),
+      ),
+    );
   }
 
   async #settleLocks(errors: readonly KeyError[]): Promise<void> {

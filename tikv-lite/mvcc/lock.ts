@@ -59,6 +59,11 @@ export function hasManyKeys(record: Uint8Array): boolean {
   return isPrewrite && readUint32(record, 30) > MANY_LOCKS && readUint32(record, 34) === 0;
 }
 
+/** The same of a lock. */
+export function isOneOfMany(lock: Lock): boolean {
+  return lock.kind !== 'pessimistic' && !usesAsyncCommit(lock) && lock.txnSize > MANY_LOCKS && lock.generation === 0;
+}
+
 export function usesAsyncCommit(lock: Lock): boolean {
   return lock.secondaries !== undefined;
 }

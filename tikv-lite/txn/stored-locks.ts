@@ -106,33 +106,39 @@ export class StoredLocks {
     bypass: ReadonlySet<Ts> | undefined,
     reverse: boolean,
   ): ValueOrPromise<LockedKey | undefined> {
-    let start: Key | undefined;
-    let end = range.start;
-    for (const { startTs, first, last } of this.#stretches.values()) {
-      if (startTs > ts || bypass?.has(startTs) === true || last < range.start || first >= endOf(range)) continue;
-      if (start === undefined || first < start) start = first;
-      if (last >= end) end = `${last}\0` as Key;
-    }
-    if (start === undefined) return undefined;
-    const from = start > range.start ? start : range.start;
-    const to = range.end !== undefined && range.end < end ? range.end : end;
+    const span = this.#span(range, (startTs) => startTs <= ts && bypass?.has(startTs) !== true);
     const blocks = (key: Key, lock: Lock): boolean => this.takes(lock) && blocksRead(lock, key, ts, bypass);
-    return findRecord(read, { start: from, end: to }, reverse, blocks);
+    return span && findRecord(read, span, reverse, blocks);
   }
 
-  /** Those of the range that are wanted, in key order. */
+  /** Those of the range whose transactions are wanted, in key order. */
   async scan(
     read: () => KvReader,
     range: KeyRange,
     limit: number,
-    wants: (lock: Lock) => boolean,
+    wants: (startTs: Ts) => boolean,
   ): Promise<readonly LockedKey[]> {
     const found: LockedKey[] = [];
-    await findRecord(read, range, false, (key, lock) => {
-      if (this.takes(lock) && wants(lock)) found.push({ key, lock });
+    const span = this.#span(range, wants);
+    if (span === undefined) return found;
+    await findRecord(read, span, false, (key, lock) => {
+      if (this.takes(lock) && wants(lock.startTs)) found.push({ key, lock });
       return found.length >= limit;
     });
     return found;
+  }
+
+  /** The part of the range in which wanted transactions may have locks. */
+  #span(range: KeyRange, wants: (startTs: Ts) => boolean): KeyRange | undefined {
+    let start: Key | undefined;
+    let end = range.start;
+    for (const { startTs, first, last } of this.#stretches.values()) {
+      if (!wants(startTs) || last < range.start || first >= endOf(range)) continue;
+      if (start === undefined || first < start) start = first;
+      if (last >= end) end = `${last}\0` as Key;
+    }
+    if (start === undefined) return undefined;
+    return { start: start > range.start ? start : range.start, end: end < endOf(range) ? end : range.end };
   }
 
   /** One entry for each transaction. */

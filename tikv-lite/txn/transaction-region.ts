@@ -538,6 +538,7 @@ export class TransactionRegion implements RegionService {
   }
 
   resolveLock(request: ResolveLockRequest): ValueOrPromise<Done> {
+    if (request.from !== undefined) this.#locks.stored.begin(request.startTs, request.from);
     return this.#writes.inChunks(request.keys, (reader, keys) => resolveLock(reader, { ...request, keys }));
   }
 
@@ -594,7 +595,7 @@ export class TransactionRegion implements RegionService {
     maxTs: Ts,
     startTs: Ts | undefined,
   ): Promise<readonly LockInfo[]> {
-    const wants = (lock: Lock): boolean => lock.startTs <= maxTs && (startTs ?? lock.startTs) === lock.startTs;
+    const wants = (began: Ts): boolean => began <= maxTs && (startTs ?? began) === began;
     const stored = await this.#locks.stored.scan(() => this.#read(), range, limit, wants);
     const all = [...found, ...stored.map(({ key, lock }) => lockInfo(key, lock))];
     return all.sort((a, b) => (a.key < b.key ? -1 : 1)).slice(0, limit);

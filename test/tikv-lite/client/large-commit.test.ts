@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf, sortInTurns, untilNextTurn } from '../../../base/index.ts';
+import { familyRange, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
 const KEYS = 10_000;
@@ -39,6 +40,8 @@ test('many keys of which the last cannot be written leave nothing behind', async
   await assert.rejects(cluster.world.settle(Promise.resolve(txn.commit())), { kind: 'key-exists' });
   assert.equal(cluster.storage.state.locks, 0);
   assert.equal(await read(cluster, names[0]!), undefined);
+  const statuses = await cluster.regions[0]!.read().scan(familyRange(STATUS_FAMILY, { start: keyOf('') }), KEYS, false);
+  assert.equal(statuses.length, 1, 'only the primary has a rollback record');
 });
 
 test('a commit that is interrupted while its keys are put in order ends in the next turn, and frees its locks', async () => {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, type Ts } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyOf, type Ts } from '../../../base/index.ts';
 import { MemoryEngine } from '../../../tikv-lite/index.ts';
+import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { lockKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { encodeLock, type Lock } from '../../../tikv-lite/mvcc/lock.ts';
 import { StoredLocks } from '../../../tikv-lite/txn/stored-locks.ts';
@@ -44,4 +45,28 @@ test('locks that went in the order of their keys are not looked for again', () =
   );
   for (const key of ['b', 'z']) locks.begin(lock.startTs, keyOf(key));
   assert.ok(locks.mayHold(keyOf('d')), 'neither back nor beyond the end');
+});
+
+test('a scan for locks looks only where those of the wanted transactions may be', async () => {
+  const engine = new MemoryEngine().open();
+  const locks = new StoredLocks(10);
+  for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
+  locks.note(keyOf('x'), { ...lock, startTs: 6n as Ts }, undefined);
+  locks.begin(lock.startTs, keyOf('d'));
+  const asked: KeyRange[] = [];
+  const reader: KvReader = {
+    get: (key) => engine.get(key),
+    scan: (range, limit, reverse) => {
+      asked.push(range);
+      return engine.scan(range, limit, reverse);
+    },
+  };
+  for (const wanted of [lock.startTs, 7n])
+    await locks.scan(
+      () => reader,
+      { start: keyOf('') },
+      10,
+      (startTs) => startTs === wanted,
+    );
+  assert.deepEqual(asked, [{ start: lockKey(keyOf('d')), end: lockKey(keyOf('f\0')) }]);
 });

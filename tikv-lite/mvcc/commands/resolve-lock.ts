@@ -2,15 +2,18 @@
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
+import { isOneOfMany, type Lock } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
 import { type CommandResult, commitKey } from './commit.ts';
-import { rollbackKey } from './rollback.ts';
+import { rollbackLock } from './rollback.ts';
 
 export interface ResolveLockRequest {
   readonly keys: readonly Key[];
   readonly startTs: Ts;
   /** 0 rolls back. */
   readonly commitTs: Ts;
+  /** The transaction has no locks below this key any more; within one process only. */
+  readonly from?: Key | undefined;
 }
 
 /** A lock on a key that its transaction has committed already was left by a request that came twice: it only goes. */
@@ -18,12 +21,13 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
   const { keys, startTs, commitTs } = request;
   if (commitTs !== NO_TS && commitTs <= startTs)
     return { kind: 'failed', error: { kind: 'invalid-txn-tso', startTs, commitTs } };
-  const changes = new Changes();
+  const changes = new Changes(keys.length);
   for (const key of keys) {
     const lock = reader.lock(key);
     if (lock === undefined || lock.startTs !== startTs) continue;
     if (commitTs === NO_TS) {
-      rollbackKey(reader, changes, key, startTs, { isProtected: false });
+      if (needsNoRecord(key, lock)) changes.removeLock(key, lock);
+      else rollbackLock(reader, changes, key, lock, { collapse: true });
       continue;
     }
     const error = commitKey(reader, changes, key, startTs, commitTs);
@@ -36,4 +40,12 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
     return { kind: 'failed', error };
   }
   return { kind: 'ok', changes };
+}
+
+/**
+ * A rollback record means writing the key's row anew, and on other keys than the primary it only turns a late prewrite away. Of a
+ * large transaction such a one may leave its locks: whoever meets them asks the primary.
+ */
+function needsNoRecord(key: Key, lock: Lock): boolean {
+  return isOneOfMany(lock) && key !== lock.primary;
 }
