@@ -48,6 +48,7 @@ import { forgetOldVersions, putDiff, SchemaHistory, type TouchedSchema } from '.
 import {
   claimKey,
   KNOWS_ARRAYS,
+  KNOWS_DIFF_PARTS,
   KNOWS_LANGUAGES,
   KNOWS_PARTITIONS,
   KNOWS_PROGRAMS,
@@ -554,7 +555,8 @@ export class Catalog {
       transaction.put(schemaVersionKey, encodeCounter(BigInt(version)));
       transaction.put(nextGlobalIdKey, encodeCounter(schema.nextId));
       if (this.#keepsHistory) {
-        putDiff(transaction, version, jobId, schema.touched);
+        const mayCut = async (): Promise<boolean> => (await this.#sync?.allKnowStates(KNOWS_DIFF_PARTS)) ?? true;
+        await putDiff(transaction, { version, jobId }, schema.touched, mayCut);
         this.history.putTimes(transaction);
         await forgetOldVersions(transaction, version);
       }

@@ -33,6 +33,10 @@ export function schemaDiffKey(version: number): Key {
   return stringKey(`Diff:${version}`);
 }
 
+export function schemaDiffPartKey(version: number, part: number): Key {
+  return stringKey(`Diff:${version}:${part}`);
+}
+
 export function databaseKey(databaseId: number): Key {
   return hashKey('DBs', `DB:${databaseId}`);
 }

@@ -6,7 +6,7 @@
  * Kept are `KEPT_VERSIONS`, and whatever somebody has said to need (`need`), which a binlog does as far as it has not read.
  */
 
-import { type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import { defined, type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../engine/index.ts';
 import type { Reader, Storage, Transaction } from '../../tikv-lite/index.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
@@ -19,6 +19,7 @@ import {
   historyNeeds,
   oldestVersionKey,
   schemaDiffKey,
+  schemaDiffPartKey,
   schemaTimeKey,
 } from './meta-keys.ts';
 
@@ -26,6 +27,9 @@ const KEPT_VERSIONS = 4096;
 /** Versions that a change forgets at most, so that a long history goes in small steps. */
 const FORGOTTEN_AT_ONCE = 4;
 const MAX_NEEDS = 64;
+/** Of a value in a cluster. DROP DATABASE touches any number of tables: a longer record is cut into parts. */
+const MAX_RECORD_BYTES = 6 << 20;
+const PART_BYTES = 1 << 20;
 /** How long a commit timestamp waits for another change to be written with. */
 const NOTE_MS = 500;
 /** How far back an opened catalog looks for versions whose commit timestamp a killed process did not write down. */
@@ -45,6 +49,8 @@ export interface SchemaDiff {
   readonly startTs?: string;
   readonly databases?: readonly { readonly id: number; readonly before: unknown }[];
   readonly tables?: readonly TableBefore[];
+  /** In the place of `tables`: the whole record is cut into so many further values. */
+  readonly parts?: number;
 }
 
 /** What a change touched, as it was before. */
@@ -61,13 +67,14 @@ function fromJson(json: unknown): Buffer {
   return Buffer.from(JSON.stringify(json));
 }
 
-export function putDiff(
+/** `mayCut`: everybody who reads the history knows parts. */
+export async function putDiff(
   transaction: Transaction,
-  version: number,
-  jobId: number | undefined,
+  { version, jobId }: Pick<SchemaDiff, 'version' | 'jobId'>,
   touched: TouchedSchema,
-): void {
-  const head: Omit<SchemaDiff, 'tables'> = {
+  mayCut: () => Promise<boolean>,
+): Promise<void> {
+  const head: SchemaDiff = {
     version,
     ...(jobId === undefined ? {} : { jobId }),
     startTs: String(transaction.startTs),
@@ -83,7 +90,32 @@ export function putDiff(
     Buffer.from('}'),
   ]);
   const opening = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"tables":[`);
-  transaction.put(schemaDiffKey(version), Buffer.concat([opening, ...tables, Buffer.from(']}')]));
+  const whole = Buffer.concat([opening, ...tables, Buffer.from(']}')]);
+  if (whole.length <= MAX_RECORD_BYTES || !(await mayCut())) {
+    transaction.put(schemaDiffKey(version), whole);
+    return;
+  }
+  const parts = Math.ceil(whole.length / PART_BYTES);
+  transaction.put(schemaDiffKey(version), fromJson({ ...head, parts }));
+  for (let part = 0; part < parts; part++)
+    transaction.put(schemaDiffPartKey(version, part), whole.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
+}
+
+/** As it stands under the key of the version. */
+async function readHead(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
+  const value = await reader.get(schemaDiffKey(version));
+  return value === undefined ? undefined : (toJson(value) as SchemaDiff);
+}
+
+async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
+  const head = await readHead(reader, version);
+  if (head?.parts === undefined) return head;
+  const parts: Uint8Array[] = [];
+  while (parts.length < head.parts) {
+    const part = await reader.get(schemaDiffPartKey(version, parts.length));
+    parts.push(defined(part, 'the parts of a schema version come and go together'));
+  }
+  return toJson(Buffer.concat(parts)) as SchemaDiff;
 }
 
 /** Forgets versions that nobody needs any more, together with the jobs that ended in them. */
@@ -96,8 +128,8 @@ export async function forgetOldVersions(transaction: Transaction, newest: number
     // The definitions of a time are found by undoing all later versions: the one that follows that time is the first to stay.
     const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
     if (neededSince !== undefined && time > neededSince) break;
-    const value = await transaction.get(schemaDiffKey(oldest));
-    const jobId = value === undefined ? undefined : (toJson(value) as SchemaDiff).jobId;
+    const { jobId, parts = 0 } = (await readHead(transaction, oldest)) ?? {};
+    for (let part = 0; part < parts; part++) transaction.delete(schemaDiffPartKey(oldest, part));
     if (jobId !== undefined) transaction.delete(endedJobKey(jobId));
     transaction.delete(schemaDiffKey(oldest));
     transaction.delete(schemaTimeKey(oldest));
@@ -185,7 +217,7 @@ export class SchemaHistory {
       const ts = await this.#storage.currentTs();
       const reader = this.#storage.snapshot(ts);
       if ((await reader.get(schemaTimeKey(version))) !== undefined) continue;
-      const diff = await this.diff(reader, version);
+      const diff = await readHead(reader, version);
       if (diff?.startTs === undefined) return;
       this.committed(version, await this.#firstSeen(schemaDiffKey(version), BigInt(diff.startTs), ts));
     }
@@ -207,11 +239,6 @@ export class SchemaHistory {
     return present as Ts;
   }
 
-  async diff(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
-    const value = await reader.get(schemaDiffKey(version));
-    return value === undefined ? undefined : (toJson(value) as SchemaDiff);
-  }
-
   /** The commit timestamp of a version; NO_TS where it is not known. */
   async timeOf(reader: Reader, version: number): Promise<Ts> {
     return parseCounter(await reader.get(schemaTimeKey(version))) as Ts;
@@ -228,7 +255,7 @@ export class SchemaHistory {
     for (let { version } = newest; version > 0; version--) {
       const time = await this.timeOf(reader, version);
       if (time !== NO_TS && time <= ts) break;
-      const diff = await this.diff(reader, version);
+      const diff = await readDiff(reader, version);
       if (diff?.tables === undefined) return undefined;
       schema.undo(diff);
     }

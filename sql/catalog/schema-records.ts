@@ -60,7 +60,7 @@ export interface LockRecord {
 }
 
 /** What this program knows. */
-export const KNOWN_WAYS = 8;
+export const KNOWN_WAYS = 9;
 /** From this one on a gateway heeds the locks of others. */
 export const HEEDS_LOCKS = 3;
 /** From this one on a gateway runs stored programs. */
@@ -73,6 +73,8 @@ export const KNOWS_PARTITIONS = 6;
 export const KNOWS_LANGUAGES = 7;
 /** From this one on a gateway writes the entries of multi-valued indexes. */
 export const KNOWS_ARRAYS = 8;
+/** From this one on a gateway reads schema versions that are stored in parts. */
+export const KNOWS_DIFF_PARTS = 9;
 
 /** A schema change has a table to itself, on all gateways that acknowledged. */
 export interface ClaimRecord {

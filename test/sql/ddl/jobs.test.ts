@@ -3,6 +3,7 @@ import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
 import { listJobs } from '../../../sql/catalog/job-list.ts';
+import { schemaDiffs } from '../../../sql/catalog/meta-keys.ts';
 import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
@@ -74,4 +75,24 @@ test('the definitions of a time are found after what followed', async (t) => {
       statements[i],
     );
   }
+});
+
+test('the definitions of a large database that was dropped are kept in values of bounded size', async (t) => {
+  const storage = new MemoryStorage();
+  const sql = await SqlHarness.open(storage);
+  t.after(() => sql.close());
+  const comment = 'ü'.repeat(1000);
+  const columns = Array.from({ length: 500 }, (_, i) => `c${i} INT COMMENT '${comment}'`).join(', ');
+  await sql.query('CREATE DATABASE d');
+  await sql.query(`CREATE TABLE d.a (${columns})`);
+  for (const name of 'bcdefg') await sql.query(`CREATE TABLE d.${name} LIKE d.a`);
+  const before = storage.currentTs();
+  await sql.query('DROP DATABASE d');
+  const records = await storage.snapshot(storage.currentTs()).scan(schemaDiffs, {}).next(100);
+  assert.equal(Math.max(...records.map(({ value }) => value.length)), 1 << 20);
+  const catalog = await Catalog.open(storage, realEnv);
+  t.after(() => catalog.close());
+  const tables = (await catalog.history.databasesAt(before, catalog.snapshot()))?.get('d')?.tables;
+  assert.deepEqual([...(tables?.keys() ?? [])].sort(), [...'abcdefg']);
+  for (const table of tables?.values() ?? []) assert.ok(table.columns.every((column) => column.comment === comment));
 });
