@@ -39,8 +39,8 @@ import { TableWriter } from '../table/table-writer.ts';
 const PAGE_ROWS = 1024;
 /** Entries that are written together, and how many such pieces are on their way to the log. */
 const PIECE = 1024;
-const PIECE_BYTES = 256 * 1024;
-const MAX_UNDER_WAY = 4;
+const PIECE_BYTES = 64 * 1024;
+const MAX_UNDER_WAY = 8;
 
 export interface IndexLoad {
   readonly storage: Storage;
