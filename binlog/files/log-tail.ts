@@ -35,6 +35,8 @@ const SHARED_BYTES = 16 << 20;
 const WRITE_BYTES = 256 << 10;
 /** Whoever appends waits while more is on its way to the disk. */
 const MAX_WAITING_BYTES = 8 << 20;
+/** Of a long transaction: a sync of hundreds of megabytes would keep the disk from the raft log, and so from all commits. */
+const MAX_UNSYNCED_BYTES = 8 << 20;
 const FULL_DISK_PAUSE_MS = 1000;
 
 export class LogTail {
@@ -43,6 +45,7 @@ export class LogTail {
   #file: number;
   #position: number;
   #waitingBytes = 0;
+  #unsyncedBytes = 0;
   #open: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
   #failure: unknown;
@@ -105,6 +108,11 @@ export class LogTail {
   /** Everything that was put before the call survives a power cut. */
   async sync(): Promise<void> {
     await this.#written();
+    await this.#syncWritten();
+  }
+
+  async #syncWritten(): Promise<void> {
+    this.#unsyncedBytes = 0;
     await this.#open?.file.sync();
   }
 
@@ -172,8 +180,10 @@ export class LogTail {
       for (const [i, view] of views.entries()) {
         (chunks[i] as Chunk).written += view.length;
         this.#waitingBytes -= view.length;
+        this.#unsyncedBytes += view.length;
       }
       this.#forget();
+      if (this.#unsyncedBytes >= MAX_UNSYNCED_BYTES) await this.#syncWritten();
     }
   }
 
