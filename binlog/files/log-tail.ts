@@ -46,6 +46,7 @@ export class LogTail {
   #position: number;
   #waitingBytes = 0;
   #unsyncedBytes = 0;
+  #lastPieceSync: Promise<void> | undefined;
   #open: { readonly number: number; readonly file: DiskFile } | undefined;
   #writing: Promise<void> | undefined;
   #failure: unknown;
@@ -109,6 +110,8 @@ export class LogTail {
   async sync(): Promise<void> {
     await this.#written();
     await this.#syncWritten();
+    // Of two syncs that meet only one may hear of a failure.
+    await this.#lastPieceSync;
   }
 
   async #syncWritten(): Promise<void> {
@@ -183,7 +186,9 @@ export class LogTail {
         this.#unsyncedBytes += view.length;
       }
       this.#forget();
-      if (this.#unsyncedBytes >= MAX_UNSYNCED_BYTES) await this.#syncWritten();
+      if (this.#unsyncedBytes < MAX_UNSYNCED_BYTES) continue;
+      this.#lastPieceSync = this.#syncWritten();
+      await this.#lastPieceSync;
     }
   }
 

@@ -1,21 +1,25 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLogger, type Disk, MemoryDisk, realEnv } from '../../../base/index.ts';
+import { createLogger, type Disk, type DiskFile, MemoryDisk, realEnv, untilNextTurn } from '../../../base/index.ts';
 import { LogTail } from '../../../binlog/files/log-tail.ts';
 
 const MB = 1 << 20;
 
-test('a long transaction is synced piece by piece', async () => {
+/** On a disk in memory whose syncs do what they are told. */
+function tailWith(sync: (file: DiskFile) => Promise<void>): LogTail {
   const disk: Disk = new MemoryDisk();
   const open = disk.open.bind(disk);
-  const syncedMb = [0];
   disk.open = async (path, options) => {
     const file = await open(path, options);
-    return { ...file, sync: async () => void syncedMb.push((await file.size()) / MB) };
+    return { ...file, sync: () => sync(file) };
   };
   const logger = createLogger({ level: 'silent' });
-  const options = { disk, timers: realEnv.timers, logger, directory: '/binlog', reserveBytes: 0 };
-  const tail = new LogTail(options, 1, 0);
+  return new LogTail({ disk, timers: realEnv.timers, logger, directory: '/binlog', reserveBytes: 0 }, 1, 0);
+}
+
+test('a long transaction is synced piece by piece', async () => {
+  const syncedMb = [0];
+  const tail = tailWith(async (file) => void syncedMb.push((await file.size()) / MB));
   for (let i = 0; i < 64; i++) {
     tail.put(Buffer.alloc(MB));
     await tail.room();
@@ -25,4 +29,18 @@ test('a long transaction is synced piece by piece', async () => {
   assert.equal(syncedMb.at(-1), 64);
   const steps = syncedMb.slice(1).map((mb, i) => mb - syncedMb[i]!);
   assert.ok(Math.max(...steps) <= 17, `megabytes per sync: ${steps}`);
+});
+
+test('a sync fails with that of a piece which it has met', async () => {
+  let syncs = 0;
+  const tail = tailWith(async () => {
+    if (++syncs > 1) return;
+    while (syncs === 1) await untilNextTurn(realEnv.timers);
+    throw new Error('lost');
+  });
+  tail.put(Buffer.alloc(8 * MB));
+  await tail.room();
+  while (syncs === 0) await untilNextTurn(realEnv.timers);
+  await assert.rejects(tail.sync(), /lost/);
+  await tail.close();
 });
