@@ -43,8 +43,8 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
 }
 
 /**
- * A rollback record means writing the key's row anew, and on other keys than the primary it only turns a late prewrite away. Of a
- * large transaction such a one may leave its locks: whoever meets them asks the primary.
+ * A rollback record means writing the key's row anew, and on other keys than the primary it only turns late prewrites away. Those
+ * of a large transaction may leave their locks: whoever meets them asks the primary.
  */
 function needsNoRecord(key: Key, lock: Lock): boolean {
   return isOneOfMany(lock) && key !== lock.primary;
