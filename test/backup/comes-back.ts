@@ -13,6 +13,7 @@ import { isAlive, PlaygroundProcess } from '../support/playground-process.ts';
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 const run = promisify(execFile);
 const PARTS = ['--pd', '1', '--store', '1', '--sql', '2', '--binlog', '1'];
+const LOG_CHARACTERS = 8000;
 const CHECKS = [
   'CHECKSUM TABLE d.t, d.u',
   'SHOW COLUMNS FROM d.t',
@@ -88,6 +89,8 @@ export async function comesBack(target: string): Promise<void> {
       if (name === 'sql-1') assert.deepEqual(settings, [[4321]]);
       connection.destroy();
     }
+  } catch (error) {
+    throw new Error(`the cluster's log ends with: ${playground.log.slice(-LOG_CHARACTERS)}`, { cause: error });
   } finally {
     await kill(playground);
     await rm(data, { recursive: true, force: true });

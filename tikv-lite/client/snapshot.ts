@@ -96,8 +96,7 @@ export class SnapshotReader implements Snapshot {
     const found = new Map<Key, Uint8Array>();
     const backOff = newBackOff(this.#context);
     let left: readonly Key[] = [...new Set(keys)];
-    for (let attempts = 0; left.length > 0; attempts++) {
-      if (attempts > MAX_EAGER_ATTEMPTS) await this.#until(backOff.wait('lock', 'locks that come again'));
+    for (let lockedRounds = 0; left.length > 0; ) {
       garbage.require(this.#at.ts);
       const again: Key[] = [];
       const locks: LockInfo[] = [];
@@ -124,6 +123,8 @@ export class SnapshotReader implements Snapshot {
       });
       for (const lock of locks) await this.#until(this.#settleLock(new LockedRead(lock), backOff));
       if (failure !== undefined) await this.#until(waitAfter(failure, backOff));
+      else if (locks.length > 0 && ++lockedRounds > MAX_EAGER_ATTEMPTS)
+        await this.#until(backOff.wait('lock', 'locks that come again'));
       left = again;
     }
     return found;
@@ -349,14 +350,14 @@ async function settle<T>(
   const backOff = newBackOff(context);
   const until = <V>(work: ValueOrPromise<V>): ValueOrPromise<V> => context.waits.until(work, checkInterrupted);
   let made = first;
-  for (let attempts = 0; ; attempts++) {
-    if (attempts > MAX_EAGER_ATTEMPTS) await until(backOff.wait('lock', 'locks that come again'));
+  for (let locks = 0; ; ) {
     const region = made?.region ?? (await until(locate()));
     try {
       if (made !== undefined && 'error' in made) throw made.error;
       const value = await until(made === undefined ? attempt(region) : made.value!);
       if (!(value instanceof LockedRead)) return value;
       await until(settleLock(value, backOff));
+      if (++locks > MAX_EAGER_ATTEMPTS) await until(backOff.wait('lock', 'locks that come again'));
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);
