@@ -17,6 +17,7 @@ export {
   type EarlierWrite,
   type LockOptions,
   type LockResult,
+  MAX_REMOTE_VALUE_BYTES,
   PACKED_PAIRS,
   type Reader,
   type ReadOptions,

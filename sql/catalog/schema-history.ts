@@ -8,7 +8,7 @@
 
 import { defined, type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import type { DatabaseInfo, TableInfo } from '../../engine/index.ts';
-import type { Reader, Storage, Transaction } from '../../tikv-lite/index.ts';
+import { MAX_REMOTE_VALUE_BYTES, type Reader, type Storage, type Transaction } from '../../tikv-lite/index.ts';
 import type { CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import { changeKeys } from './change-keys.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
@@ -27,8 +27,7 @@ const KEPT_VERSIONS = 4096;
 /** Versions that a change forgets at most, so that a long history goes in small steps. */
 const FORGOTTEN_AT_ONCE = 4;
 const MAX_NEEDS = 64;
-/** Of a value in a cluster. DROP DATABASE touches any number of tables: a longer record is cut into parts. */
-const MAX_RECORD_BYTES = 6 << 20;
+/** DROP DATABASE touches any number of tables: a record that is too long for one value of a cluster is cut into parts. */
 const PART_BYTES = 1 << 20;
 /** How long a commit timestamp waits for another change to be written with. */
 const NOTE_MS = 500;
@@ -91,7 +90,7 @@ export async function putDiff(
   ]);
   const opening = Buffer.from(`${JSON.stringify(head).slice(0, -1)},"tables":[`);
   const whole = Buffer.concat([opening, ...tables, Buffer.from(']}')]);
-  if (whole.length <= MAX_RECORD_BYTES || !(await mayCut())) {
+  if (whole.length <= MAX_REMOTE_VALUE_BYTES || !(await mayCut())) {
     transaction.put(schemaDiffKey(version), whole);
     return;
   }

@@ -29,7 +29,7 @@ import { ageMsOf, type Beating, keepAlive, MANAGED_TTL_MS } from './heart-beats.
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
 import { forEachRegion, inParallel, inPieces, inTurns } from './region-groups.ts';
-import { type CommitBound, TransactionError } from './storage.ts';
+import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
 
 export interface Committing extends Writes {
   readonly startTs: Ts;
@@ -61,8 +61,6 @@ const NEW_KEYS_PIECE = 1024;
  */
 const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
 const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
-/** Longest single value over the network: TiDB's and client-go's txn-entry-size-limit. A log entry has room for it with its lock. */
-const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 /** Where no other store has to get it: a row with all that fits into a packet of MySQL's default size. */
 const MAX_LOCAL_VALUE_BYTES = 68 * 1024 * 1024;
 const OPTIMISTIC_TTL_MS = 3000;
@@ -85,7 +83,7 @@ interface PrewriteMode {
 interface Piece {
   readonly start: number;
   readonly end: number;
-  /** The pieces below this key are done. */
+  /** The pieces below this key are done; only a store in this process is told. */
   readonly from: Key | undefined;
 }
 
@@ -435,7 +433,7 @@ class Committer implements Beating {
       const start = at;
       open.add(start);
       const [oldest = start] = open;
-      const [from] = many.keys(oldest, oldest + 1);
+      const [from] = this.#context.router.isRemote ? [] : many.keys(oldest, oldest + 1);
       at = this.#endOfPiece(many, start);
       return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
     });

@@ -9,6 +9,9 @@ import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
+/** Longest single value over the network: TiDB's and client-go's txn-entry-size-limit. A log entry has room for it with its lock. */
+export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
+
 export interface Storage {
   /** The regions are reached over a network. */
   readonly isRemote?: boolean;
