@@ -53,15 +53,15 @@ const HEADER = 38;
 /** Locks of a transaction with more keys than this are not kept in memory, and change feeds tell of them at once. */
 export const MANY_LOCKS = 4096;
 
-/** Whether a record is a prewrite lock of such a transaction, but for pipelined ones, which may write a key again. */
+/** Whether it is a prewrite lock of such a transaction. */
+export function isOfLargeTransaction(lock: Lock, manyLocks = MANY_LOCKS): boolean {
+  return lock.txnSize > manyLocks && lock.kind !== 'pessimistic' && lock.isGuard !== true && !usesAsyncCommit(lock);
+}
+
+/** The same of a record, but for pipelined transactions, which may write a key again. */
 export function hasManyKeys(record: Uint8Array): boolean {
   const isPrewrite = KINDS[record[0]!] !== 'pessimistic' && (record[1]! & ASYNC_COMMIT) === 0;
   return isPrewrite && readUint32(record, 30) > MANY_LOCKS && readUint32(record, 34) === 0;
-}
-
-/** The same of a lock. */
-export function isOneOfMany(lock: Lock): boolean {
-  return lock.kind !== 'pessimistic' && !usesAsyncCommit(lock) && lock.txnSize > MANY_LOCKS && lock.generation === 0;
 }
 
 export function usesAsyncCommit(lock: Lock): boolean {

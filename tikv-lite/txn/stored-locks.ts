@@ -11,7 +11,7 @@ import { isPromise, type Key, type KeyRange, type KvPair, type Ts, type ValueOrP
 import { endOf, rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, type Lock, MANY_LOCKS, usesAsyncCommit } from '../mvcc/lock.ts';
+import { decodeLock, isOfLargeTransaction, type Lock, MANY_LOCKS } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockedKey } from './lock-table.ts';
 
@@ -45,9 +45,7 @@ export class StoredLocks {
   }
 
   takes(lock: Lock): boolean {
-    return (
-      lock.txnSize > this.#manyLocks && lock.kind !== 'pessimistic' && lock.isGuard !== true && !usesAsyncCommit(lock)
-    );
+    return isOfLargeTransaction(lock, this.#manyLocks);
   }
 
   /** The lock is applied; `replaced` had its place before. */

@@ -2,7 +2,7 @@
 
 import { type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
-import { isOneOfMany, type Lock } from '../lock.ts';
+import { isOfLargeTransaction, type Lock } from '../lock.ts';
 import type { MvccReader } from '../reader.ts';
 import { type CommandResult, commitKey } from './commit.ts';
 import { rollbackLock } from './rollback.ts';
@@ -47,5 +47,5 @@ export function resolveLock(reader: MvccReader, request: ResolveLockRequest): Co
  * of a large transaction may leave their locks: whoever meets them asks the primary.
  */
 function needsNoRecord(key: Key, lock: Lock): boolean {
-  return isOneOfMany(lock) && key !== lock.primary;
+  return isOfLargeTransaction(lock) && lock.generation === 0 && key !== lock.primary;
 }
