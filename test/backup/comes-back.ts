@@ -90,7 +90,8 @@ export async function comesBack(target: string): Promise<void> {
       connection.destroy();
     }
   } catch (error) {
-    throw new Error(`the cluster's log ends with: ${playground.log.slice(-LOG_CHARACTERS)}`, { cause: error });
+    console.error(playground.log.slice(-LOG_CHARACTERS));
+    throw error;
   } finally {
     await kill(playground);
     await rm(data, { recursive: true, force: true });
