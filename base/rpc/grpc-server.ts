@@ -80,7 +80,7 @@ export class GrpcServer {
         responseStream: method.responseStream,
         requestSerialize: serializerOf(method.requestType),
         requestDeserialize: deserializerOf(method.requestType),
-        responseSerialize: serializerOf(method.responseType),
+        responseSerialize: this.#answerSerializer(method.responseType, pathOf(service, method)),
         responseDeserialize: deserializerOf(method.responseType),
       };
       implementation[name] = this.#handleWith(method, handler, pathOf(service, method));
@@ -108,6 +108,19 @@ export class GrpcServer {
     this.#server.forceShutdown();
     for (const listener of this.#closeListeners) listener();
     return Promise.resolve();
+  }
+
+  /** grpc-js ends the call of an answer that cannot be written, and tells nobody why. */
+  #answerSerializer(type: AnyMessageType, path: string): (message: Message) => Buffer {
+    const serialize = serializerOf(type);
+    return (message) => {
+      try {
+        return serialize(message);
+      } catch (error) {
+        this.#logger?.error({ err: error, path }, 'an answer could not be encoded');
+        throw error;
+      }
+    };
   }
 
   #handleWith(method: MethodDefinition, handler: AnyHandler, path: string): UntypedHandleCall {
