@@ -48,6 +48,7 @@ export { type PackedAppender, packedAppender } from './encoding/packed-appender.
 export { indexAppender, type RowAppender, recordAppender } from './encoding/row-appender.ts';
 export {
   appendIntHandles,
+  bytesOfPacked,
   decodeHandle,
   type HandleLayout,
   handleLayoutOf,

@@ -78,6 +78,13 @@ export interface PackedRows {
   release?(): void;
 }
 
+/** Of their keys and values, which may lie in the buffer in any order. */
+export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'places'>): number {
+  let bytes = 0;
+  for (let at = 0; at < 4 * count; at += 2) bytes += places[at + 1]! - places[at]!;
+  return bytes;
+}
+
 export class RowDecoder {
   readonly #ids: readonly number[];
   readonly #types: readonly FieldType[];

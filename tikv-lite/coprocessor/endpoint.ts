@@ -17,7 +17,7 @@ import {
   nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { type Batch, batchBytes, drain, type Operator, SqlError } from '../../engine/index.ts';
+import { type Batch, batchBytes, bytesOfPacked, drain, type Operator, SqlError } from '../../engine/index.ts';
 import type { ScanPage } from '../mvcc/read.ts';
 import { LockedRead, type RegionService } from '../txn/region-service.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
@@ -119,7 +119,7 @@ class RegionSource implements PairSource {
       if (late === undefined) return this.#nextPairs(maxPairs);
       const { rows, rest } = late;
       this.#moveOn(rest, Math.max(1, rows.count));
-      if (rows.count > 0) this.#count(rows.count, rows.places[4 * rows.count - 1]! - rows.places[0]!);
+      this.#count(rows.count, bytesOfPacked(rows));
       return rows.count > 0 ? rows : chain(this.pauseIfDue(), () => this.next(maxPairs));
     });
   }
