@@ -79,9 +79,9 @@ export interface PackedRows {
 }
 
 /** Of their keys and values, which may lie in the buffer in any order. */
-export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'places'>): number {
+export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'places'>, from = 0, to = count): number {
   let bytes = 0;
-  for (let at = 0; at < 4 * count; at += 2) bytes += places[at + 1]! - places[at]!;
+  for (let at = 4 * from; at < 4 * to; at += 2) bytes += places[at + 1]! - places[at]!;
   return bytes;
 }
 

@@ -1,7 +1,7 @@
 /** Pages from all over a table that is read from end to end: one of so many, the more of them are left out the longer it gets. */
 
 import { bytesOfPairs, type Key, type KvPair } from '../../base/index.ts';
-import type { PackedRows } from '../../engine/index.ts';
+import { bytesOfPacked, type PackedRows } from '../../engine/index.ts';
 
 /** What a sample may hold in memory. */
 export const SAMPLE_BYTES = 16 << 20;
@@ -14,13 +14,6 @@ function isLarge({ value }: KvPair): boolean {
 /** Rows that are larger than a whole page should be are counted, but not looked into. */
 export function keptRows(page: readonly KvPair[]): readonly KvPair[] {
   return page.some(isLarge) ? page.filter((pair) => !isLarge(pair)) : page;
-}
-
-/** Of keys and values. What lies between two of them belongs to nobody. */
-function bytesBetween(places: Int32Array, from: number, to: number): number {
-  let bytes = 0;
-  for (let at = from; at < to; at += 2) bytes += places[at + 1]! - places[at]!;
-  return bytes;
 }
 
 export class SpreadPages {
@@ -70,10 +63,11 @@ export class SpreadPages {
   }
 
   /** The rows become pairs only where they are wanted. */
-  addPacked({ bytes, places, count }: PackedRows): void {
+  addPacked(rows: PackedRows): void {
+    const { bytes, places, count } = rows;
     for (let from = 0; from < count; from += this.#perPage) {
       const to = Math.min(count, from + this.#perPage);
-      this.#count(to - from, bytesBetween(places, 4 * from, 4 * to));
+      this.#count(to - from, bytesOfPacked(rows, from, to));
       if (to < count && this.#number % this.#step !== 0) {
         this.#number++;
         continue;
