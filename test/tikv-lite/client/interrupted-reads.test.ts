@@ -2,15 +2,14 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, type StoreId, type ValueOrPromise } from '../../../base/index.ts';
-import type { Reader, Snapshot } from '../../../tikv-lite/client/storage.ts';
+import type { StoreId, ValueOrPromise } from '../../../base/index.ts';
+import type { Snapshot } from '../../../tikv-lite/client/storage.ts';
 import { StoreUnreachableError } from '../../../tikv-lite/txn/kv-service.ts';
 import { FIRST_REGION } from '../raftstore/cluster.ts';
+import { A, READS } from './reads.ts';
 import { type Client, Stores } from './stores.ts';
 
 const KILLED = new Error('killed');
-const A = keyOf('a');
-const Z = keyOf('z');
 
 class Statement {
   isKilled = false;
@@ -19,13 +18,6 @@ class Statement {
     if (this.isKilled) throw KILLED;
   };
 }
-
-const READS: Readonly<Record<string, (reader: Reader) => ValueOrPromise<unknown>>> = {
-  get: (reader) => reader.get(A),
-  'batch get': (reader) => reader.batchGet([A, Z]),
-  scan: (reader) => reader.scan({ start: A }, {}).next(10),
-  'scan from the end': (reader) => reader.scan({ start: A }, { reverse: true }).next(10),
-};
 
 /** The read waits for a second, is interrupted, and asks for nothing from then on. */
 async function endsEarly(stores: Stores, { wire }: Client, read: (statement: Statement) => ValueOrPromise<unknown>) {
