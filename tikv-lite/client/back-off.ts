@@ -20,7 +20,7 @@ export const MAX_CLEAN_UP_BACK_OFF_MS = 5_000;
 const MAX_BUSY_BACK_OFF_MS = 600_000;
 
 /** Locks of dead transactions settled one after the other before whoever meets them pauses between them. */
-export const MAX_EAGER_ATTEMPTS = 16;
+const MAX_EAGER_ATTEMPTS = 16;
 
 export type BackOffClass =
   /** The region moved or has no leader. */
@@ -72,12 +72,18 @@ export class BackOff {
   #totalMs = 0;
   /** Asked for by busy stores. */
   #askedMs = 0;
+  #settledLocks = 0;
 
   constructor(options: BackOffOptions) {
     this.#timers = options.timers;
     this.#random = options.random;
     this.#budget = options.budget;
     this.#limitMs = options.limitMs ?? MAX_TOTAL_BACK_OFF_MS;
+  }
+
+  /** The locks that an attempt met are out of the way: the next one follows at once, unless there are ever new ones. */
+  afterSettledLocks(): Promise<void> | undefined {
+    return ++this.#settledLocks > MAX_EAGER_ATTEMPTS ? this.wait('lock', 'locks that come again') : undefined;
   }
 
   /**

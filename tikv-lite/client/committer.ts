@@ -20,7 +20,6 @@ import {
   type BackOff,
   MAX_CLEAN_UP_BACK_OFF_MS,
   MAX_COMMIT_BACK_OFF_MS,
-  MAX_EAGER_ATTEMPTS,
   MAX_PREWRITE_BACK_OFF_MS,
 } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
@@ -83,7 +82,7 @@ interface PrewriteMode {
 interface Piece {
   readonly start: number;
   readonly end: number;
-  /** The pieces below this key are done; only a store in this process is told. */
+  /** The pieces below this key are done. */
   readonly from: Key | undefined;
 }
 
@@ -155,7 +154,6 @@ class Committer implements Beating {
   #isRetry = false;
   /** A request that decides the outcome may have been carried out although its reply was lost. */
   #isOpen = false;
-  #settledLocks = 0;
   #hasLocks = false;
   #isInterrupted = false;
 
@@ -433,7 +431,7 @@ class Committer implements Beating {
       const start = at;
       open.add(start);
       const [oldest = start] = open;
-      const [from] = this.#context.router.isRemote ? [] : many.keys(oldest, oldest + 1);
+      const [from] = many.keys(oldest, oldest + 1);
       at = this.#endOfPiece(many, start);
       return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
     });
@@ -517,7 +515,7 @@ class Committer implements Beating {
       const resolution = await this.#context.resolver.resolve(error.lock, NO_TS);
       if (resolution !== 'resolved') isAlive = true;
     }
-    if (isAlive || ++this.#settledLocks > MAX_EAGER_ATTEMPTS) await this.#backOff.wait('lock', 'a lock');
+    await (isAlive ? this.#backOff.wait('lock', 'a lock') : this.#backOff.afterSettledLocks());
   }
 
   // Pieces.

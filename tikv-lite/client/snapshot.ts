@@ -22,7 +22,7 @@ import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
 import { LockedRead, type RecordCount, type RegionService } from '../txn/region-service.ts';
-import { type BackOff, MAX_EAGER_ATTEMPTS } from './back-off.ts';
+import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
 import { isRetryable, type RetryableError, regionFailure, waitAfter } from './failures.ts';
@@ -96,7 +96,7 @@ export class SnapshotReader implements Snapshot {
     const found = new Map<Key, Uint8Array>();
     const backOff = newBackOff(this.#context);
     let left: readonly Key[] = [...new Set(keys)];
-    for (let lockedRounds = 0; left.length > 0; ) {
+    while (left.length > 0) {
       garbage.require(this.#at.ts);
       const again: Key[] = [];
       const locks: LockInfo[] = [];
@@ -123,8 +123,7 @@ export class SnapshotReader implements Snapshot {
       });
       for (const lock of locks) await this.#until(this.#settleLock(new LockedRead(lock), backOff));
       if (failure !== undefined) await this.#until(waitAfter(failure, backOff));
-      else if (locks.length > 0 && ++lockedRounds > MAX_EAGER_ATTEMPTS)
-        await this.#until(backOff.wait('lock', 'locks that come again'));
+      else if (locks.length > 0) await this.#until(backOff.afterSettledLocks());
       left = again;
     }
     return found;
@@ -350,14 +349,14 @@ async function settle<T>(
   const backOff = newBackOff(context);
   const until = <V>(work: ValueOrPromise<V>): ValueOrPromise<V> => context.waits.until(work, checkInterrupted);
   let made = first;
-  for (let locks = 0; ; ) {
+  for (;;) {
     const region = made?.region ?? (await until(locate()));
     try {
       if (made !== undefined && 'error' in made) throw made.error;
       const value = await until(made === undefined ? attempt(region) : made.value!);
       if (!(value instanceof LockedRead)) return value;
       await until(settleLock(value, backOff));
-      if (++locks > MAX_EAGER_ATTEMPTS) await until(backOff.wait('lock', 'locks that come again'));
+      await until(backOff.afterSettledLocks());
     } catch (error) {
       if (!isRetryable(error)) throw regionFailure(error);
       context.router.failed(region, error);

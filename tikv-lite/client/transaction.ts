@@ -18,7 +18,7 @@ import {
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, sessionKindOf } from '../feed/statement-order.ts';
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
-import { MAX_CLEAN_UP_BACK_OFF_MS, MAX_EAGER_ATTEMPTS } from './back-off.ts';
+import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, contextForReads, newBackOff } from './client-context.ts';
 import { commitTransaction } from './committer.ts';
 import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
@@ -419,7 +419,7 @@ export class ClientTransaction implements Transaction {
       if (options.skipLocked === true && attempt > 0) return;
       const resolution = await this.#context.resolver.resolve(reply.error.lock, NO_TS);
       if (resolution === 'resolved') {
-        if (attempt > MAX_EAGER_ATTEMPTS) await backOff.wait('lock', 'locks that come again');
+        await backOff.afterSettledLocks();
         continue;
       }
       if (options.skipLocked === true) return;
