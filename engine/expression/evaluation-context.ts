@@ -43,7 +43,7 @@ export interface EvaluationContext {
   checkInterrupted(): void;
   /** A promise when the statement has held the event loop for too long: operators wait for it between batches. */
   readonly yieldIfDue?: (() => Promise<void> | undefined) | undefined;
-  /** A call is about to begin that gives way to nobody, for long. Throws StatementSuspended where the statement can go on elsewhere. */
+  /** A call is about to go on for long, and gives way to nobody. Throws StatementSuspended where the statement can go on elsewhere. */
   readonly beforeLongCall?: (() => void) | undefined;
   /** Memory account of the statement; throws when over quota. */
   readonly memory: MemoryTracker;

@@ -40,7 +40,11 @@ export function limitsCache(): (context: EvaluationContext) => Limits {
   return (context) => {
     if (context === asked) return limits;
     const limit = (name: string): number => Number(context.session.systemVariable('global', name).value ?? 0);
-    limits = { ticks: limit('regexp_time_limit'), stackBytes: limit('regexp_stack_limit') };
+    limits = {
+      ticks: limit('regexp_time_limit'),
+      stackBytes: limit('regexp_stack_limit'),
+      beforeLong: () => context.beforeLongCall?.(),
+    };
     asked = context;
     return limits;
   };

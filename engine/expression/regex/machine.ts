@@ -12,6 +12,8 @@ import { isWordBoundary } from './word-boundary.ts';
 
 /** Branches that make one unit of regexp_time_limit. */
 const BRANCHES_PER_TICK = 10_000;
+/** Some milliseconds: a search that has taken so many is a long one. */
+const LONG_BRANCHES = 4 * BRANCHES_PER_TICK;
 /** Characters looked at by loops that count as one branch. */
 const STEPS_PER_BRANCH = 256;
 const FRAME = 4;
@@ -29,12 +31,17 @@ export interface Limits {
   readonly ticks: number;
   /** regexp_stack_limit in bytes; 0 for none. */
   readonly stackBytes: number;
+  /** Called once in a search that turns out to be long. It may throw. */
+  readonly beforeLong?: () => void;
 }
 
 export class Machine {
   readonly #program: op.Program;
   readonly #registers: Int32Array;
   #mostBranches = 0;
+  /** The number of branches at which the limits are looked at next. */
+  #lookAt = 0;
+  #beforeLong: Limits['beforeLong'];
   #mostFrames = 0;
   #stack = new Int32Array(64 * FRAME);
   #height = 0;
@@ -47,8 +54,10 @@ export class Machine {
   }
 
   /** A new budget, for all matches in one text. */
-  begin({ ticks, stackBytes }: Limits): void {
+  begin({ ticks, stackBytes, beforeLong }: Limits): void {
     this.#mostBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
+    this.#lookAt = Math.min(this.#mostBranches, LONG_BRANCHES);
+    this.#beforeLong = beforeLong;
     this.#mostFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
     this.#branches = 0;
     this.#steps = 0;
@@ -254,8 +263,14 @@ export class Machine {
 
   /** `tag`: where to go on (with the position behind it), GIVE_BACK or TAKE_MORE. */
   #branch(tag: number, a: number, b: number, c: number): void {
-    if (++this.#branches > this.#mostBranches) throw sqlErrors.regexpTimeOut();
+    if (++this.#branches > this.#lookAt) this.#goOnIfAllowed();
     this.#push(tag, a, b, c);
+  }
+
+  #goOnIfAllowed(): void {
+    if (this.#branches > this.#mostBranches) throw sqlErrors.regexpTimeOut();
+    this.#lookAt = this.#mostBranches;
+    this.#beforeLong?.();
   }
 
   #spend(steps: number): void {

@@ -90,13 +90,27 @@ describe('queries in a helper process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
+  it('takes a query over where a pattern backtracks for long', async () => {
+    const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
+    const connection = await plain.connect();
+    const matching = (length: number): string =>
+      `select @n := ifnull(@n, 0) + 1 as n, concat(repeat('a', ${length}), '!') regexp '^(a+)+$' as m`;
+    try {
+      assert.deepEqual(await rowsOf(connection, matching(8)), [{ n: 1, m: 0 }]);
+      assert.equal(plain.sql.offload?.queries, 0);
+      assert.deepEqual(await rowsOf(connection, matching(16)), [{ n: 2, m: 0 }]);
+      await assert.rejects(connection.query(matching(60)), { errno: 3699 });
+      assert.equal(plain.sql.offload?.queries, 2);
+    } finally {
+      await plain.close();
+    }
+  });
+
   it('takes patterns once their time limit is lifted, and lets nobody wait behind them', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const [first, other] = [await plain.connect(), await plain.connect()];
     try {
       const pattern = "select concat(repeat('a', 60), '!') regexp '^(a+)+$'";
-      await assert.rejects(first.query(pattern), { errno: 3699 });
-      assert.equal(plain.sql.offload?.queries, 0);
       await other.query('set global regexp_time_limit = 0');
       assert.deepEqual(await rowsOf(first, "select 'ab' regexp 'b$' as n"), [{ n: 1 }]);
       const interrupted = assert.rejects(first.query(pattern), { errno: 1317 });
