@@ -10,10 +10,10 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, nullVector, plainVector } from '../vector/row-store.ts';
+import type { BlockReader } from './block-reader.ts';
 import type { JoinOptions } from './hash-join.ts';
 import { JoinTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
-import type { BlockReader } from './partitions.ts';
 import { Probe } from './probe.ts';
 
 export class ChunkedJoin implements Operator {

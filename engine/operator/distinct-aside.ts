@@ -11,7 +11,8 @@ import { bigintType } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, plainVector } from '../vector/row-store.ts';
-import { type BlockReader, Partitions } from './partitions.ts';
+import type { BlockReader } from './block-reader.ts';
+import { Partitions } from './partitions.ts';
 import { SpillFile } from './spill-file.ts';
 
 const GROUP_TYPE = bigintType();

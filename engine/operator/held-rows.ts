@@ -5,8 +5,8 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, sliceBatch } from '../vector/row-store.ts';
+import { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
-import { BlockReader } from './partitions.ts';
 import { type Block, SpillFile } from './spill-file.ts';
 
 export type HoldingContext = Pick<EvaluationContext, 'memory' | 'spill'>;

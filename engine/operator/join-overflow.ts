@@ -5,11 +5,12 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { MAX_BATCH_ROWS } from '../vector/row-store.ts';
+import { BlockReader } from './block-reader.ts';
 import { ChunkedJoin } from './chunked-join.ts';
 import type { JoinOptions } from './hash-join.ts';
 import type { JoinTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
-import { BlockReader, Partitions } from './partitions.ts';
+import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
 import { type Block, SpillFile } from './spill-file.ts';
 

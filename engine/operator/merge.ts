@@ -5,6 +5,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { MAX_BATCH_ROWS, plainVector, sliceBatch } from '../vector/row-store.ts';
+import { BlockReader } from './block-reader.ts';
 import type { KeyOrder } from './key-order.ts';
 import type { Block, SpillFile } from './spill-file.ts';
 
@@ -203,16 +204,18 @@ class Cursor {
   /** Undefined where there is nothing to compare with. */
   readonly #order: KeyOrder | undefined;
   readonly #from: number;
-  readonly #options: MergeOptions;
+  /** Of a run on disk. */
+  readonly #reader: BlockReader | undefined;
   #heads: Float64Array = new Float64Array(0);
-  #nextBlock = 0;
+  /** Of a run in memory. */
+  #nextRow = 0;
 
   constructor(run: SortedRun, index: number, order: KeyOrder | undefined, from: number, options: MergeOptions) {
     this.#order = order;
     this.#run = run;
     this.index = index;
     this.#from = from;
-    this.#options = options;
+    this.#reader = run.kind === 'disk' ? new BlockReader(options.file!, run.blocks, options.types) : undefined;
   }
 
   get isEmpty(): boolean {
@@ -222,17 +225,11 @@ class Cursor {
   /** Brings the next rows; false at the end of the run. */
   load(): ValueOrPromise<boolean> {
     const run = this.#run;
-    const number = this.#nextBlock++;
-    if (run.kind === 'memory') {
-      // Piece by piece, or the heads of all rows of all runs would be made in one step.
-      const [start, { length }] = [number * MAX_BATCH_ROWS, run.rows];
-      return this.#accept(
-        start < length ? sliceBatch(run.rows, start, Math.min(start + MAX_BATCH_ROWS, length)) : NO_ROWS,
-      );
-    }
-    const block = run.blocks[number];
-    if (block === undefined || this.#options.file === undefined) return this.#accept(NO_ROWS);
-    return chain(this.#options.file.read(block, this.#options.types), (batch) => this.#accept(batch));
+    if (run.kind === 'disk') return chain(this.#reader!.next(), (batch) => this.#accept(batch ?? NO_ROWS));
+    // Piece by piece, or the heads of all rows of all runs would be made in one step.
+    const start = this.#nextRow;
+    this.#nextRow = Math.min(start + MAX_BATCH_ROWS, run.rows.length);
+    return this.#accept(start < this.#nextRow ? sliceBatch(run.rows, start, this.#nextRow) : NO_ROWS);
   }
 
   #accept(batch: Batch): boolean {

@@ -10,8 +10,9 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
+import type { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
-import { type BlockReader, Partitions } from './partitions.ts';
+import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
 import { SpillFile } from './spill-file.ts';
 

@@ -9,7 +9,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, RowStore } from '../vector/row-store.ts';
-import type { Operator } from './operator.ts';
+import { BlockReader } from './block-reader.ts';
 import type { Block, SpillFile } from './spill-file.ts';
 
 export const PARTITIONS = 16;
@@ -75,33 +75,4 @@ function hashKey(key: GroupKey, seed: number): number {
   const text = typeof key === 'string' ? key : String(key);
   for (let i = 0; i < text.length; i++) hash = Math.imul(hash ^ text.charCodeAt(i), 0x0100_0193);
   return hash;
-}
-
-/** Reads rows on disk, as often as it is opened. Whoever owns the file closes that. */
-export class BlockReader implements Operator {
-  readonly output: readonly FieldType[];
-  readonly #file: SpillFile;
-  readonly #blocks: readonly Block[];
-  #next = 0;
-
-  constructor(file: SpillFile, blocks: readonly Block[], types: readonly FieldType[]) {
-    this.output = types;
-    this.#file = file;
-    this.#blocks = blocks;
-  }
-
-  get isEmpty(): boolean {
-    return this.#blocks.length === 0;
-  }
-
-  open(): void {
-    this.#next = 0;
-  }
-
-  next(): ValueOrPromise<Batch | null> {
-    const block = this.#blocks[this.#next++];
-    return block === undefined ? null : this.#file.read(block, this.output);
-  }
-
-  close(): void {}
 }

@@ -6,9 +6,8 @@
 import { DiskError, defined, isPromise, type TemporaryFile, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import type { SpillSpace } from '../expression/evaluation-context.ts';
-import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { decodeBatch, encodeBatch } from '../vector/batch-codec.ts';
+import { encodeBatch } from '../vector/batch-codec.ts';
 import { batchBytes, sliceBatch } from '../vector/row-store.ts';
 
 /** What a block holds at most when it is read back, but for a single row that is larger. */
@@ -57,14 +56,11 @@ export class SpillFile {
     return file && this.#attempt(file, () => file.whenWritten())?.catch((error: unknown) => this.#fail(error, file));
   }
 
-  read(block: Block, types: readonly FieldType[]): ValueOrPromise<Batch> {
+  /** Of whole blocks, for `BlockReader`. */
+  read(offset: number, length: number): ValueOrPromise<Uint8Array> {
     const file = defined(this.#file, 'a block has a file');
-    const bytes = this.#attempt(file, () => file.read(block.offset, block.length));
-    if (!isPromise(bytes)) return decodeBatch(bytes, types);
-    return bytes.then(
-      (arrived) => decodeBatch(arrived, types),
-      (error: unknown) => this.#fail(error, file),
-    );
+    const bytes = this.#attempt(file, () => file.read(offset, length));
+    return isPromise(bytes) ? bytes.catch((error: unknown) => this.#fail(error, file)) : bytes;
   }
 
   #attempt<T>(file: TemporaryFile, action: (file: TemporaryFile) => T): T {
