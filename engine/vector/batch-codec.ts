@@ -208,9 +208,16 @@ function encodeIntegers(values: readonly (number | bigint | null)[], writer: Sec
 function decodeNumbers(reader: SectionReader, form: number): Datum[] {
   const nulls = reader.section();
   const result =
-    form === INTEGERS ? decodeIntegers(reader) : Array.from<Datum>(form === INT32 ? reader.int32() : reader.float64());
+    form === INTEGERS ? decodeIntegers(reader) : listOf(form === INT32 ? reader.int32() : reader.float64());
   for (let i = 0; i < nulls.length; i++) if (nulls[i] === 1) result[i] = null;
   return result;
+}
+
+/** `Array.from` goes through an iterator, and takes ten times as long. */
+function listOf(numbers: Int32Array | Float64Array): Datum[] {
+  const list = new Array<Datum>(numbers.length);
+  for (let i = 0; i < numbers.length; i++) list[i] = numbers[i]!;
+  return list;
 }
 
 function decodeIntegers(reader: SectionReader): Datum[] {
