@@ -34,7 +34,8 @@ export async function ingestPairs(
 
 /** At least one: a region that does not hold the first key says so itself. */
 function endWithin({ range }: RegionService, pairs: readonly KvPair[], from: number): number {
+  if (range.end === undefined || pairs.at(-1)!.key < range.end) return pairs.length;
   let end = from + 1;
-  while (end < pairs.length && (range.end === undefined || pairs[end]!.key < range.end)) end++;
+  while (end < pairs.length && pairs[end]!.key < range.end) end++;
   return end;
 }

@@ -45,7 +45,12 @@ export class NewKeys {
 
   noteRun(run: PairRun): void {
     if (this.#isOld(run.lastKey)) return;
-    for (let pair = 0; pair < run.count; pair++) this.#note(hashOf(probe.setFrom(run, pair)));
+    const hashes = new Int32Array(run.count);
+    for (let pair = 0; pair < hashes.length; pair++) hashes[pair] = hashOf(probe.setFrom(run, pair));
+    // In a loop that does nothing else the processor waits for many words of a large filter at once.
+    const filter = this.#filterWithRoom();
+    for (let pair = 0; pair < hashes.length; pair++) enter(filter, hashes[pair]!);
+    this.#count += hashes.length;
   }
 
   #isOld(key: Key): boolean {
@@ -53,11 +58,9 @@ export class NewKeys {
   }
 
   #note(hash: number): void {
-    const bits = bitsOf(hash);
     // Each filter that is asked is a miss in the processor's cache: a key that only an older one has enters once more.
-    if (holds(this.#filters[0]!, hash, bits)) return;
-    const filter = this.#filterWithRoom();
-    filter[hash & (filter.length - 1)]! |= bits;
+    if (holds(this.#filters[0]!, hash, bitsOf(hash))) return;
+    enter(this.#filterWithRoom(), hash);
     this.#count++;
   }
 
@@ -78,6 +81,10 @@ export class NewKeys {
 
 function holds(filter: Int32Array, hash: number, bits: number): boolean {
   return (filter[hash & (filter.length - 1)]! & bits) === bits;
+}
+
+function enter(filter: Int32Array, hash: number): void {
+  filter[hash & (filter.length - 1)]! |= bitsOf(hash);
 }
 
 const probe = new Probe();
