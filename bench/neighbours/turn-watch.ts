@@ -4,7 +4,7 @@
  * CPU worked for it (on Linux), so that other programs of the machine do not show.
  */
 
-import { readFileSync, renameSync, writeFileSync } from 'node:fs';
+import { existsSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
 import { type Profiler, Session } from 'node:inspector';
 import { findSourceMap } from 'node:module';
 import { basename } from 'node:path';
@@ -13,6 +13,7 @@ import { turnsFile } from './turns.ts';
 const LONG_MS = 8;
 const SHOWN_TURNS = 5;
 const SAMPLING_MICROS = 500;
+const SCHEDULE_PATH = `/proc/self/task/${process.pid}/schedstat`;
 
 interface Turn {
   readonly cpuMs: number;
@@ -23,17 +24,17 @@ interface Turn {
 process.setSourceMapsEnabled(true);
 const session = new Session();
 session.connect();
+const schedule = existsSync(SCHEDULE_PATH) ? openSync(SCHEDULE_PATH, 'r') : undefined;
+const scheduleBytes = Buffer.alloc(64);
 let turns: Turn[] = [];
 let lastMicros = nowMicros();
 let lastCpuMs = cpuMs();
 
-/** Of this thread. */
+/** Of this thread. Into the same buffer each time: a new one every millisecond would make V8 collect its heap, which is what is watched. */
 function cpuMs(): number {
-  try {
-    return Number(readFileSync(`/proc/self/task/${process.pid}/schedstat`, 'latin1').split(' ')[0]) / 1_000_000;
-  } catch {
-    return performance.now();
-  }
+  if (schedule === undefined) return performance.now();
+  const length = readSync(schedule, scheduleBytes, 0, scheduleBytes.length, 0);
+  return Number.parseInt(scheduleBytes.toString('latin1', 0, length), 10) / 1_000_000;
 }
 
 function nowMicros(): number {
