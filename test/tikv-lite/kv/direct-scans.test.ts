@@ -196,3 +196,32 @@ test('large values behind a range do not keep a page from getting on', async () 
   await engine.close();
   await directory.remove();
 });
+
+test('a log of many writes in no order is sorted in turns, once for all who read it', async () => {
+  const directory = await temporaryDirectory();
+  let turns = 0;
+  const ownTurn = (callback: () => void): void => {
+    turns++;
+    timers.nextTurn(callback);
+  };
+  const options = { directory: join(directory.path, 'db'), timers: { ...timers, ownTurn }, disk, directScanPairs: 1 };
+  const engine = await openLevelEngine(options);
+  // Too few for reading them to take more than a turn. Neighbours have the same head, and each key comes twice.
+  const nameOf = (number: number) => `d${'common '.repeat(2)}${String(number).padStart(6, '0')}${number % 7}` as Key;
+  const numbers = Array.from({ length: 4000 }, (_, i) => ((i * 7919) % 4000) * 50);
+  for (const text of ['old', 'new']) {
+    const puts = numbers.map((number) => ({ kind: 'put', key: nameOf(number), value: Buffer.from(text) }) as const);
+    await engine.write(puts, { sync: false });
+  }
+  turns = 0;
+  const scans = await Promise.all([packedScan(engine, 1000), packedScan(engine, 700)]);
+  await engine.close();
+  await directory.remove();
+  const expected = numbers.toSorted((a, b) => a - b).map((number) => `${nameOf(number)} new`);
+  for (const found of scans)
+    assert.deepEqual(
+      found.map(({ key, value }) => `${key} ${Buffer.from(value)}`),
+      expected,
+    );
+  assert.equal(turns, 6, 'three for its runs, three for merging them');
+});

@@ -146,11 +146,8 @@ export class LevelFiles {
     if (size === from) return { size, runs };
     const start = from - (from % LOG_ALIGNMENT);
     const bytes = await file.read(start, size - start);
-    const reading = LogRun.read(bytes as Buffer, from - start);
-    for (let step = reading.next(); ; step = reading.next()) {
-      if (step.done === true) return { size, runs: [step.value, ...runs] };
-      await untilNextTurn(this.#options.timers);
-    }
+    const run = await LogRun.read(bytes as Buffer, from - start, () => untilNextTurn(this.#options.timers));
+    return { size, runs: [run, ...runs] };
   }
 
   /** Lines such as `--- level 1 ---` and ` 12:16865807['first key' … 'last key' …]`. */

@@ -1,12 +1,11 @@
 /** The writes of a log whose keys begin alike, in key order, the newest of each key. Sorted when they are first asked for. */
 
-import { viewOf } from '../../../base/index.ts';
+import { type GiveWay, sortInTurns, viewOf } from '../../../base/index.ts';
 import { compareBytes, type Entries, PLACES } from './entries.ts';
 
 const FIRST_WRITES = 64;
-/** A key's head and its number share a double. */
 const HEAD_BYTES = 4;
-const NUMBER_RANGE = 2 ** 21;
+const WRITES_PER_TURN = 8192;
 
 export class LogKeys {
   readonly #bytes: Buffer;
@@ -16,6 +15,7 @@ export class LogKeys {
   #count = 0;
   /** The keys ascend, none comes twice. */
   #isSorted = true;
+  #sorting: Promise<void> | undefined;
   /** Bytes that all keys begin with. */
   #sharedLength = Number.POSITIVE_INFINITY;
 
@@ -62,28 +62,38 @@ export class LogKeys {
     return i;
   }
 
-  /** What is added later is not among them. */
-  sorted(): Entries {
-    if (!this.#isSorted) this.#sort();
+  /** Undefined until they are sorted. Nothing may be added any more. */
+  get entries(): Entries | undefined {
+    if (!this.#isSorted) return undefined;
     return { bytes: this.#bytes, view: viewOf(this.#bytes), places: this.#places, count: this.#count };
   }
 
-  /**
-   * By the four bytes behind what all keys share, as numbers with the place of the write behind the point; only keys that are
-   * alike there are compared.
-   */
-  #sort(): void {
+  /** Once for all who ask. */
+  sort(giveWay: GiveWay): Promise<void> {
+    this.#sorting ??= this.#sort(giveWay);
+    return this.#sorting;
+  }
+
+  /** By the four bytes behind what all keys share, as numbers; only keys that are alike there are compared. */
+  async #sort(giveWay: GiveWay): Promise<void> {
     const count = this.#count;
-    const heads = new Float64Array(count);
-    for (let i = 0; i < count; i++) heads[i] = this.#head(i) * NUMBER_RANGE + (i % NUMBER_RANGE);
-    const order = count <= NUMBER_RANGE ? this.#orderOf(heads) : Array.from({ length: count }, (_, i) => i);
-    if (count > NUMBER_RANGE) order.sort((a, b) => this.#compare(a, b));
+    const heads = new Uint32Array(count);
+    for (let from = 0; from < count; from += WRITES_PER_TURN) {
+      if (from > 0) await giveWay();
+      for (let write = from; write < Math.min(count, from + WRITES_PER_TURN); write++) heads[write] = this.#head(write);
+    }
+    const compare = (a: number, b: number): number => {
+      if (heads[a] === heads[b]) return this.#compare(a, b);
+      return heads[a]! < heads[b]! ? -1 : 1;
+    };
+    const order = await sortInTurns(heads.keys(), giveWay, compare);
     const places = new Int32Array(PLACES * count);
     let kept = 0;
     for (let i = 0; i < count; i++) {
+      if (i % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
       const write = order[i]!;
       // Of one key the newest write comes last.
-      if (i + 1 < count && this.#isSameKey(write, order[i + 1]!)) continue;
+      if (i + 1 < count && compare(write, order[i + 1]!) === 0) continue;
       for (let place = 0; place < PLACES; place++)
         places[PLACES * kept + place] = this.#places[PLACES * write + place]!;
       kept++;
@@ -91,24 +101,6 @@ export class LogKeys {
     this.#places = places;
     this.#count = kept;
     this.#isSorted = true;
-  }
-
-  #orderOf(heads: Float64Array): number[] {
-    heads.sort();
-    const order: number[] = new Array(heads.length);
-    for (let i = 0; i < heads.length; i++)
-      order[i] = (heads[i]! - Math.floor(heads[i]! / NUMBER_RANGE) * NUMBER_RANGE) | 0;
-    for (let from = 0; from < order.length; ) {
-      const head = Math.floor(heads[from]! / NUMBER_RANGE);
-      let to = from + 1;
-      while (to < order.length && Math.floor(heads[to]! / NUMBER_RANGE) === head) to++;
-      if (to - from > 1) {
-        const alike = order.slice(from, to).sort((a, b) => this.#compare(a, b));
-        for (let i = from; i < to; i++) order[i] = alike[i - from]!;
-      }
-      from = to;
-    }
-    return order;
   }
 
   #head(write: number): number {
@@ -119,28 +111,16 @@ export class LogKeys {
     return head;
   }
 
-  /** Of one key, the earlier write first. */
   #compare(a: number, b: number): number {
     const places = this.#places;
-    const bytes = this.#bytes;
-    const byKey = compareBytes(
-      bytes,
-      places[PLACES * a]!,
+    const shared = this.#sharedLength;
+    return compareBytes(
+      this.#bytes,
+      places[PLACES * a]! + shared,
       places[PLACES * a + 1]!,
-      bytes,
-      places[PLACES * b]!,
+      this.#bytes,
+      places[PLACES * b]! + shared,
       places[PLACES * b + 1]!,
     );
-    return byKey === 0 ? a - b : byKey;
-  }
-
-  #isSameKey(a: number, b: number): boolean {
-    const places = this.#places;
-    const start = places[PLACES * a]!;
-    const length = places[PLACES * a + 1]! - start;
-    const other = places[PLACES * b]!;
-    if (places[PLACES * b + 1]! - other !== length) return false;
-    for (let i = length - 1; i >= 0; i--) if (this.#bytes[start + i] !== this.#bytes[other + i]) return false;
-    return true;
   }
 }

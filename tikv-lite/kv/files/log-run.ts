@@ -5,7 +5,7 @@
  * https://github.com/google/leveldb/blob/main/doc/log_format.md
  */
 
-import type { Key, KeyRange } from '../../../base/index.ts';
+import type { GiveWay, Key, KeyRange } from '../../../base/index.ts';
 import { endOf } from '../key-tree.ts';
 import { findEntry } from './entries.ts';
 import { LogKeys } from './log-keys.ts';
@@ -24,13 +24,14 @@ const SLICE = 8192;
 
 export class LogRun {
   readonly #bytes: Buffer;
+  readonly #giveWay: GiveWay;
   readonly #groups = new Map<string, LogKeys>();
   /** In order, once all are known. */
   #sorted: readonly string[] = [];
 
-  /** `bytes` begin at a multiple of 32 KB of the file. Rests with each `yield`. */
-  static *read(bytes: Buffer, from: number): Generator<void, LogRun> {
-    const run = new LogRun(bytes);
+  /** `bytes` begin at a multiple of 32 KB of the file. */
+  static async read(bytes: Buffer, from: number, giveWay: GiveWay): Promise<LogRun> {
+    const run = new LogRun(bytes, giveWay);
     const end = joinFragments(bytes, from);
     let left = 0;
     let operations = 0;
@@ -42,15 +43,16 @@ export class LogRun {
       }
       at = run.#addOperation(at);
       left--;
-      if (++operations % SLICE === 0) yield;
+      if (++operations % SLICE === 0) await giveWay();
     }
     if (left > 0) throw new RangeError('a batch that is cut off');
     run.#sorted = [...run.#groups.keys()].sort();
     return run;
   }
 
-  private constructor(bytes: Buffer) {
+  private constructor(bytes: Buffer, giveWay: GiveWay) {
     this.#bytes = bytes;
+    this.#giveWay = giveWay;
   }
 
   #last: LogKeys | undefined;
@@ -102,26 +104,37 @@ export class LogRun {
       page,
       groups.map((prefix) => this.#groups.get(prefix as Key)!),
       stretch,
+      this.#giveWay,
     );
   }
 }
 
 class LogSource extends EntriesSource {
   readonly #groups: readonly LogKeys[];
+  readonly #giveWay: GiveWay;
   #groupAt = 0;
 
-  constructor(page: PackedPairs, groups: readonly LogKeys[], stretch: Stretch) {
+  constructor(page: PackedPairs, groups: readonly LogKeys[], stretch: Stretch, giveWay: GiveWay) {
     super(page, stretch);
     this.#groups = groups;
+    this.#giveWay = giveWay;
     this.goTo(0);
+  }
+
+  override async load(): Promise<void> {
+    await this.#groups[this.#groupAt]!.sort(this.#giveWay);
+    this.goTo(this.entry);
   }
 
   protected openNext(): boolean {
     const group = this.#groups[this.#groupAt];
-    this.state = 'end';
-    if (group === undefined) return false;
-    this.entries = group.sorted();
-    this.entry = this.#groupAt === 0 ? findEntry(this.entries, this.stretch.start) : 0;
+    const entries = group?.entries;
+    if (entries === undefined) {
+      this.state = group === undefined ? 'end' : 'waiting';
+      return false;
+    }
+    this.entries = entries;
+    this.entry = this.#groupAt === 0 ? findEntry(entries, this.stretch.start) : 0;
     this.#groupAt++;
     return true;
   }
