@@ -62,7 +62,8 @@ const MAX_FILE_BYTES = 16 << 20;
 const LINGER_MS = 20;
 const LINGER_MAX_BYTES = 256 << 10;
 const ITERATOR_PAGE_BYTES = 4 << 20;
-const ITERATOR_PAGE_PAIRS = 4096;
+/** Each becomes two buffers, all in one turn of the event loop. */
+const ITERATOR_PAGE_PAIRS = 512;
 /** LevelDB's limits are 32-bit numbers. */
 const MAX_SCAN_PAIRS = 2 ** 31 - 1;
 /** Fewer pairs come as fast from LevelDB. */
