@@ -24,7 +24,7 @@ import { ingestPairs } from './ingest.ts';
 import { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import { RetryBudget } from './retry-budget.ts';
-import { settleLocksIn } from './settle-locks.ts';
+import { type IsWanted, settleLocksIn } from './settle-locks.ts';
 import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
 import {
   type ReadOptions,
@@ -142,8 +142,8 @@ export class ClientStorage implements Storage {
    * Clears locks of transactions that began at or below `upTo` and have ended without telling, as far as regions can be
    * reached now. Answers those that live, and above which timestamp they will commit from now on.
    */
-  settleLocks(range: KeyRange, upTo: Ts): Promise<readonly PushedTransaction[]> {
-    return settleLocksIn(this.#context, range, upTo);
+  settleLocks(range: KeyRange, upTo: Ts, isWanted?: IsWanted): Promise<readonly PushedTransaction[]> {
+    return settleLocksIn(this.#context, range, upTo, isWanted);
   }
 
   /** Runs one round of garbage collection up to `safePoint`; answers the number of records removed here. */

@@ -15,6 +15,16 @@ interface Push {
   readonly transactions: PushedTransaction[];
 }
 
+/** Asked after each page of locks: a large transaction has thousands, and whoever waited for it may have got past meanwhile. */
+export type IsWanted = () => boolean;
+
+interface Choice {
+  readonly within?: KeyRange;
+  readonly push?: Push;
+  readonly only?: Ts;
+  readonly isWanted?: IsWanted | undefined;
+}
+
 interface Settling {
   readonly router: RegionRouter;
   readonly resolver: LockResolver;
@@ -30,7 +40,7 @@ export async function settleLocks(
   region: RegionService,
   resolver: LockResolver,
   upTo: Ts,
-  { within = region.range, push, only }: { readonly within?: KeyRange; readonly push?: Push; readonly only?: Ts } = {},
+  { within = region.range, push, only, isWanted }: Choice = {},
 ): Promise<boolean> {
   let range = within;
   for (;;) {
@@ -48,7 +58,7 @@ export async function settleLocks(
       } else if (lock.txnSize >= LITE_TXN_KEYS) cleared.add(lock.startTs);
     }
     const last = locks[LOCKS_PER_PAGE - 1];
-    if (last === undefined) return true;
+    if (last === undefined || isWanted?.() === false) return true;
     range = { start: nextKey(last.key), end: range.end };
   }
 }
@@ -58,6 +68,7 @@ export async function settleLocksIn(
   { router, resolver, oracle }: Settling,
   range: KeyRange,
   upTo: Ts,
+  isWanted?: IsWanted,
 ): Promise<readonly PushedTransaction[]> {
   const push = { above: await oracle.getTs(), transactions: [] };
   for (let start: Key | undefined = range.start; start !== undefined; ) {
@@ -65,8 +76,8 @@ export async function settleLocksIn(
     const part = clip({ start, end: range.end }, region.range);
     try {
       // Behind the locks of a large transaction may lie those that are meant.
-      const isDone = await settleLocks(region, resolver, upTo, { within: part, push });
-      if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo });
+      const isDone = await settleLocks(region, resolver, upTo, { within: part, push, isWanted });
+      if (!isDone) await settleLocks(region, resolver, upTo, { within: part, push, only: upTo, isWanted });
     } catch (error) {
       if (!isRetryable(error)) throw error;
       router.failed(region, error);

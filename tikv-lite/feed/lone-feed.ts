@@ -32,7 +32,7 @@ export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedPart
     regionsIn,
     connect: (_, follower) => feeds.connect(follower),
     gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
-    settleLocks: (range, upTo) => settleLocksIn(clients, range, upTo),
+    settleLocks: (range, upTo, isWanted) => settleLocksIn(clients, range, upTo, isWanted),
   };
   return { subscribe: (request) => new Subscription(request, stores, timers) };
 }

@@ -16,6 +16,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
+import type { IsWanted } from '../client/settle-locks.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import {
   ChangesGone,
@@ -49,7 +50,7 @@ export interface FollowedStores {
    * Clears locks of transactions that began at or below `upTo` and have ended without telling; answers those that live, and
    * above which timestamp they will commit from now on.
    */
-  settleLocks(range: KeyRange, upTo: Ts): Promise<readonly PushedTransaction[]>;
+  settleLocks(range: KeyRange, upTo: Ts, isWanted: IsWanted): Promise<readonly PushedTransaction[]>;
 }
 
 interface Waiter {
@@ -367,7 +368,9 @@ export class Subscription implements FeedSubscription {
     const again = (): void => {
       this.#timers.after(SETTLE_MS, () => this.#settle(registered));
     };
-    this.#stores.settleLocks(regionRange, holder.startTs).then((pushed) => {
+    // One that was told ahead holds nothing up once it is decided, and its owner clears the locks at half the cost.
+    const isWanted = (): boolean => registered.holder?.startTs === holder.startTs && this.#registered.has(requestId);
+    this.#stores.settleLocks(regionRange, holder.startTs, isWanted).then((pushed) => {
       if (pushed.length > 0) for (const stream of this.#streams.values()) stream.pushed(pushed);
       again();
     }, again);

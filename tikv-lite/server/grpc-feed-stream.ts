@@ -29,7 +29,7 @@ export function openGrpcFeed(options: GrpcFeedOptions): ChangeFeed {
     pd,
     timers,
     connect,
-    settleLocks: (range, upTo) => storage.settleLocks(range, upTo),
+    settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
   });
 }
 

@@ -24,7 +24,7 @@ export function feedFor(
     pd,
     timers: host.machine.timers,
     connect: (storeId, follower) => new Connection(cluster, host, cluster.store(storeId), follower),
-    settleLocks: (range, upTo) => storage.settleLocks(range, upTo),
+    settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
   });
 }
 

@@ -24,7 +24,7 @@ export class WireFeeds {
       pd: stores.pd,
       timers,
       connect,
-      settleLocks: (range, upTo) => storage.settleLocks(range, upTo),
+      settleLocks: (range, upTo, isWanted) => storage.settleLocks(range, upTo, isWanted),
     });
   }
 
