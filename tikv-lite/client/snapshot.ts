@@ -13,6 +13,7 @@ import {
   optional,
   type TableId,
   type Ts,
+  untilNextTurn,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
@@ -41,6 +42,8 @@ import {
 const MAX_BYPASSED = 1024;
 /** Batch gets under way at once for one reader. */
 const PARALLEL_BATCHES = 8;
+/** Callers give way between the pages that they get: among deleted keys a scanner has to do so itself. */
+const EMPTY_SLICE_MS = 2;
 
 export class SnapshotReader implements Snapshot {
   readonly #context: ClientContext;
@@ -304,6 +307,16 @@ export class SnapshotReader implements Snapshot {
     return settle(this.#context, { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted }, first);
   }
 
+  nowMs(): number {
+    return this.#context.clock.monotonicMs();
+  }
+
+  /** To others, and to a KILL. */
+  async giveWay(): Promise<void> {
+    await untilNextTurn(this.#context.timers);
+    this.#checkInterrupted?.();
+  }
+
   /** Ends early when the read is not wanted any more. */
   #until<T>(work: ValueOrPromise<T>): ValueOrPromise<T> {
     return this.#context.waits.until(work, this.#checkInterrupted);
@@ -411,14 +424,16 @@ class SnapshotScanner implements Scanner {
     const ahead = this.#ahead;
     this.#ahead = undefined;
     if (ahead !== undefined && ahead.limit <= maxPairs) return chain(ahead.page, (page) => this.#take(page, maxPairs));
-    while (this.#rest !== undefined) {
+    for (let emptySinceMs: number | undefined; this.#rest !== undefined; ) {
       const limit = this.#wanted > 0 ? Math.min(maxPairs, this.#wanted) : maxPairs;
       const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
       if (isPromise(page)) return chain(page, (late) => this.#take(late, maxPairs));
       this.#rest = page.rest;
-      if (page.pairs.length === 0) continue;
       this.#wanted -= page.pairs.length;
-      return page.pairs;
+      if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
+      const nowMs = this.#snapshot.nowMs();
+      emptySinceMs ??= nowMs;
+      if (nowMs - emptySinceMs >= EMPTY_SLICE_MS) return this.#snapshot.giveWay().then(() => this.next(maxPairs));
     }
     return [];
   }
