@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { defined, type Env, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -178,7 +178,9 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   beforeLongCall(): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    throw new StatementSuspended(Promise.resolve());
+    // Starting a helper is a long call itself. Sockets are read between two turns of its own, not always before the first.
+    const { timers } = this.#session.env;
+    throw new StatementSuspended(untilNextTurn(timers).then(() => untilNextTurn(timers)));
   }
 
   /** It runs from its start again. */
