@@ -28,6 +28,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type CompactedRange, Deletions } from './deletions.ts';
+import { FileCare } from './file-care.ts';
 import { LevelFiles } from './files/level-files.ts';
 import { type PackedPage, readPage } from './files/read-page.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
@@ -140,6 +141,7 @@ export class LevelEngine implements KvEngine {
   #openScans = 0;
   #scansDone: (() => void) | undefined;
   readonly #checks: TableChecks;
+  readonly #care: FileCare;
   readonly #files: LevelFiles;
   readonly #pace: ReadPace;
   readonly #deletions = new Deletions();
@@ -157,6 +159,7 @@ export class LevelEngine implements KvEngine {
     this.#pace = new ReadPace(options.clock);
     const damaged = (problem: string): void => this.#damaged(problem);
     this.#checks = new TableChecks({ directory, disk, timers, tables: () => this.#tables(), damaged });
+    this.#care = new FileCare({ directory, disk, timers, failed: (error) => this.#fail(error) });
     this.#files = new LevelFiles({
       directory,
       disk,
@@ -388,7 +391,9 @@ export class LevelEngine implements KvEngine {
   async #compact(ranges: readonly CompactedRange[]): Promise<void> {
     try {
       for (const { start, end } of ranges) {
-        if (this.#state === 'open') await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
+        if (this.#state !== 'open') return;
+        this.#care.wake();
+        await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
       }
     } catch (error) {
       if (this.state !== 'closed') throw this.#fail(error);
@@ -414,6 +419,7 @@ export class LevelEngine implements KvEngine {
     for (const work of this.#exclusive.splice(0)) work.done();
     this.#queue.fail(this.#refusal());
     await this.#scansFinished();
+    await this.#care.sleep();
     await this.#files.close();
     await this.#database.close();
   }
@@ -466,6 +472,7 @@ export class LevelEngine implements KvEngine {
   async #writeBatch({ writes, sync }: Generation): Promise<void> {
     const { writeBufferBytes = WRITE_BUFFER_BYTES } = this.#options;
     this.#loggedBytes = Math.min(writeBufferBytes, this.#loggedBytes + writes.sizeBytes);
+    this.#care.written(writes.sizeBytes);
     return new LevelBatch(this.#database, this.#deletions).write(writes, sync, this.#options.timers);
   }
 
@@ -518,6 +525,7 @@ export class LevelEngine implements KvEngine {
     this.#state = 'reopening';
     await this.#scansFinished();
     this.#forgetFiles();
+    await this.#care.sleep();
     await this.#files.close();
     try {
       await this.#database.close();
