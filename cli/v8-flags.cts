@@ -24,6 +24,10 @@ function setV8Flags(command: string): void {
   // everybody's slowest answers. Near the heap's limit it takes smaller steps all the same.
   if (command !== 'pd') setFlagsFromString('--heap-growing-percent=200');
 
+  // Once 64 MB of buffers have come since the last collection, each new one makes V8 mark a part of the heap, and a turn that reads some
+  // hundred values marks all of it. Marking that begins before, at two fifths of the room to grow, goes in small steps.
+  if (isNode20 && command !== 'pd') setFlagsFromString('--incremental-marking-soft-trigger=40');
+
   // After one large statement V8 would make the objects of all later ones among the old ones, where they keep alive what they refer to.
   setFlagsFromString('--no-allocation-site-pretenuring');
 
