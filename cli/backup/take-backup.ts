@@ -6,7 +6,13 @@
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { type BinaryLog, binlogStartKey, decodeBinlogStart } from '../../sql/index.ts';
-import { type ClusterView, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
+import {
+  type ClusterView,
+  PACKED_PAIRS,
+  type Snapshot,
+  type Storage,
+  TransactionError,
+} from '../../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
 import { GivingWay } from './giving-way.ts';
@@ -66,7 +72,7 @@ export interface CopyOptions {
 }
 
 const HOLD_AGAIN_MS = 60_000;
-/** Pairs read at a time, while nobody else has a turn: the fewest that a store still hands over as bytes. */
+/** Pairs read at a time, while nobody else has a turn. */
 const PAGE_PAIRS = 256;
 
 export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
@@ -253,7 +259,8 @@ class Copying {
     const scanner = this.#snapshot.scan(range, {});
     try {
       for (;;) {
-        const packed = await scanner.nextPacked?.(PAGE_PAIRS);
+        // What no cache knows comes as bytes in large pages only; small ones would fill the cache, at three times the cost.
+        const packed = (await scanner.nextPacked?.(PAGE_PAIRS)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
         if (packed !== undefined && packed.count > 0) {
           await file.addPacked(packed);
           packed.release?.();

@@ -16,8 +16,10 @@ export interface BackedServer extends AsyncDisposable {
   rows(sql: string): Promise<readonly string[]>;
 }
 
-export async function openBackedServer(disk: Disk, uuid: string): Promise<BackedServer> {
-  const store = await openMemoryStore();
+type Store = Omit<Awaited<ReturnType<typeof openMemoryStore>>, 'forget' | 'committed'>;
+
+export async function openBackedServer(disk: Disk, uuid: string, given?: Store): Promise<BackedServer> {
+  const store = given ?? (await openMemoryStore());
   const { storage, cluster, feed, directory } = store;
   const logger = createLogger({ level: 'silent' });
   const temporaryFiles = new TemporaryFiles(realEnv.disk, { directory: join(directory, 'tmp'), quotaBytes: 1 << 30 });
