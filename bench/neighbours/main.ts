@@ -71,6 +71,7 @@ async function measure(target: Target, work: Work, options: Options): Promise<Fi
   const { latencies, failures } = await probe.stop();
   const turns = options.watched === undefined ? [] : await takeTurns(options.watched);
   await connection.end();
+  await work.cleanUp?.();
   const [select1, point, update] = latencies.map(summarize) as [Latencies, Latencies, Latencies];
   return { work: work.name, seconds, ended, failures, all: summarize(latencies.flat()), select1, point, update, turns };
 }

@@ -1,6 +1,6 @@
 /** What the neighbours have to live with: each work runs by itself, on a table of `rows` rows of about 200 bytes. */
 
-import { mkdtemp, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
@@ -10,6 +10,8 @@ import type { Connection } from 'mysql2/promise';
 export interface Work {
   readonly name: string;
   run(connection: Connection, rows: number): Promise<unknown>;
+  /** What is no work of the server's, and is not measured. */
+  cleanUp?(): Promise<void>;
 }
 
 /** Rows that UPDATE and DELETE change, and that INSERT and LOAD DATA bring. */
@@ -17,6 +19,7 @@ const CHANGED_ROWS = 100_000;
 const LINES_PER_PIECE = 500;
 const ROWS_PER_INSERT = 1000;
 const COPIES = 10;
+const BACKUP_TARGET = join(tmpdir(), `shoal-neighbours-${process.pid}`);
 
 const COLUMNS = '(id INT PRIMARY KEY, k INT NOT NULL, c CHAR(120) NOT NULL, pad CHAR(60) NOT NULL, KEY (k))';
 const FILL =
@@ -70,12 +73,7 @@ async function dump(connection: Connection): Promise<void> {
 
 /** Several copies, so that it takes a while. */
 async function backUp(connection: Connection): Promise<void> {
-  const target = await mkdtemp(join(tmpdir(), 'shoal-neighbours-'));
-  try {
-    for (let copy = 0; copy < COPIES; copy++) await connection.query(`BACKUP DATABASE * TO 'local://${target}'`);
-  } finally {
-    await rm(target, { recursive: true });
-  }
+  for (let copy = 0; copy < COPIES; copy++) await connection.query(`BACKUP DATABASE * TO 'local://${BACKUP_TARGET}'`);
 }
 
 function sql(name: string, text: string): Work {
@@ -94,7 +92,7 @@ export const WORKS: readonly Work[] = [
   { name: 'load', run: (connection) => load(connection, 'loaded', CHANGED_ROWS + 1, CHANGED_ROWS) },
   { name: 'dump', run: dump },
   // Of Shoal alone: `--alone`.
-  { name: 'backup', run: backUp },
+  { name: 'backup', run: backUp, cleanUp: () => rm(BACKUP_TARGET, { recursive: true, force: true }) },
   sql('add-index', 'ALTER TABLE big ADD INDEX (pad)'),
   sql('pattern', "SELECT CONCAT(REPEAT('a', 40), '!') REGEXP '^(a+)+$'"),
   sql('benchmark', "SELECT BENCHMARK(1000000000, SHA2('a', 256))"),
