@@ -13,7 +13,7 @@ import { isWordBoundary } from './word-boundary.ts';
 /** Branches that make one unit of regexp_time_limit. */
 const BRANCHES_PER_TICK = 10_000;
 /** Some milliseconds: a search that has taken so many is a long one. */
-const LONG_BRANCHES = 4 * BRANCHES_PER_TICK;
+const LONG_BRANCHES = 2 * BRANCHES_PER_TICK;
 /** Characters looked at by loops that count as one branch. */
 const STEPS_PER_BRANCH = 256;
 const FRAME = 4;
