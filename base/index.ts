@@ -50,7 +50,7 @@ export {
   type PlacedFile,
   type SourceFile,
 } from './env/outside-files.ts';
-export { pause, untilNextTurn, within } from './env/pauses.ts';
+export { pause, untilNextTurn, untilSocketsRead, within } from './env/pauses.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';

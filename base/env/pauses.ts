@@ -32,3 +32,9 @@ export function untilNextTurn(timers: Timers): Promise<void> {
     else timers.ownTurn(resolve);
   });
 }
+
+/** Between two long calls: resolves once the sockets have been looked at, which the next turn may come before. */
+export async function untilSocketsRead(timers: Timers): Promise<void> {
+  await untilNextTurn(timers);
+  await untilNextTurn(timers);
+}

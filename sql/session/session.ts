@@ -11,6 +11,7 @@ import {
   InterruptibleWaits,
   isPromise,
   untilNextTurn,
+  untilSocketsRead,
   type ValueOrPromise,
   whateverComes,
 } from '../../base/index.ts';
@@ -607,10 +608,9 @@ export class Session implements SqlSession, RunningSession, Process {
     return this.server.runningTrees.hold(memoryBytes, () => chain(this.#pauseBehind(statement), run));
   }
 
-  /** Once it is parsed. Two turns: the first comes before sockets are looked at again. */
+  /** Once it is parsed. */
   #pauseBehind({ start, end }: Statement): Promise<void> | undefined {
-    const { timers } = this.env;
-    return end - start < LONG_STATEMENT_BYTES ? undefined : untilNextTurn(timers).then(() => untilNextTurn(timers));
+    return end - start < LONG_STATEMENT_BYTES ? undefined : untilSocketsRead(this.env.timers);
   }
 
   async #runOthers(

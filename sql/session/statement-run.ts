@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { defined, type Env, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, untilSocketsRead, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -178,9 +178,8 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   beforeLongCall(): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    // Starting a helper is a long call itself. Sockets are read between two turns of its own, not always before the first.
-    const { timers } = this.#session.env;
-    throw new StatementSuspended(untilNextTurn(timers).then(() => untilNextTurn(timers)));
+    // Starting a helper is a long call itself.
+    throw new StatementSuspended(untilSocketsRead(this.#session.env.timers));
   }
 
   /** It runs from its start again. */
