@@ -45,7 +45,7 @@ export class FileCare {
   }
 
   written(bytes: number): void {
-    if (this.#rounds === undefined) this.#writtenBytes += bytes;
+    this.#writtenBytes += bytes;
     if (this.#rounds !== undefined || this.#writtenBytes >= WAKING_BYTES) this.wake();
   }
 
@@ -108,8 +108,9 @@ export class FileCare {
 
   async #sync(name: string): Promise<void> {
     const held = this.#held.get(name);
-    const size = (await held?.file.size()) ?? 0;
-    if (held === undefined || size - held.syncedBytes < SYNCED_BYTES) return;
+    if (held === undefined) return;
+    const size = await held.file.size();
+    if (size - held.syncedBytes < SYNCED_BYTES) return;
     held.syncedBytes = size;
     this.#quietRounds = 0;
     await held.file.sync().catch(this.#options.failed);

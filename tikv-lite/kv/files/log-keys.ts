@@ -11,6 +11,7 @@ export class LogKeys {
   readonly #bytes: Buffer;
   readonly #prefixStart: number;
   readonly #prefixLength: number;
+  readonly #giveWay: GiveWay;
   #places = new Int32Array(PLACES * FIRST_WRITES);
   #count = 0;
   /** The keys ascend, none comes twice. */
@@ -19,8 +20,9 @@ export class LogKeys {
   /** Bytes that all keys begin with. */
   #sharedLength = Number.POSITIVE_INFINITY;
 
-  constructor(bytes: Buffer, prefixStart: number, prefixEnd: number) {
+  constructor(bytes: Buffer, prefixStart: number, prefixEnd: number, giveWay: GiveWay) {
     this.#bytes = bytes;
+    this.#giveWay = giveWay;
     this.#prefixStart = prefixStart;
     this.#prefixLength = prefixEnd - prefixStart;
   }
@@ -69,8 +71,8 @@ export class LogKeys {
   }
 
   /** Once for all who ask. */
-  sort(giveWay: GiveWay): Promise<void> {
-    this.#sorting ??= this.#sort(giveWay);
+  sort(): Promise<void> {
+    this.#sorting ??= this.#sort(this.#giveWay);
     return this.#sorting;
   }
 
@@ -78,9 +80,9 @@ export class LogKeys {
   async #sort(giveWay: GiveWay): Promise<void> {
     const count = this.#count;
     const heads = new Uint32Array(count);
-    for (let from = 0; from < count; from += WRITES_PER_TURN) {
-      if (from > 0) await giveWay();
-      for (let write = from; write < Math.min(count, from + WRITES_PER_TURN); write++) heads[write] = this.#head(write);
+    for (let write = 0; write < count; write++) {
+      if (write % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
+      heads[write] = this.#head(write);
     }
     const compare = (a: number, b: number): number => {
       if (heads[a] === heads[b]) return this.#compare(a, b);

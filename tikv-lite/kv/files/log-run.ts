@@ -87,7 +87,7 @@ export class LogRun {
     const prefix = this.#bytes.toString('latin1', start, prefixEnd);
     let group = this.#groups.get(prefix);
     if (group === undefined) {
-      group = new LogKeys(this.#bytes, start, prefixEnd);
+      group = new LogKeys(this.#bytes, start, prefixEnd, this.#giveWay);
       this.#groups.set(prefix, group);
     }
     this.#last = group;
@@ -104,25 +104,22 @@ export class LogRun {
       page,
       groups.map((prefix) => this.#groups.get(prefix as Key)!),
       stretch,
-      this.#giveWay,
     );
   }
 }
 
 class LogSource extends EntriesSource {
   readonly #groups: readonly LogKeys[];
-  readonly #giveWay: GiveWay;
   #groupAt = 0;
 
-  constructor(page: PackedPairs, groups: readonly LogKeys[], stretch: Stretch, giveWay: GiveWay) {
+  constructor(page: PackedPairs, groups: readonly LogKeys[], stretch: Stretch) {
     super(page, stretch);
     this.#groups = groups;
-    this.#giveWay = giveWay;
     this.goTo(0);
   }
 
   override async load(): Promise<void> {
-    await this.#groups[this.#groupAt]!.sort(this.#giveWay);
+    await this.#groups[this.#groupAt]!.sort();
     this.goTo(this.entry);
   }
 
