@@ -5,6 +5,7 @@
  */
 
 import type { Key, Ts } from '../../base/index.ts';
+import { PLACES } from '../kv/files/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
 import {
@@ -27,6 +28,7 @@ import {
   orderOf,
   startTsOf,
   valueBytesOf,
+  valueOffset,
 } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
 import { isIndexKey } from './index-keys.ts';
@@ -45,7 +47,7 @@ export interface FoundChange extends CommittedChange {
 /** The record of an operation, the first one of a run, if it may be a version that no reader has seen. */
 export function newRecordOf(operation: WriteOperation): Uint8Array | undefined {
   if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== DATA) return undefined;
-  const record = operation.kind === 'run' ? operation.values[0]! : operation.value;
+  const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
   return isNews(record) ? record : undefined;
 }
 
@@ -96,12 +98,21 @@ function addFirstVersions(found: FoundChange[], run: PairRun, withoutIndexes: bo
   const first = newRecordOf(run);
   if (first === undefined) return;
   const [startTs, commitTs] = [startTsOf(first), commitTsOf(first)];
+  const { bytes, places } = run;
   for (let pair = 0; pair < run.count; pair++) {
     const key = run.keyAt(pair, DATA_FAMILY.length);
     if (withoutIndexes && isIndexKey(key, 0)) continue;
-    const record = run.values[pair]!;
-    const value = valueBytesOf(record);
-    found.push({ key, startTs, commitTs, value, oldValue: undefined, order: orderOf(record), needsOldValue: false });
+    const record = places[PLACES * pair + 2]!;
+    const value = run.part(record + valueOffset(bytes[record]!), places[PLACES * pair + 3]!);
+    found.push({
+      key,
+      startTs,
+      commitTs,
+      value,
+      oldValue: undefined,
+      order: orderOf(bytes, record),
+      needsOldValue: false,
+    });
   }
 }
 

@@ -1,8 +1,10 @@
 /** Pending writes as one batch of LevelDB. A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
 
 import type { ClassicLevel } from 'classic-level';
-import { bufferOver, type Key, keyToBytes, lentKeyBytes, type Timers, untilNextTurn } from '../../base/index.ts';
+import { bufferOver, type Key, lentKeyBytes, type Timers, untilNextTurn } from '../../base/index.ts';
+import { copyAsWords } from './cache/words.ts';
 import type { Deletions } from './deletions.ts';
+import { PLACES } from './files/entries.ts';
 import type { WriteOperation } from './kv-engine.ts';
 import { TOMBSTONE } from './merge-scan.ts';
 import type { PairRun } from './pair-run.ts';
@@ -22,9 +24,15 @@ type ChainedBatch = ReturnType<ClassicLevel<Buffer, Uint8Array>['batch']> & {
 const BYTES_PER_TURN = 256 << 10;
 const BYTES_PER_OPERATION = 200;
 
-/** LevelDB copies a key at once: those of runs are shown to it here, through a view for each length. */
-const shown = new DataView(new ArrayBuffer(128));
-const shownKeys = Array.from({ length: shown.byteLength + 1 }, (_, length) => bufferOver(shown.buffer, 0, length));
+/** LevelDB copies keys and values at once: short ones of runs are shown to it here, through a view for each length. */
+const SHOWN_BYTES = 64;
+const shown = new Int32Array((2 * SHOWN_BYTES) / 4);
+const shownKeys = viewsAt(0);
+const shownValues = viewsAt(SHOWN_BYTES);
+
+function viewsAt(start: number): readonly Buffer[] {
+  return Array.from({ length: SHOWN_BYTES + 1 }, (_, length) => bufferOver(shown.buffer, start, length));
+}
 
 export class LevelBatch {
   readonly #batch: ChainedBatch;
@@ -71,10 +79,9 @@ export class LevelBatch {
   }
 
   #addRun(run: PairRun): void {
-    const { values } = run;
-    this.#add(run.key, values[0]!);
-    for (let pair = 1; pair < values.length; pair++) this.#batch._put(shownKey(run, pair), values[pair]!);
-    this.#roomBytes -= run.sizeBytes + (BYTES_PER_OPERATION >> 1) * values.length;
+    this.#add(run.key, run.valueAt(0));
+    putOthers(this.#batch, run);
+    this.#roomBytes -= run.sizeBytes + (BYTES_PER_OPERATION >> 1) * run.count;
   }
 
   #add(key: Key, value: Uint8Array): void {
@@ -90,9 +97,17 @@ export class LevelBatch {
   }
 }
 
-function shownKey(run: PairRun, pair: number): Buffer {
-  const length = run.keyLength(pair);
-  if (length >= shownKeys.length) return keyToBytes(run.keyAt(pair));
-  run.copyKey(pair, length, shown, 0);
-  return shownKeys[length]!;
+/** All pairs but the first. */
+function putOthers(batch: ChainedBatch, run: PairRun): void {
+  const { places } = run;
+  for (let at = PLACES; at < places.length; at += PLACES) {
+    const key = show(run, places[at]!, places[at + 1]!, shownKeys, 0);
+    batch._put(key, show(run, places[at + 2]!, places[at + 3]!, shownValues, SHOWN_BYTES / 4));
+  }
+}
+
+function show(run: PairRun, start: number, end: number, views: readonly Buffer[], word: number): Buffer {
+  if (end - start > SHOWN_BYTES) return run.part(start, end);
+  copyAsWords(run.view, start, end, shown, word);
+  return views[end - start]!;
 }

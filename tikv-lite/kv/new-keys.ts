@@ -45,12 +45,8 @@ export class NewKeys {
 
   noteRun(run: PairRun): void {
     if (this.#isOld(run.lastKey)) return;
-    const hashes = new Int32Array(run.count);
-    for (let pair = 0; pair < hashes.length; pair++) hashes[pair] = hashOf(probe.setFrom(run, pair));
-    // In a loop that does nothing else the processor waits for many words of a large filter at once.
-    const filter = this.#filterWithRoom();
-    for (let pair = 0; pair < hashes.length; pair++) enter(filter, hashes[pair]!);
-    this.#count += hashes.length;
+    enterAll(this.#filterWithRoom(), hashesOf(run));
+    this.#count += run.count;
   }
 
   #isOld(key: Key): boolean {
@@ -85,6 +81,17 @@ function holds(filter: Int32Array, hash: number, bits: number): boolean {
 
 function enter(filter: Int32Array, hash: number): void {
   filter[hash & (filter.length - 1)]! |= bitsOf(hash);
+}
+
+/** In a loop that does nothing else the processor waits for many words of a large filter at once. */
+function enterAll(filter: Int32Array, hashes: Int32Array): void {
+  for (let i = 0; i < hashes.length; i++) enter(filter, hashes[i]!);
+}
+
+function hashesOf(run: PairRun): Int32Array {
+  const hashes = new Int32Array(run.count);
+  for (let pair = 0; pair < hashes.length; pair++) hashes[pair] = hashOf(probe.setFrom(run, pair));
+  return hashes;
 }
 
 const probe = new Probe();

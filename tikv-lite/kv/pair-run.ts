@@ -1,59 +1,108 @@
 /**
- * Many pairs in key order, written as one operation. Their keys lie in one buffer, from where the log, the cache and LevelDB copy
- * them: none of them makes an object or a string for a pair.
+ * Many pairs in key order, written as one operation. They lie in one buffer as the raft log has puts, so the log takes them with one
+ * copy, and neither the cache nor LevelDB's batch makes an object or a string for a pair.
+ *
+ *   1 · length of the key (varint) · key · length of the value (varint) · value
  */
 
-import { assert, copyBytes, type Key, type KeyRange, type KvPair, readBinary, viewOf } from '../../base/index.ts';
+import { assert, bufferOver, type Key, type KeyRange, type KvPair, readBinary, writeBinary } from '../../base/index.ts';
+import { PLACES } from './files/entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
+import { RecordSpace } from './record-space.ts';
+import { putVarint } from './varint.ts';
+
+export const OPERATION_PUT = 1;
+/** Of a pair beside its key and value: its kind, its family and two lengths. */
+const MOST_FRAME_BYTES = 10;
+/** Behind the last pair, for those who read whole words. */
+const SPARE_BYTES = 4;
+
+export class RunWriter {
+  readonly #family: number;
+  readonly #bytes: Buffer;
+  readonly #places: Int32Array;
+  #count = 0;
+  #end = 0;
+  #sizeBytes = 0;
+  #lastKey = '' as Key;
+
+  /** `family`: the character in front of each key. There is room for so many pairs, and bytes of their keys, heads and values. */
+  constructor(family: string, room: { readonly pairs: number; readonly bytes: number }) {
+    this.#family = family.charCodeAt(0);
+    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MOST_FRAME_BYTES + SPARE_BYTES);
+    this.#places = new Int32Array(PLACES * room.pairs);
+  }
+
+  /** Its value is `head` and `tail`, which are copied. */
+  add(key: Key, head: Uint8Array, tail: Uint8Array): void {
+    assert(key > this.#lastKey || this.#count === 0, 'the keys of a run rise');
+    const bytes = this.#bytes;
+    const places = this.#places;
+    const valueLength = head.length + tail.length;
+    bytes[this.#end] = OPERATION_PUT;
+    const keyStart = putVarint(bytes, this.#end + 1, 1 + key.length);
+    bytes[keyStart] = this.#family;
+    const keyEnd = keyStart + 1 + writeBinary(bytes, keyStart + 1, key);
+    const valueStart = putVarint(bytes, keyEnd, valueLength);
+    bytes.set(head, valueStart);
+    bytes.set(tail, valueStart + head.length);
+    const at = PLACES * this.#count++;
+    places[at] = keyStart;
+    places[at + 1] = keyEnd;
+    places[at + 2] = valueStart;
+    places[at + 3] = valueStart + valueLength;
+    this.#end = valueStart + valueLength;
+    this.#sizeBytes += keyEnd - keyStart + valueLength;
+    this.#lastKey = key;
+  }
+
+  finish(): PairRun {
+    assert(this.#count > 0 && PLACES * this.#count === this.#places.length, 'a run has the pairs that were announced');
+    assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a run has no more bytes than were announced');
+    return new PairRun(this.#bytes.buffer, this.#places, this.#sizeBytes);
+  }
+}
 
 export class PairRun {
   readonly kind = 'run';
   /** The first one. */
   readonly key: Key;
   readonly lastKey: Key;
-  readonly values: readonly Uint8Array[];
+  readonly count: number;
   /** Of keys and values. */
   readonly sizeBytes: number;
-  readonly #bytes: Buffer;
-  readonly #view: DataView;
-  /** Of each key, and the end of the last. */
-  readonly #starts: Int32Array;
+  readonly bytes: Buffer;
+  /** Of the same bytes, and a word more. */
+  readonly view: DataView;
+  /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
+  readonly places: Int32Array;
+  readonly #memory: ArrayBufferLike;
 
-  /** At least one; each key is put behind `prefix`. */
-  constructor(prefix: string, keys: readonly Key[], values: readonly Uint8Array[]) {
-    this.#bytes = Buffer.from(prefix + keys.join(prefix), 'latin1');
-    this.#view = viewOf(this.#bytes);
-    const starts = new Int32Array(keys.length + 1);
-    let sizeBytes = this.#bytes.length;
-    for (let pair = 0; pair < keys.length; pair++) {
-      starts[pair + 1] = starts[pair]! + prefix.length + keys[pair]!.length;
-      sizeBytes += values[pair]!.length;
-    }
-    assert(areRising(this.#view, starts), 'the keys of a run rise');
-    this.#starts = starts;
-    this.values = values;
+  /** For `RunWriter`. */
+  constructor(memory: ArrayBufferLike, places: Int32Array, sizeBytes: number) {
+    this.#memory = memory;
+    this.bytes = bufferOver(memory, 0, places[places.length - 1]!);
+    this.view = new DataView(memory);
+    this.places = places;
+    this.count = places.length / PLACES;
     this.sizeBytes = sizeBytes;
     this.key = this.keyAt(0);
-    this.lastKey = this.keyAt(keys.length - 1);
-  }
-
-  get count(): number {
-    return this.values.length;
+    this.lastKey = this.keyAt(this.count - 1);
   }
 
   /** Without its first `skipped` bytes. */
   keyAt(pair: number, skipped = 0): Key {
-    return readBinary(this.#bytes, this.#starts[pair]! + skipped, this.#starts[pair + 1]!) as Key;
+    return readBinary(this.bytes, this.places[PLACES * pair]! + skipped, this.places[PLACES * pair + 1]!) as Key;
   }
 
-  keyLength(pair: number): number {
-    return this.#starts[pair + 1]! - this.#starts[pair]!;
+  /** A view, which keeps all of the run in memory. */
+  valueAt(pair: number): Buffer {
+    return this.part(this.places[PLACES * pair + 2]!, this.places[PLACES * pair + 3]!);
   }
 
-  /** The first `length` bytes of a key. */
-  copyKey(pair: number, length: number, target: DataView, to: number): void {
-    copyBytes(this.#view, this.#starts[pair]!, target, to, length);
+  part(start: number, end: number): Buffer {
+    return bufferOver(this.#memory, start, end - start);
   }
 
   /** Whether a key of the range lies between its first and its last. */
@@ -63,7 +112,7 @@ export class PairRun {
 
   get(key: Key): Uint8Array | undefined {
     const pair = this.#countBelow(key);
-    return pair < this.count && this.keyAt(pair) === key ? this.values[pair] : undefined;
+    return pair < this.count && this.keyAt(pair) === key ? this.valueAt(pair) : undefined;
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): KvPair[] {
@@ -71,12 +120,19 @@ export class PairRun {
     const to = this.#countBelow(endOf(range));
     return Array.from({ length: Math.min(limit, to - from) }, (_, i) => {
       const pair = reverse ? to - 1 - i : from + i;
-      return { key: this.keyAt(pair), value: this.values[pair]! };
+      return { key: this.keyAt(pair), value: this.valueAt(pair) };
     });
   }
 
+  /** Their values are copies, to be kept. */
   puts(): KeyOperation[] {
-    return this.values.map((value, pair) => ({ kind: 'put', key: this.keyAt(pair), value }));
+    const space = new RecordSpace();
+    return Array.from({ length: this.count }, (_, pair) => {
+      const view = this.valueAt(pair);
+      const value = space.take(view.length);
+      value.set(view);
+      return { kind: 'put', key: this.keyAt(pair), value };
+    });
   }
 
   #countBelow(key: Key): number {
@@ -102,18 +158,4 @@ export function keyCountOf(operations: readonly WriteOperation[]): number {
 export function keyByKey(operations: readonly WriteOperation[]): readonly KeyOperation[] {
   if (operations.every((operation) => operation.kind !== 'run')) return operations;
   return operations.flatMap((operation) => (operation.kind === 'run' ? operation.puts() : operation));
-}
-
-function areRising(view: DataView, starts: Int32Array): boolean {
-  for (let pair = 2; pair < starts.length; pair++) {
-    const before = starts[pair - 2]!;
-    const start = starts[pair - 1]!;
-    const length = starts[pair]! - start;
-    const shorter = Math.min(start - before, length);
-    let at = 0;
-    while (at + 4 <= shorter && view.getInt32(before + at, true) === view.getInt32(start + at, true)) at += 4;
-    while (at < shorter && view.getUint8(before + at) === view.getUint8(start + at)) at++;
-    if (at === length || (at < shorter && view.getUint8(before + at) > view.getUint8(start + at))) return false;
-  }
-  return true;
 }

@@ -8,10 +8,11 @@
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { PairRun } from '../kv/pair-run.ts';
+import type { PairRun } from '../kv/pair-run.ts';
 import { RecordSpace } from '../kv/record-space.ts';
-import { DATA_FAMILY, dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
+import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
+import { type KeyedValue, versionRun } from './runs.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -51,8 +52,6 @@ export interface Growth {
   /** Undefined where a version goes between older ones. */
   records: number | undefined;
 }
-
-type FirstVersion = Pick<CommittedVersion, 'value' | 'order'> & { readonly key: Key };
 
 /** A run goes to LevelDB in one turn of the event loop. */
 const RUN_PAIRS = 1024;
@@ -125,13 +124,10 @@ export class Changes {
   }
 
   /** Of rising keys that have no `d` record. Whoever follows the store takes all versions of a run for those of one commit. */
-  putFirstVersions(puts: readonly FirstVersion[], startTs: Ts, commitTs: Ts): void {
+  putFirstVersions(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): void {
     if (commitTs > this.newestTs) this.newestTs = commitTs;
-    for (let from = 0; from < puts.length; from += RUN_PAIRS) {
-      const run = this.#runOf(puts.slice(from, from + RUN_PAIRS), startTs, commitTs);
-      this.operations.push(run);
-      this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
-    }
+    for (let from = 0; from < puts.length; from += RUN_PAIRS)
+      this.#putRun(versionRun(puts.slice(from, from + RUN_PAIRS), startTs, commitTs));
     // Keys rise: where the first and the last begin alike, all do.
     const first = puts[0]?.key;
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
@@ -146,20 +142,6 @@ export class Changes {
     if (last?.prefix !== prefix || last.commitTs !== commitTs || last.records === undefined || records === undefined)
       this.growths.push({ prefix, commitTs, records });
     else last.records += records;
-  }
-
-  #runOf(puts: readonly FirstVersion[], startTs: Ts, commitTs: Ts): PairRun {
-    const keys: Key[] = [];
-    const records: Uint8Array[] = [];
-    for (let i = 0; i < puts.length; i++) {
-      const { key, value, order } = puts[i]!;
-      const isAsBefore = i > 0 && value === puts[i - 1]!.value && order === puts[i - 1]!.order;
-      keys.push(key);
-      records.push(
-        isAsBefore ? records[i - 1]! : encodeVersion({ kind: 'put', startTs, commitTs, value, order }, this.#space),
-      );
-    }
-    return new PairRun(DATA_FAMILY, keys, records);
   }
 
   /** Entries of an index mostly say nothing beyond their keys: those that follow each other are one record. */
@@ -238,6 +220,11 @@ export class Changes {
     this.operations.push(operation);
     this.sizeBytes += key.length + value.length + OPERATION_OVERHEAD;
     return operation;
+  }
+
+  #putRun(run: PairRun): void {
+    this.operations.push(run);
+    this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
   }
 
   #delete(key: Key): void {

@@ -126,10 +126,11 @@ export function hasSameTimestamps(record: Uint8Array, other: Uint8Array): boolea
   return true;
 }
 
-export function orderOf(record: Uint8Array): number | undefined {
-  const flags = record[0]!;
+/** `at`: where the record begins. */
+export function orderOf(bytes: Uint8Array, at = 0): number | undefined {
+  const flags = bytes[at]!;
   if ((flags & HAS_ORDER) === 0) return undefined;
-  return readOrder(record, flags & HAS_STATUS ? HEADER + STATUS_BYTES : HEADER);
+  return readOrder(bytes, at + (flags & HAS_STATUS ? HEADER + STATUS_BYTES : HEADER));
 }
 
 export function newestStatusOf(record: Uint8Array): NewestStatus | undefined {
@@ -197,6 +198,12 @@ export function decodeStatus(bytes: Uint8Array): TransactionStatus {
 /** Where the value stands in a record that begins with `flags`. */
 export function valueOffset(flags: number): number {
   return HEADER + (flags & HAS_STATUS ? STATUS_BYTES : 0) + (flags & HAS_ORDER ? ORDER_BYTES : 0);
+}
+
+/** Changes the statement order of a version or a lock that has one, and no value: both have it last. */
+export function withOrder(head: Uint8Array, order: number): Uint8Array {
+  writeOrder(head, head.length - ORDER_BYTES, order);
+  return head;
 }
 
 function writeOrder(bytes: Uint8Array, at: number, order: number): void {

@@ -4,15 +4,6 @@ import { assert, type Key, partOf } from '../../base/index.ts';
 
 const MAX_NUMBER_LENGTH = 8;
 
-/** Bytes of `value` as LEB128. */
-export function varintLength(value: number): number {
-  if (value < 0x80) return 1;
-  if (value < 0x4000) return 2;
-  let length = 3;
-  for (let rest = Math.floor(value / 0x20_0000); rest > 0; rest = Math.floor(rest / 0x80)) length++;
-  return length;
-}
-
 export class ByteWriter {
   #buffer: Buffer;
   #length = 0;

@@ -6,10 +6,11 @@
  * is the leader's no-op.
  */
 
-import { type Key, type KeyRange, viewOf, writeBinary } from '../../base/index.ts';
+import { type Key, type KeyRange, writeBinary } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
+import { keyCountOf, OPERATION_PUT } from '../kv/pair-run.ts';
+import { putVarint, varintLength } from '../kv/varint.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -17,7 +18,7 @@ import {
   PREPARE_MERGE_CODE,
   readAdminCommand,
 } from './admin-codec.ts';
-import { ByteReader, varintLength } from './byte-writer.ts';
+import { ByteReader } from './byte-writer.ts';
 
 export type RegionCommand =
   | { readonly kind: 'write'; readonly epochVersion: number; readonly operations: readonly WriteOperation[] }
@@ -28,18 +29,6 @@ const FORMAT_VERSION = 1;
 const KIND_WRITE = 1;
 const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
-const OPERATION_PUT = 1;
-
-function putVarint(buffer: Buffer, at: number, value: number): number {
-  let offset = at;
-  let rest = value;
-  while (rest >= 0x80) {
-    buffer[offset++] = (rest % 0x80) | 0x80;
-    rest = Math.floor(rest / 0x80);
-  }
-  buffer[offset++] = rest;
-  return offset;
-}
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
   const start = putVarint(buffer, at, key.length);
@@ -56,34 +45,12 @@ function sizedLength(length: number): number {
   return varintLength(length) + length;
 }
 
-function runLength(run: PairRun): number {
-  const { values } = run;
-  let length = run.sizeBytes + values.length;
-  for (let pair = 0; pair < values.length; pair++)
-    length += varintLength(run.keyLength(pair)) + varintLength(values[pair]!.length);
-  return length;
-}
-
-function putRun(buffer: Buffer, from: number, run: PairRun): number {
-  const view = viewOf(buffer);
-  const { values } = run;
-  let at = from;
-  for (let pair = 0; pair < values.length; pair++) {
-    const length = run.keyLength(pair);
-    buffer[at] = OPERATION_PUT;
-    at = putVarint(buffer, at + 1, length);
-    run.copyKey(pair, length, view, at);
-    at = putBytes(buffer, at + length, values[pair]!);
-  }
-  return at;
-}
-
 /** A run becomes its puts. */
 export function encodeWrite(epochVersion: number, operations: readonly WriteOperation[]): Buffer {
   const count = keyCountOf(operations);
   let size = 2 + varintLength(epochVersion) + varintLength(count);
   for (const operation of operations) {
-    size += operation.kind === 'run' ? runLength(operation) : 1 + sizedLength(operation.key.length);
+    size += operation.kind === 'run' ? operation.bytes.length : 1 + sizedLength(operation.key.length);
     if (operation.kind === 'put') size += sizedLength(operation.value.length);
   }
   const buffer = Buffer.allocUnsafe(size);
@@ -92,7 +59,8 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   let at = putVarint(buffer, putVarint(buffer, 2, epochVersion), count);
   for (const operation of operations) {
     if (operation.kind === 'run') {
-      at = putRun(buffer, at, operation);
+      buffer.set(operation.bytes, at);
+      at += operation.bytes.length;
       continue;
     }
     buffer[at++] = operation.kind === 'put' ? OPERATION_PUT : OPERATION_DELETE;

@@ -3,15 +3,22 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import fc from 'fast-check';
-import { type Key, type KeyRange, type KvPair, keyOf } from '../../../base/index.ts';
+import { bytesOfPairs, type Key, type KeyRange, type KvPair, keyOf } from '../../../base/index.ts';
 import type { KvEngine, WriteOperation } from '../../../tikv-lite/index.ts';
-import { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
+import { type PairRun, RunWriter } from '../../../tikv-lite/kv/pair-run.ts';
 
 export interface EngineUnderTest {
   readonly engine: KvEngine;
   /** Closes it and opens what it left on disk. */
   reopen(): Promise<KvEngine>;
   dispose(): Promise<void>;
+}
+
+/** All keys begin with the same character. */
+export function runOfPairs(pairs: readonly KvPair[]): PairRun {
+  const writer = new RunWriter(pairs[0]!.key[0]!, { pairs: pairs.length, bytes: bytesOfPairs(pairs) });
+  for (const { key, value } of pairs) writer.add(key.slice(1) as Key, value.subarray(0, 1), value.subarray(1));
+  return writer.finish();
 }
 
 export function put(key: Key, text: string): WriteOperation {
@@ -79,11 +86,7 @@ export function engineConformance(name: string, open: () => Promise<EngineUnderT
 
     it('takes a run like its puts, in its place among the other operations', async () => {
       const keys = Array.from({ length: 200 }, (_, i) => keyOf('k'.repeat(i + 1)));
-      const run = new PairRun(
-        'r',
-        keys,
-        keys.map((key) => Uint8Array.from(Buffer.from(String(key.length)))),
-      );
+      const run = runOfPairs(keys.map((key) => ({ key: keyOf(`r${key}`), value: Buffer.from(String(key.length)) })));
       const expected = keys.slice(1).map((key) => `r${key}=${key.length}`);
       for (const before of [[], [put(keyOf('rkk'), 'older')]]) {
         const written = engine.write([...before, run, remove(keyOf('rk'))], { sync: true });

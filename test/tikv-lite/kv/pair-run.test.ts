@@ -3,27 +3,26 @@ import { test } from 'node:test';
 import fc from 'fast-check';
 import { type Key, NO_TS } from '../../../base/index.ts';
 import { CachedEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
-import { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
+import type { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
 import { Stretches } from '../../../tikv-lite/kv/stretches.ts';
 import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
-import { put, readable, remove } from './engine-conformance.ts';
+import { put, readable, remove, runOfPairs } from './engine-conformance.ts';
 
 const everything = { start: '' as Key };
-const keyAt = (n: number): Key => String(n).padStart(4, '0') as Key;
+const keyAt = (n: number): Key => `d${String(n).padStart(4, '0')}` as Key;
 
 function runOf(keys: readonly string[], text = (key: string) => key): PairRun {
-  return new PairRun(
-    '',
-    keys as Key[],
-    keys.map((key) => Buffer.from(text(key))),
-  );
+  return runOfPairs(keys.map((key) => ({ key: key as Key, value: Buffer.from(text(key)) })));
 }
 
 test('keys that do not rise are no run', () => {
-  const keys = fc.array(fc.string({ unit: fc.constantFrom('a', '\xff', 'aaaa'), maxLength: 4 }), {
-    minLength: 1,
-    maxLength: 3,
-  });
+  const keys = fc.array(
+    fc.string({ unit: fc.constantFrom('a', '\xff', 'aaaa'), maxLength: 4 }).map((key) => `d${key}`),
+    {
+      minLength: 1,
+      maxLength: 3,
+    },
+  );
   fc.assert(
     fc.property(keys, (given) => {
       if (given.some((key, i) => i > 0 && key <= given[i - 1]!)) assert.throws(() => runOf(given), /rise/);
@@ -94,5 +93,21 @@ test('the cache answers like the engine below, wherever runs fall and however lo
         }
       },
     ),
+  );
+});
+
+test('the cache finds the keys of a run, and no others, where one key is the beginning of the next', async () => {
+  const key = fc.string({ unit: fc.constantFrom('\0', '\x01', '\xff', 'a'.repeat(23)), maxLength: 7 });
+  await fc.assert(
+    fc.asyncProperty(fc.uniqueArray(key, { minLength: 2, maxLength: 600, size: 'max' }), async (tails) => {
+      const engine = new CachedEngine(new MemoryEngine(), { cachedRange: everything, quotaBytes: 1 << 20 });
+      await engine.scan(everything, 1, false);
+      const keys = tails.map((tail) => `d${tail}` as Key).sort();
+      await engine.write([runOf(keys.filter((_, i) => i % 3 !== 2))], { sync: false });
+      for (const [i, asked] of keys.entries())
+        assert.equal(engine.get(asked)?.toString(), i % 3 === 2 ? undefined : asked);
+      assert.equal(engine.cacheStatistics.misses, 1);
+    }),
+    { numRuns: 30 },
   );
 });

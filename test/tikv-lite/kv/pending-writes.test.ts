@@ -4,11 +4,11 @@ import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
-import { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
 import { PendingWrites } from '../../../tikv-lite/kv/pending-writes.ts';
+import { runOfPairs } from './engine-conformance.ts';
 
 const KEYS = 1500;
-const keyAt = (n: number): Key => String(n).padStart(4, '0') as Key;
+const keyAt = (n: number): Key => `d${String(n).padStart(4, '0')}` as Key;
 const place = fc.nat(KEYS);
 
 /** Keys in order, few or many, then some anywhere. */
@@ -33,28 +33,24 @@ test('writes in key order and others over them are read as one map of the newest
           (n, i): WriteOperation =>
             (i + 1) % deletesEvery === 0
               ? { kind: 'delete', key: keyAt(n) }
-              : { kind: 'put', key: keyAt(n), value: Uint8Array.of(round, i) },
+              : { kind: 'put', key: keyAt(n), value: Buffer.of(round, i) },
         );
         const puts = operations
           .slice(0, Math.min(count, runPairs, deletesEvery - 1))
           .filter((one) => one.kind === 'put');
-        const runs =
-          puts.length === 0
-            ? []
-            : [
-                new PairRun(
-                  '',
-                  puts.map(({ key }) => key),
-                  puts.map(({ value }) => value),
-                ),
-              ];
+        const runs = puts.length === 0 ? [] : [runOfPairs(puts)];
         pending.add([...runs, ...operations.slice(puts.length)]);
         for (const operation of operations)
           model.set(operation.key, operation.kind === 'put' ? operation.value : TOMBSTONE);
       }
       const check = (overlay: PendingWrites): void => {
         assert.deepEqual(new Map(overlay.entries()), model);
-        for (let n = 0; n < KEYS; n++) assert.equal(overlay.get(keyAt(n)), model.get(keyAt(n)));
+        for (let n = 0; n < KEYS; n++) {
+          const [found, wanted] = [overlay.get(keyAt(n)), model.get(keyAt(n))];
+          // A run has copies of its values.
+          if (wanted === undefined || wanted === TOMBSTONE) assert.equal(found, wanted);
+          else assert.deepEqual(found, wanted);
+        }
         for (const [from, to, limit, reverse] of scans) {
           const range = { start: keyAt(Math.min(from, to)), end: keyAt(Math.max(from, to)) };
           const keys = [...model.keys()].filter((key) => key >= range.start && key < range.end).sort();

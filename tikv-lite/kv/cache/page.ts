@@ -10,10 +10,11 @@
  */
 
 import { type Key, readBinary } from '../../../base/index.ts';
-import { compareBytes } from '../files/entries.ts';
+import { compareBytes, PLACES } from '../files/entries.ts';
 import type { PackedPairs } from '../files/packed-pairs.ts';
-import type { Probe } from './probe.ts';
-import { copyOut, copyWords, wordsFor } from './words.ts';
+import type { PairRun } from '../pair-run.ts';
+import { LONGEST_KEY_BYTES, type Probe } from './probe.ts';
+import { copyAsWords, copyOut, copyWords, wordsFor } from './words.ts';
 
 export const PAGE_WORDS = 2048;
 export const PAGE_BYTES = 4 * PAGE_WORDS;
@@ -221,6 +222,46 @@ export class Page {
     this.newest = slot;
   }
 
+  /**
+   * Pairs of a run that belong behind its last entry, from `from` on, as long as they fit. They get the flags and the tag of that
+   * entry. Answers how many; `probe` is changed.
+   */
+  append(run: PairRun, from: number, probe: Probe): number {
+    const count = fitting(run.places, from, ROOM_WORDS - this.#top - SLOT_WORDS * this.count);
+    if (count === 0) return 0;
+    this.#fitPrefix(probe.setFrom(run, from + count - 1));
+    const top = this.#copyIn(run, from, from + count);
+    this.#usedWords += top - this.#top + SLOT_WORDS * count;
+    this.#top = top;
+    this.count += count;
+    this.newest = this.count - 1;
+    return count;
+  }
+
+  /** Answers where the records end. */
+  #copyIn({ view, places }: PairRun, from: number, to: number): number {
+    const words = this.#words;
+    const base = this.#base;
+    const prefixLength = this.#prefixLength;
+    const model = this.#recordAt(this.count - 1);
+    const flags = this.flags(this.count - 1) << 16;
+    let record = base + this.#top;
+    for (let at = PLACES * from, slot = this.#slotAt(this.count); at < PLACES * to; at += PLACES, slot -= SLOT_WORDS) {
+      const keyStart = places[at]!;
+      const keyEnd = places[at + 1]!;
+      // Each has more than the prefix, or it would not be above the entry before it.
+      const missingBits = 8 * Math.max(0, keyStart + prefixLength + 4 - keyEnd);
+      words[slot] = (view.getInt32(keyStart + prefixLength) & (-1 << missingBits)) ^ SIGN;
+      words[slot + 1] = flags | (record - base);
+      words[record] = ((places[at + 3]! - places[at + 2]!) << 16) | (keyEnd - keyStart);
+      words[record + 1] = words[model + 1]!;
+      words[record + 2] = words[model + 2]!;
+      const value = copyAsWords(view, keyStart, keyEnd, words, record + HEADER_WORDS);
+      record = copyAsWords(view, places[at + 2]!, places[at + 3]!, words, value);
+    }
+    return record - base;
+  }
+
   /** False, and nothing is changed, where the value takes more words than the present one. */
   overwrite(slot: number, value: Uint8Array): boolean {
     const freed = wordsFor(this.valueLength(slot)) - wordsFor(value.length);
@@ -357,6 +398,18 @@ export class Page {
     copyWords(scratch, 0, this.#words, this.#base, top);
     this.#top = top;
   }
+}
+
+/** How many pairs of a run, from `from` on, have room in so many words. */
+function fitting(places: Int32Array, from: number, roomWords: number): number {
+  let count = 0;
+  for (let at = PLACES * from, left = roomWords; at < places.length; at += PLACES, count++) {
+    const keyLength = places[at + 1]! - places[at]!;
+    const valueLength = places[at + 3]! - places[at + 2]!;
+    left -= entryWords(keyLength, valueLength);
+    if (left < 0 || keyLength > LONGEST_KEY_BYTES || valueLength > LONGEST_VALUE_BYTES) break;
+  }
+  return count;
 }
 
 /** As a signed number of the same order. */

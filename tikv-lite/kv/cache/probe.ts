@@ -1,12 +1,13 @@
 /** A key as pages compare and store it. */
 
 import { type Key, readBinary, writeBinary } from '../../../base/index.ts';
+import { PLACES } from '../files/entries.ts';
 import { ABOVE_ALL_KEYS } from '../key-tree.ts';
 import type { PairRun } from '../pair-run.ts';
-import { wordsFor } from './words.ts';
+import { copyAsWords, wordsFor } from './words.ts';
 
 /** Longer keys are not cached. */
-const LONGEST_KEY_BYTES = 1024;
+export const LONGEST_KEY_BYTES = 1024;
 /** So much of a longer key tells its place among all that are. */
 const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
 
@@ -19,7 +20,6 @@ export class Probe {
   readonly bytes = new Uint8Array(LONGEST_KEY_BYTES + 8);
   readonly words = new Int32Array(this.bytes.buffer);
   length = 0;
-  readonly #view = new DataView(this.bytes.buffer);
 
   get isTooLong(): boolean {
     return this.length > LONGEST_KEY_BYTES;
@@ -58,9 +58,10 @@ export class Probe {
     return this.#endAt(at);
   }
 
-  setFrom(run: PairRun, pair: number): this {
-    const length = Math.min(run.keyLength(pair), COMPARED_BYTES);
-    run.copyKey(pair, length, this.#view, 0);
+  setFrom({ view, places }: PairRun, pair: number): this {
+    const start = places[PLACES * pair]!;
+    const length = Math.min(places[PLACES * pair + 1]! - start, COMPARED_BYTES);
+    copyAsWords(view, start, start + length, this.words, 0);
     return this.#endAt(length);
   }
 

@@ -207,7 +207,7 @@ export class RangeCache {
     const from = run.count > 1 && this.#seek(run.key) ? 1 : 0;
     if (this.#seek(run.keyAt(from)) || run.lastKey >= this.#gapEnd()) return false;
     if (from > 0) {
-      this.#update(run.key, run.values[0]!);
+      this.#update(run.key, run.valueAt(0));
       this.#seek(run.keyAt(from));
     }
     const flags = this.#isInKnownGap() ? CONTINUOUS : 0;
@@ -215,7 +215,7 @@ export class RangeCache {
     if (entered < run.count && flags === CONTINUOUS) {
       this.#forgetGap();
       this.#seek(run.lastKey);
-      this.#insert(run.lastKey, run.values.at(-1), CONTINUOUS);
+      this.#insert(run.lastKey, run.valueAt(run.count - 1), CONTINUOUS);
     }
     this.#evict();
     return true;
@@ -224,16 +224,20 @@ export class RangeCache {
   /** From the pair that was sought last up to one that is too long for a page, which is answered; the tree stands in front of that. */
   #append(run: PairRun, from: number, flags: number): number {
     const tree = this.#tree;
-    const { values } = run;
     const past = flags === CONTINUOUS ? this.#past.addNothing() : FORGOTTEN;
-    for (let pair = from; pair < values.length; pair++) {
+    for (let pair = from; pair < run.count; pair++) {
       const probe = this.#probe.setFrom(run, pair);
-      if (probe.isTooLong || values[pair]!.length > LONGEST_VALUE_BYTES) return pair;
-      tree.insert(probe, values[pair]!);
-      tree.page.setTag(tree.slot, past);
-      tree.page.setFlags(tree.slot++, flags | PRESENT);
+      const value = run.valueAt(pair);
+      if (probe.isTooLong || value.length > LONGEST_VALUE_BYTES) return pair;
+      tree.insert(probe, value);
+      const { page } = tree;
+      page.setTag(tree.slot, past);
+      page.setFlags(tree.slot++, flags | PRESENT);
+      if (tree.slot < page.count) continue;
+      pair += page.append(run, pair + 1, probe);
+      tree.slot = page.count;
     }
-    return values.length;
+    return run.count;
   }
 
   delete(key: Key): void {

@@ -18,6 +18,13 @@ export function copyWords(source: Int32Array, from: number, target: Int32Array, 
   for (let i = 0; i < count; i++) target[to + i] = source[from + i]!;
 }
 
+/** Up to three bytes behind `end` are copied, too. Answers the word behind them. */
+export function copyAsWords(source: DataView, start: number, end: number, target: Int32Array, to: number): number {
+  let word = to;
+  for (let at = start; at < end; at += 4) target[word++] = source.getInt32(at, true);
+  return word;
+}
+
 let shared = new ArrayBuffer(0);
 let sharedWords = new Int32Array(shared);
 let used = 0;

@@ -1,0 +1,38 @@
+/** Records of many rising keys as one run. What they have in common is encoded once, and copied in front of each value. */
+
+import type { Key, Ts } from '../../base/index.ts';
+import { type PairRun, RunWriter } from '../kv/pair-run.ts';
+import { DATA_FAMILY } from './keys.ts';
+import { encodeVersion, withOrder } from './version.ts';
+
+export interface KeyedValue {
+  readonly key: Key;
+  readonly value?: Uint8Array | undefined;
+  readonly order?: number | undefined;
+}
+
+const NO_VALUE = Buffer.alloc(0);
+
+export function versionRun(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): PairRun {
+  const plain = encodeVersion({ kind: 'put', startTs, commitTs, value: undefined, order: undefined });
+  const ordered = encodeVersion({ kind: 'put', startTs, commitTs, value: undefined, order: 0 });
+  const writer = new RunWriter(DATA_FAMILY, {
+    pairs: puts.length,
+    bytes: bytesOf(puts) + puts.length * ordered.length,
+  });
+  addVersions(writer, puts, plain, ordered);
+  return writer.finish();
+}
+
+function addVersions(writer: RunWriter, puts: readonly KeyedValue[], plain: Uint8Array, ordered: Uint8Array): void {
+  for (let i = 0; i < puts.length; i++) {
+    const { key, value, order } = puts[i]!;
+    writer.add(key, order === undefined ? plain : withOrder(ordered, order), value ?? NO_VALUE);
+  }
+}
+
+function bytesOf(writes: readonly KeyedValue[]): number {
+  let bytes = 0;
+  for (let i = 0; i < writes.length; i++) bytes += writes[i]!.key.length + (writes[i]!.value ?? NO_VALUE).length;
+  return bytes;
+}
