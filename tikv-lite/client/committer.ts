@@ -60,6 +60,8 @@ const NEW_KEYS_PIECE = 1024;
  */
 const LOCAL_BATCH = { keys: 128, bytes: 128 * 1024, atOnce: 2, pieces: 8 };
 const REMOTE_BATCH = { keys: 1024, bytes: 16 * 1024, atOnce: 16, pieces: 1 };
+/** The locks of many mutations are written as runs, which costs a fraction of taking them away. */
+const LOCAL_RUN = { ...LOCAL_BATCH, keys: 512 };
 /** Where no other store has to get it: a row with all that fits into a packet of MySQL's default size. */
 const MAX_LOCAL_VALUE_BYTES = 68 * 1024 * 1024;
 const OPTIMISTIC_TTL_MS = 3000;
@@ -88,8 +90,7 @@ interface Piece {
 
 interface Batch {
   readonly region: RegionService;
-  readonly mutations: Mutation[];
-  sizeBytes: number;
+  readonly mutations: readonly Mutation[];
 }
 
 export function commitTransaction(
@@ -162,7 +163,7 @@ class Committer implements Beating {
     this.#committing = committing;
     if ('endOfPiece' in mutations) this.#many = mutations;
     else this.#few = mutations;
-    this.#batch = context.router.isRemote ? REMOTE_BATCH : LOCAL_BATCH;
+    this.#batch = context.router.isRemote ? REMOTE_BATCH : this.#many === undefined ? LOCAL_BATCH : LOCAL_RUN;
     this.#primary = committing.primary ?? choosePrimary(mutations);
     this.#backOff = newBackOff(context, MAX_PREWRITE_BACK_OFF_MS);
   }
@@ -297,16 +298,16 @@ class Committer implements Beating {
       if (this.#begun === many.length) return undefined;
       this.#checkInterrupted();
       const from = this.#begun;
-      this.#begun = this.#endOfPiece(many, from);
+      this.#begun = this.#endOfPiece(many, from, LOCAL_RUN.keys);
       return this.#prewriteAll(many.slice(from, this.#begun), mode).then(() => undefined);
     });
     return undefined;
   }
 
-  #endOfPiece(many: ManyMutations, from: number): number {
+  #endOfPiece(many: ManyMutations, from: number, localKeys: number): number {
     const { keys, bytes, atOnce } = this.#batch;
-    const requests = this.#context.router.isRemote ? atOnce : 1;
-    return many.endOfPiece(from, keys * requests, bytes * requests);
+    if (this.#context.router.isRemote) return many.endOfPiece(from, keys * atOnce, bytes * atOnce);
+    return many.endOfPiece(from, localKeys, bytes);
   }
 
   #checkInterrupted(): void {
@@ -320,9 +321,8 @@ class Committer implements Beating {
     let commitTs = NO_TS;
     let isAsync = mode.isAsync;
     await inParallel(await this.#batches(mutations), this.#batch.atOnce, async (batch) => {
-      const keys = lockingKeys(batch.mutations);
-      this.#hasLocks ||= keys.length > 0;
-      if (begun !== undefined) for (const key of keys) begun.push(key);
+      this.#hasLocks ||= batch.mutations.some(({ op }) => op !== 'check-not-exists');
+      begun?.push(...lockingKeys(batch.mutations));
       const promised = await this.#prewriteBatch(batch, { ...mode, isAsync });
       if (promised === undefined) isAsync = false;
       else if (promised > commitTs) commitTs = promised;
@@ -432,7 +432,7 @@ class Committer implements Beating {
       open.add(start);
       const [oldest = start] = open;
       const [from] = many.keys(oldest, oldest + 1);
-      at = this.#endOfPiece(many, start);
+      at = this.#endOfPiece(many, start, LOCAL_BATCH.keys);
       return work({ start, end: Math.min(at, this.#begun), from }).then(() => void open.delete(start));
     });
   }
@@ -575,22 +575,11 @@ class Committer implements Beating {
   }
 
   async #batches(mutations: readonly Mutation[]): Promise<Batch[]> {
-    const max = this.#batch;
     const batches: Batch[] = [];
-    let batch: Batch | undefined;
-    for (const mutation of mutations) {
-      const sizeBytes = mutation.key.length + (mutation.value?.length ?? 0);
-      const isFull =
-        batch !== undefined &&
-        (batch.mutations.length >= max.keys ||
-          batch.sizeBytes + sizeBytes > max.bytes ||
-          !holds(batch.region, mutation.key));
-      if (batch === undefined || isFull) {
-        batch = { region: await this.#context.router.locate(mutation.key), mutations: [], sizeBytes: 0 };
-        batches.push(batch);
-      }
-      batch.mutations.push(mutation);
-      batch.sizeBytes += sizeBytes;
+    for (let from = 0, end = 0; from < mutations.length; from = end) {
+      const region = await this.#context.router.locate(mutations[from]!.key);
+      end = endOfBatch(mutations, from, region.range.end, this.#batch);
+      batches.push({ region, mutations: mutations.slice(from, end) });
     }
     return batches;
   }
@@ -607,9 +596,21 @@ async function unlock(context: ClientContext, committing: Committing, backOff: B
   );
 }
 
-function holds(region: RegionService, key: Key): boolean {
-  const { start, end } = region.range;
-  return key >= start && (end === undefined || key < end);
+/** Of mutations in key order; it has at least the one at `from`. */
+function endOfBatch(
+  mutations: readonly Mutation[],
+  from: number,
+  below: Key | undefined,
+  max: typeof LOCAL_BATCH,
+): number {
+  const limit = Math.min(mutations.length, from + max.keys);
+  let end = from;
+  for (let roomBytes = max.bytes; end < limit; end++) {
+    const { key, value } = mutations[end]!;
+    roomBytes -= key.length + (value?.length ?? 0);
+    if (roomBytes < 0 || (below !== undefined && key >= below)) break;
+  }
+  return Math.max(end, from + 1);
 }
 
 function choosePrimary(mutations: readonly Mutation[] | ManyMutations): Key {

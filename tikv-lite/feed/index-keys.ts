@@ -12,3 +12,8 @@ export function isIndexKey(key: Key, start = 0): boolean {
   const at = start + SEPARATOR_AT;
   return key.length > at + 1 && key.charCodeAt(start) === TABLE && key.charCodeAt(at + 1) === INDEX && key[at] === '_';
 }
+
+/** The same of both keys, and of all that may lie between them. */
+export function areIndexKeys(first: Key, last: Key, start = 0): boolean {
+  return isIndexKey(first, start) && last.startsWith(first.slice(0, start + SEPARATOR_AT + 2));
+}

@@ -3,13 +3,15 @@
  * other, which takes seconds; a follower that has them already needs only the commit_ts.
  */
 
-import { chain, isPromise, type Key, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import type { Key, Ts } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
+import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
 import { historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
-import { decodeLock, decodeLockedChange, hasManyKeys, type Lock } from '../mvcc/lock.ts';
+import { decodeLock, decodeLockedChange, forUpdateTsOf, hasManyKeys } from '../mvcc/lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
-import { commitTsOf, isPut, isVersion, valueBytesOf } from '../mvcc/version.ts';
+import { commitTsOf, isPut, valueBytesOf } from '../mvcc/version.ts';
 import type { CommittedChange } from './change-feed.ts';
+import { areIndexKeys } from './index-keys.ts';
 
 /** A change whose transaction may still come to nothing. */
 export type PrewrittenChange = Omit<CommittedChange, 'commitTs'>;
@@ -18,9 +20,11 @@ const LOCK = LOCK_FAMILY.charCodeAt(0);
 
 /** The first lock in the entry, if it is one of a large transaction: then all in it are of the same. */
 export function largeLockIn(operations: readonly WriteOperation[]): Uint8Array | undefined {
-  for (const operation of operations)
-    if (operation.kind === 'put' && operation.key.charCodeAt(0) === LOCK)
-      return hasManyKeys(operation.value) ? operation.value : undefined;
+  for (const operation of operations) {
+    if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
+    const record = operation.kind === 'run' ? operation.valueAt(0) : operation.value;
+    return hasManyKeys(record) ? record : undefined;
+  }
   return undefined;
 }
 
@@ -38,45 +42,86 @@ export class PrewrittenKeys {
   }
 
   get count(): number {
-    return this.#operations.length;
+    return keyCountOf(this.#operations);
+  }
+
+  /** True where one look tells that all of them are entries of indexes. */
+  get areOfIndexes(): boolean {
+    return this.#operations.every(
+      (run) => run.kind === 'run' && areIndexKeys(run.key, run.lastKey, LOCK_FAMILY.length),
+    );
   }
 
   /** What is to become of the keys that are wanted, with what is there now. */
   async changes(reader: KvReader, wants: (key: Key) => boolean): Promise<readonly PrewrittenChange[]> {
-    const keys: Key[] = [];
-    const locks: ReturnType<typeof decodeLockedChange>[] = [];
+    const found = new WantedLocks(this.startTs, wants);
     for (const operation of this.#operations) {
-      if (operation.kind !== 'put' || operation.key.charCodeAt(0) !== LOCK) continue;
-      const key = plainUserKey(operation.key);
-      if (!wants(key)) continue;
-      const lock = decodeLockedChange(operation.value);
-      if (lock.kind === 'lock') continue;
-      keys.push(key);
-      locks.push(lock);
+      if (operation.kind === 'delete' || operation.key.charCodeAt(0) !== LOCK) continue;
+      if (operation.kind === 'run') found.addRun(operation);
+      else found.add(plainUserKey(operation.key), operation.value);
     }
-    const newest = await fetchNewest(reader, keys);
-    const changes: PrewrittenChange[] = [];
-    for (const [i, lock] of locks.entries()) {
-      const key = keys[i]!;
-      const { startTs, value, order } = lock;
-      const before = recordBefore(reader, key, newest[i], lock);
-      const record = isPromise(before) ? await before : before;
-      const oldValue = record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
-      changes.push({ key, startTs, value, order, oldValue });
+    // Found also when the transaction, and others after it, are committed by now.
+    for (const { change, baseTs } of found.takeOldValues(await fetchNewest(reader, found.keys))) {
+      const [older] = await reader.scan(historyRange(change.key, baseTs), 1, false);
+      change.oldValue = valueIn(older?.value);
     }
-    return changes;
+    return found.changes;
   }
 }
 
-/** Found also when the transaction, and others after it, are committed by now; a promise only then. */
-function recordBefore(
-  reader: KvReader,
-  key: Key,
-  newest: Uint8Array | undefined,
-  { startTs, forUpdateTs }: Pick<Lock, 'startTs' | 'forUpdateTs'>,
-): ValueOrPromise<Uint8Array | undefined> {
+interface FoundLock extends PrewrittenChange {
+  oldValue: Uint8Array | undefined;
+}
+
+/** A key that has a newer version than it had when it was locked. */
+interface Overtaken {
+  readonly change: FoundLock;
   /** Whatever the key was before was committed at or below it, and the transaction commits above. */
-  const baseTs = forUpdateTs > startTs ? forUpdateTs : startTs;
-  if (newest === undefined || !isVersion(newest) || commitTsOf(newest) <= baseTs) return newest;
-  return chain(reader.scan(historyRange(key, baseTs), 1, false), (page) => page[0]?.value);
+  readonly baseTs: Ts;
+}
+
+class WantedLocks {
+  readonly keys: Key[] = [];
+  readonly changes: FoundLock[] = [];
+  readonly #records: Uint8Array[] = [];
+  readonly #startTs: Ts;
+  readonly #wants: (key: Key) => boolean;
+
+  constructor(startTs: Ts, wants: (key: Key) => boolean) {
+    this.#startTs = startTs;
+    this.#wants = wants;
+  }
+
+  addRun(run: PairRun): void {
+    for (let pair = 0; pair < run.count; pair++) this.add(run.keyAt(pair, LOCK_FAMILY.length), run.valueAt(pair));
+  }
+
+  add(key: Key, record: Uint8Array): void {
+    if (!this.#wants(key)) return;
+    const { kind, value, order } = decodeLockedChange(record);
+    if (kind === 'lock') return;
+    this.keys.push(key);
+    this.#records.push(record);
+    this.changes.push({ key, startTs: this.#startTs, value, order, oldValue: undefined });
+  }
+
+  /** From the `d` records of `keys`; answers those of which these do not tell. */
+  takeOldValues(newest: readonly (Uint8Array | undefined)[]): readonly Overtaken[] {
+    const startTs = this.#startTs;
+    const overtaken: Overtaken[] = [];
+    for (let i = 0; i < newest.length; i++) {
+      const record = newest[i];
+      const change = this.changes[i]!;
+      change.oldValue = valueIn(record);
+      if (record === undefined || commitTsOf(record) <= startTs) continue;
+      const forUpdateTs = forUpdateTsOf(this.#records[i]!);
+      if (commitTsOf(record) > forUpdateTs)
+        overtaken.push({ change, baseTs: forUpdateTs > startTs ? forUpdateTs : startTs });
+    }
+    return overtaken;
+  }
+}
+
+function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {
+  return record !== undefined && isPut(record) ? valueBytesOf(record) : undefined;
 }

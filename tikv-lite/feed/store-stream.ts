@@ -281,9 +281,10 @@ export class StoreStream implements FeedStream {
       const { prewritten } = write;
       if (prewritten !== undefined) {
         current = undefined;
-        count += PREWRITE_WEIGHT * prewritten.count;
         bytes += write.sizeBytes;
         if (registration.large?.begin(prewritten) !== true) continue;
+        if (registration.request.withoutIndexes && prewritten.areOfIndexes) continue;
+        count += PREWRITE_WEIGHT * prewritten.count;
         const wants = (key: Key): boolean => key !== prewritten.primary && registration.follows(key);
         const told = await prewritten.changes(this.#host.reader(), wants);
         if (told.length > 0) events.push({ kind: 'prewritten', requestId, changes: told });

@@ -12,7 +12,7 @@ import type { PairRun } from '../kv/pair-run.ts';
 import { RecordSpace } from '../kv/record-space.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
-import { type KeyedValue, versionRun } from './runs.ts';
+import { type AlikeLocks, type KeyedValue, lockRun, versionRun } from './runs.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -63,6 +63,8 @@ const MANY_KEYS = 32;
 export class Changes {
   readonly operations: WriteOperation[] = [];
   readonly locks: LockChange[] = [];
+  /** Prewrite locks of a large transaction beside those, in the place of its pessimistic ones at most. */
+  storedLocks: readonly AlikeLocks[] | undefined;
   readonly growths: Growth[] = [];
   /** Bytes the operations will take in the log, roughly. */
   sizeBytes = 0;
@@ -82,6 +84,12 @@ export class Changes {
   putLock(key: Key, lock: Lock, replaced?: Lock): void {
     this.locks.push({ key, lock, replaced });
     if (hasRecord(lock)) this.#put(lockKey(key), encodeLock(lock, this.#space));
+  }
+
+  /** Once, of rising keys. */
+  putStoredLocks(groups: readonly AlikeLocks[]): void {
+    this.storedLocks = groups;
+    this.#putRun(lockRun(groups));
   }
 
   removeLock(key: Key, lock: Lock): void {

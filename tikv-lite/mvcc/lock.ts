@@ -8,12 +8,21 @@
  * they must outlive a change of leader.
  */
 
-import { assert, defined, type Key, NO_TS, type Ts, writeBinary } from '../../base/index.ts';
+import { assert, defined, type Key, NO_TS, partOf, type Ts, writeBinary } from '../../base/index.ts';
 import { strangersSpace } from '../kv/record-space.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
+import { readOrder } from './version.ts';
 
 /** 'lock' keeps others away and leaves a record, but changes no data. */
 export type LockKind = 'put' | 'delete' | 'lock' | 'pessimistic';
+
+export type MutationOp = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists';
+
+export function lockKindOf(op: MutationOp): LockKind {
+  if (op === 'insert') return 'put';
+  if (op === 'check-not-exists') return 'lock';
+  return op;
+}
 
 export interface Lock {
   readonly kind: LockKind;
@@ -101,6 +110,12 @@ export function encodeLock(lock: Lock, space = strangersSpace): Uint8Array {
   return bytes;
 }
 
+/** Changes the kind in a record. */
+export function withKind(record: Uint8Array, kind: LockKind): Uint8Array {
+  record[0] = KINDS.indexOf(kind);
+  return record;
+}
+
 export function decodeLock(record: Uint8Array): Lock {
   const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
   const flags = bytes[1]!;
@@ -142,22 +157,19 @@ export function decodeLock(record: Uint8Array): Lock {
 }
 
 /** What is to become of the key of a lock, without what its transaction's locks have in common. The value is a view. */
-export function decodeLockedChange(
-  record: Uint8Array,
-): Pick<Lock, 'kind' | 'startTs' | 'forUpdateTs' | 'value' | 'order'> {
-  const bytes = Buffer.from(record.buffer, record.byteOffset, record.byteLength);
-  const flags = bytes[1]!;
+export function decodeLockedChange(record: Uint8Array): Pick<Lock, 'kind' | 'value' | 'order'> {
+  const flags = record[1]!;
   // Others are decoded in full.
   assert((flags & ASYNC_COMMIT) === 0, 'a lock that names no others');
-  const kind = defined(KINDS[bytes[0]!], 'the kind of a lock record');
-  let at = HEADER + 4 + readUint32(bytes, HEADER);
-  let order: number | undefined;
-  if (flags & HAS_ORDER) {
-    order = bytes.readUIntBE(at, 6);
-    at += 6;
-  }
-  const value = kind === 'put' ? bytes.subarray(at) : undefined;
-  return { kind, startTs: readTs(bytes, 2), forUpdateTs: readTs(bytes, 10), value, order };
+  const kind = defined(KINDS[record[0]!], 'the kind of a lock record');
+  const at = HEADER + 4 + readUint32(record, HEADER);
+  const order = flags & HAS_ORDER ? readOrder(record, at) : undefined;
+  const value = kind === 'put' ? partOf(record, order === undefined ? at : at + 6, record.length) : undefined;
+  return { kind, value, order };
+}
+
+export function forUpdateTsOf(record: Uint8Array): Ts {
+  return readTs(record, 10);
 }
 
 /** A pessimistic lock as `pessimisticLock` takes it. */

@@ -2,13 +2,18 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import { type PairRun, RunWriter } from '../kv/pair-run.ts';
-import { DATA_FAMILY } from './keys.ts';
+import { DATA_FAMILY, LOCK_FAMILY } from './keys.ts';
+import { encodeLock, type Lock, lockKindOf, type MutationOp, withKind } from './lock.ts';
 import { encodeVersion, withOrder } from './version.ts';
 
 export interface KeyedValue {
   readonly key: Key;
   readonly value?: Uint8Array | undefined;
   readonly order?: number | undefined;
+}
+
+interface LockedWrite extends KeyedValue {
+  readonly op: MutationOp;
 }
 
 const NO_VALUE = Buffer.alloc(0);
@@ -28,6 +33,35 @@ function addVersions(writer: RunWriter, puts: readonly KeyedValue[], plain: Uint
   for (let i = 0; i < puts.length; i++) {
     const { key, value, order } = puts[i]!;
     writer.add(key, order === undefined ? plain : withOrder(ordered, order), value ?? NO_VALUE);
+  }
+}
+
+/** Locks of one transaction that follow each other, and differ in kind, value and order only. */
+export interface AlikeLocks {
+  readonly model: Lock;
+  readonly mutations: readonly LockedWrite[];
+}
+
+export function lockRun(groups: readonly AlikeLocks[]): PairRun {
+  const headOf = ({ model }: AlikeLocks, order?: number): Uint8Array =>
+    encodeLock({ ...model, value: undefined, order });
+  const heads = groups.map((group) => ({ plain: headOf(group), ordered: headOf(group, 0) }));
+  const room = { pairs: 0, bytes: 0 };
+  for (const [i, { mutations }] of groups.entries()) {
+    room.pairs += mutations.length;
+    room.bytes += bytesOf(mutations) + mutations.length * heads[i]!.ordered.length;
+  }
+  const writer = new RunWriter(LOCK_FAMILY, room);
+  for (const [i, { plain, ordered }] of heads.entries()) addLocks(writer, groups[i]!.mutations, plain, ordered);
+  return writer.finish();
+}
+
+function addLocks(writer: RunWriter, writes: readonly LockedWrite[], plain: Uint8Array, ordered: Uint8Array): void {
+  for (let i = 0; i < writes.length; i++) {
+    const { op, key, value, order } = writes[i]!;
+    const kind = lockKindOf(op);
+    const head = withKind(order === undefined ? plain : withOrder(ordered, order), kind);
+    writer.add(key, head, kind === 'put' ? (value ?? NO_VALUE) : NO_VALUE);
   }
 }
 

@@ -214,6 +214,6 @@ function writeOrder(bytes: Uint8Array, at: number, order: number): void {
   writeUint32(bytes, at + 2, order >>> 0);
 }
 
-function readOrder(bytes: Uint8Array, at: number): number {
+export function readOrder(bytes: Uint8Array, at: number): number {
   return ((bytes[at]! << 8) | bytes[at + 1]!) * 0x1_0000_0000 + readUint32(bytes, at + 2);
 }

@@ -233,6 +233,7 @@ export class LeaderWrites {
   /** Changes of the lock table alone. */
   applyLocks(changes: Changes): void {
     const { locks } = this.#parts;
+    if (changes.storedLocks !== undefined) for (const group of changes.storedLocks) locks.applyStored(group);
     let haveStoredGone = false;
     for (const change of changes.locks) {
       locks.apply(change);

@@ -7,13 +7,14 @@
  * large transactions are not here, but in `stored`.
  */
 
-import { type Key, type KeyRange, PassingMap, type Ts } from '../../base/index.ts';
+import { assert, type Key, type KeyRange, PassingMap, type Ts } from '../../base/index.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
 import type { Lock, LockInfo } from '../mvcc/lock.ts';
 import { lockInfo } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
+import type { AlikeLocks } from '../mvcc/runs.ts';
 import { GuardedKeys } from './guarded-keys.ts';
 import { StoredLocks } from './stored-locks.ts';
 
@@ -84,6 +85,13 @@ export class LockTable implements LockView {
     if (lock === undefined) {
       if (this.#written.size > 0) this.#written.delete(key);
     } else this.publish(key, lock);
+  }
+
+  applyStored({ model, mutations }: AlikeLocks): void {
+    assert(this.stored.takes(model), 'the locks are of a large transaction');
+    const pessimistic = this.#pessimistic;
+    for (let i = 0; i < mutations.length; i++) pessimistic.delete(mutations[i]!.key);
+    this.stored.noteAll(model, mutations[0]!.key, mutations.at(-1)!.key, mutations.length);
   }
 
   get hasWritten(): boolean {

@@ -49,17 +49,23 @@ export class StoredLocks {
   }
 
   /** The lock is applied; `replaced` had its place before. */
-  note(key: Key, { startTs, primary }: Lock, replaced: Lock | undefined): void {
+  note(key: Key, lock: Lock, replaced: Lock | undefined): void {
+    // The lock of the primary is written again to keep it alive; that it is missing in the count costs a look.
+    const isNew = key !== lock.primary && (replaced === undefined || replaced.kind === 'pessimistic');
+    this.noteAll(lock, key, key, isNew ? 1 : 0);
+  }
+
+  /** Locks of one transaction are applied, `count` of them on keys that had none. */
+  noteAll({ startTs, primary }: Lock, first: Key, last: Key, count: number): void {
     const stretch = this.#stretches.get(startTs);
     if (stretch === undefined) {
-      this.#stretches.set(startTs, { startTs, primary, first: key, last: key, additions: 0, count: 1 });
+      this.#stretches.set(startTs, { startTs, primary, first, last, additions: 0, count: Math.max(1, count) });
       return;
     }
     stretch.additions++;
-    // The lock of the primary is written again to keep it alive; that it is missing in the count costs a look.
-    if (key !== primary && (replaced === undefined || replaced.kind === 'pessimistic')) stretch.count++;
-    if (key < stretch.first) stretch.first = key;
-    if (key > stretch.last) stretch.last = key;
+    stretch.count += count;
+    if (first < stretch.first) stretch.first = first;
+    if (last > stretch.last) stretch.last = last;
   }
 
   /** A lock on the key is gone. Answers whether it is time to `shorten`. */

@@ -5,8 +5,8 @@ import { familyRange, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
 const KEYS = 10_000;
-/** Of half of them, in the first region: pieces of 256 keys in two requests, the last with fewer. */
-const PREWRITES = 40;
+/** Of half of them, in the first region: pieces of 512 keys, the last with fewer. */
+const PREWRITES = 10;
 /** Not in the order of the keys. */
 const names = Array.from({ length: KEYS }, (_, i) => `${i % 2 === 0 ? 'a' : 'n'}${(i * 7919) % KEYS}`);
 

@@ -9,12 +9,14 @@ import { assertNever, type Key, NO_TS, type Ts } from '../../../base/index.ts';
 import { Changes } from '../changes.ts';
 import type { KeyError, WriteConflictReason } from '../key-error.ts';
 import { dataKey } from '../keys.ts';
-import { type Lock, type LockKind, lockInfo, usesAsyncCommit } from '../lock.ts';
+import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
+import type { AlikeLocks } from '../runs.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
 
-export type MutationOp = 'put' | 'delete' | 'lock' | 'insert' | 'check-not-exists';
+export type { MutationOp };
+
 /** What a pessimistic transaction knows about the key: nothing to check, its lock must be there, or check at commit. */
 export type PessimisticAction = 'skip-check' | 'pessimistic-check' | 'constraint-check';
 
@@ -67,12 +69,16 @@ type Checked =
   | { readonly kind: 'nothing' }
   | { readonly kind: 'failed'; readonly error: KeyError };
 
+type Writable = Extract<Checked, { kind: 'write' }>;
+
 const NO_CHANGES = new Changes();
 const NOTHING_THERE: Checked = { kind: 'write', own: undefined, newest: undefined };
 /** More than so many mutations are worth one look at their whole range. */
 const MANY_MUTATIONS = 12;
-/** So many new keys are written as runs. */
+/** So many new keys, or locks of a large transaction, are written as runs. */
 const RUN_MUTATIONS = 128;
+/** Locks of a run that are alike, on average and at least. */
+const ALIKE_LOCKS = 8;
 /** What the keys of the records of one table have in common: table and kind. */
 const KIND_LENGTH = 11;
 
@@ -132,7 +138,7 @@ class Prewrite {
     if (locked.length > 0) return { kind: 'failed', errors: locked };
     if (assertionFailure !== undefined) return { kind: 'failed', errors: [assertionFailure] };
     if (this.#request.tryOnePc) return this.#commitAtOnce(checked) ?? this.#asTwoPhase();
-    return this.#writeLocks(checked) ?? this.#asTwoPhase();
+    return this.#writeLockRun(checked) ?? this.#writeLocks(checked) ?? this.#asTwoPhase();
   }
 
   /**
@@ -314,6 +320,26 @@ class Prewrite {
     return maxCommitTs !== NO_TS && promised > maxCommitTs ? undefined : promised;
   }
 
+  /** Locks that only the `l` family will have need no object each. Undefined where they are no run. */
+  #writeLockRun(checked: readonly Checked[]): PrewriteResult | undefined {
+    const { mutations, txnSize, generation = 0 } = this.#request;
+    if (txnSize <= MANY_LOCKS || generation > 0 || this.#promisesCommitTs) return undefined;
+    if (mutations.length < RUN_MUTATIONS || !areRisingWrites(mutations, checked)) return undefined;
+    const groups: AlikeLocks[] = [];
+    for (let from = 0, end = 0; from < mutations.length; from = end) {
+      end = endOfAlike(checked, from);
+      // Keys that were locked one by one have nothing to share.
+      if (groups.length * ALIKE_LOCKS > mutations.length) return undefined;
+      groups.push({
+        model: this.#lock(mutations[from]!, checked[from]!, NO_TS),
+        mutations: mutations.slice(from, end),
+      });
+    }
+    const changes = new Changes();
+    changes.putStoredLocks(groups);
+    return { kind: 'prewritten', minCommitTs: NO_TS, changes };
+  }
+
   /** Undefined when the request has to fall back to two-phase locks. */
   #writeLocks(checked: readonly Checked[]): PrewriteResult | undefined {
     const { mutations, startTs } = this.#request;
@@ -347,7 +373,7 @@ class Prewrite {
     return { kind: 'prewritten', minCommitTs, changes };
   }
 
-  #lock(mutation: Mutation, outcome: Extract<Checked, { kind: 'write' }>, promised: Ts): Lock {
+  #lock(mutation: Mutation, outcome: Writable, promised: Ts): Lock {
     const request = this.#request;
     const { own } = outcome;
     const isPrimary = mutation.key === request.primary;
@@ -367,7 +393,7 @@ class Prewrite {
   }
 
   /** The least commit_ts of a key without a lock that keeps its versions in order, as far as they were looked at. */
-  #aboveNewest({ newest }: Extract<Checked, { kind: 'write' }>): Ts {
+  #aboveNewest({ newest }: Writable): Ts {
     if (!this.#isPessimistic || newest === undefined || newest === 'unread') return NO_TS;
     const newestTs = commitTsOf(newest);
     return newestTs > this.#request.startTs ? ((newestTs + 1n) as Ts) : NO_TS;
@@ -454,10 +480,19 @@ function mayHideCommit(error: KeyError): boolean {
   );
 }
 
-function lockKindOf(op: MutationOp): LockKind {
-  if (op === 'insert') return 'put';
-  if (op === 'check-not-exists') return 'lock';
-  return op;
+/** Each is to be written, and their keys rise. */
+function areRisingWrites(mutations: readonly Mutation[], checked: readonly Checked[]): checked is readonly Writable[] {
+  for (let i = 0; i < mutations.length; i++)
+    if (checked[i]!.kind !== 'write' || (i > 0 && mutations[i]!.key <= mutations[i - 1]!.key)) return false;
+  return true;
+}
+
+/** Up to where the same was found as at `from`. */
+function endOfAlike(checked: readonly Writable[], from: number): number {
+  const { own, newest } = checked[from]!;
+  let end = from + 1;
+  while (end < checked.length && checked[end]!.own === own && checked[end]!.newest === newest) end++;
+  return end;
 }
 
 function maxOf(a: Ts, b: Ts): Ts {
