@@ -31,6 +31,8 @@ export class ByteArena {
   /** Blocks before this one are in the file. */
   #spilled = 0;
   #memoryBytes = 0;
+  /** In the last block. */
+  #roomBytes = 0;
   #window = NOTHING;
   #lastEnd = -1;
 
@@ -43,41 +45,34 @@ export class ByteArena {
     return this.#memoryBytes;
   }
 
-  /** Room for so many bytes in one piece, and its address. */
-  reserve(length: number): { readonly bytes: Buffer; readonly at: number; readonly address: number } {
-    let block = this.#blocks.at(-1);
-    if (block?.bytes === undefined || block.usedBytes + length > block.bytes.length) {
-      this.#spillOldest();
-      block = { bytes: Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, length)), usedBytes: 0, fileOffset: -1 };
-      this.#memoryBytes += defined(block.bytes, 'a new block is in memory').length;
-      this.#blocks.push(block);
-    }
+  /** Answers their address. */
+  append(bytes: Uint8Array): number {
+    const blocks = this.#blocks;
+    if (bytes.length >= this.#roomBytes) this.#addBlock(bytes.length);
+    const block = blocks[blocks.length - 1]!;
     const at = block.usedBytes;
-    block.usedBytes += length;
-    return {
-      bytes: defined(block.bytes, 'the last block is in memory'),
-      at,
-      address: (this.#blocks.length - 1) * MAX_BLOCK_BYTES + at,
-    };
+    block.bytes!.set(bytes, at);
+    block.usedBytes += bytes.length;
+    this.#roomBytes -= bytes.length;
+    return (blocks.length - 1) * BLOCK_BYTES + at;
   }
 
-  append(bytes: Uint8Array): number {
-    const place = this.reserve(bytes.length);
-    place.bytes.set(bytes, place.at);
-    return place.address;
+  /** A long piece has one of its own: so every piece begins below BLOCK_BYTES. */
+  #addBlock(length: number): void {
+    this.#roomBytes = 0;
+    this.#spillOldest();
+    const bytes = Buffer.allocUnsafeSlow(Math.max(BLOCK_BYTES, length));
+    this.#blocks.push({ bytes, usedBytes: 0, fileOffset: -1 });
+    this.#memoryBytes += bytes.length;
+    this.#roomBytes = bytes.length;
   }
 
   /** Shared bytes: nobody may change them. */
   read(address: number, length: number): Buffer {
-    const { block, at } = this.#find(address);
+    const block = this.#blocks[Math.floor(address / BLOCK_BYTES)]!;
+    const at = address & (BLOCK_BYTES - 1);
     if (block.bytes !== undefined) return partOf(block.bytes, at, at + length);
     return this.#readFile(block, at, length);
-  }
-
-  /** The block with the address, which was never in a file. */
-  bytesAt(address: number): { readonly bytes: Buffer; readonly at: number } {
-    const { block, at } = this.#find(address);
-    return { bytes: defined(block.bytes, 'without files all is in memory'), at };
   }
 
   /** A promise while the disk is behind. */
@@ -90,12 +85,6 @@ export class ByteArena {
     this.#window = NOTHING;
     this.#memoryBytes = 0;
     await this.#file?.close();
-  }
-
-  #find(address: number): { readonly block: Block; readonly at: number } {
-    const index = Math.floor(address / MAX_BLOCK_BYTES);
-    // An integer to V8, or all objects of this shape are slow.
-    return { block: this.#blocks[index]!, at: (address - index * MAX_BLOCK_BYTES) | 0 };
   }
 
   #spillOldest(): void {
@@ -124,9 +113,6 @@ export class ByteArena {
     return Buffer.from(this.#window.bytes.subarray(0, length));
   }
 }
-
-/** Addresses are numbers: a block, and a place in it. */
-const MAX_BLOCK_BYTES = 2 ** 31;
 
 function asBuffer(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);

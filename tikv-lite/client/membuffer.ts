@@ -19,8 +19,6 @@ export interface BufferedWrite extends EarlierWrite {
   readonly mustNotExist: boolean;
   /** Position in the undo log, counted from its first beginning, when the key was last recorded there. */
   readonly recordedAt: number;
-  /** The key is locked and has no write; only among what is committed. */
-  readonly isLockOnly?: boolean | undefined;
 }
 
 interface Undo {
@@ -38,6 +36,8 @@ export const MAX_NEW_KEYS = 49_152;
 const LARGE_BYTES = 16 << 20;
 /** Of packed values in memory, where there are files for the others. */
 const MAX_VALUES_BYTES = 32 << 20;
+/** Written between two looks at what packed writes take of memory. */
+const ADMITTED_BYTES = 32 << 10;
 /** Marks of packed writes are greater than all others. */
 const FIRST_PACKED_MARK = 2 ** 40;
 
@@ -59,6 +59,8 @@ export class Membuffer {
   #largeWrites: number;
   readonly #spill: Spill | undefined;
   #packed: PackedWrites | undefined;
+  /** Up to this size packed writes are known to have room. */
+  #admittedBytes = 0;
 
   constructor(maxBytes: number, spill?: Spill, largeWrites = LARGE_WRITES) {
     this.#maxBytes = maxBytes;
@@ -143,7 +145,9 @@ export class Membuffer {
 
   #pack(): void {
     const packed = new PackedWrites(this.#spill?.files, MAX_VALUES_BYTES);
-    for (const [key, write] of this.#writes) packed.set(key, write);
+    this.#writes.forEach(({ value, order, mustNotExist }, key) => {
+      packed.write(key, value, order, mustNotExist);
+    });
     this.#packed = packed;
   }
 
@@ -154,16 +158,21 @@ export class Membuffer {
     order: StatementOrder | undefined,
     isInsert: boolean,
   ): EarlierWrite | undefined {
-    const maxBytes = this.#spill?.memoryBytes ?? this.#maxBytes;
-    const usedBytes = this.#spill === undefined ? packed.sizeBytes + entryBytes(key, value) : packed.memoryBytes;
-    if (usedBytes > maxBytes)
-      throw new TransactionError('too-large', `a transaction may keep ${maxBytes} bytes in memory`);
+    const sizeBytes = packed.sizeBytes + entryBytes(key, value);
+    if (sizeBytes > this.#admittedBytes) this.#admit(packed, sizeBytes);
     try {
       return packed.write(key, value, order, isInsert);
     } catch (error) {
       if (error instanceof DiskError) throw new TransactionError('disk-full', error.message, key);
       throw error;
     }
+  }
+
+  #admit(packed: PackedWrites, sizeBytes: number): void {
+    const maxBytes = this.#spill?.memoryBytes ?? this.#maxBytes;
+    const roomBytes = maxBytes - (this.#spill === undefined ? sizeBytes : packed.memoryBytes);
+    if (roomBytes < 0) throw new TransactionError('too-large', `a transaction may keep ${maxBytes} bytes in memory`);
+    this.#admittedBytes = sizeBytes + Math.min(roomBytes, ADMITTED_BYTES);
   }
 
   /** What a mark made now would be. */
@@ -185,6 +194,7 @@ export class Membuffer {
   }
 
   rollbackTo(checkpoint: Checkpoint): void {
+    this.#admittedBytes = 0;
     if (checkpoint >= FIRST_PACKED_MARK) {
       this.#packed?.goBack(checkpoint - FIRST_PACKED_MARK);
       return;

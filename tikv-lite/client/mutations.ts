@@ -26,9 +26,8 @@ export interface ManyMutations {
   endOfPiece(from: number, maxKeys: number, maxBytes: number): number;
 }
 
-/** Locked keys that are looked up in packed writes in one turn, and keys that are taken from them in order. */
+/** Locked keys that are looked up in packed writes in one turn. */
 const LOCKED_PER_TURN = 4096;
-const ORDERED_PER_TURN = 1024;
 
 /** All at once. */
 export function mutationsOf(writes: Writes): Mutation[] {
@@ -53,18 +52,19 @@ export function mutationsOf(writes: Writes): Mutation[] {
 export async function manyMutationsOf(writes: Writes, giveWay: GiveWay): Promise<ManyMutations> {
   const { packed } = writes.buffer;
   if (packed === undefined) return new SortedMutations(writes, await sortInTurns(touchedKeys(writes), giveWay));
+  const locked = writes.locked?.keys();
+  while (locked !== undefined && !noteLocked(packed, locked)) await giveWay();
+  return new PackedMutations(writes, packed, await packed.entriesInOrder(giveWay));
+}
+
+/** Whether it has got to their end in this turn. */
+function noteLocked(packed: PackedWrites, rest: MapIterator<Key>): boolean {
   let count = 0;
-  for (const key of writes.locked?.keys() ?? []) {
-    if (!packed.noteLocked(key)) packed.set(key, LOCK_ONLY);
-    if (++count % LOCKED_PER_TURN === 0) await giveWay();
+  for (const key of rest) {
+    packed.noteLocked(key);
+    if (++count === LOCKED_PER_TURN) return false;
   }
-  const order = new Uint32Array(packed.size);
-  count = 0;
-  for (const entry of packed.entriesInOrder()) {
-    order[count++] = entry;
-    if (count % ORDERED_PER_TURN === 0) await giveWay();
-  }
-  return new PackedMutations(writes, packed, order);
+  return true;
 }
 
 class SortedMutations implements ManyMutations {
@@ -107,9 +107,9 @@ class SortedMutations implements ManyMutations {
 class PackedMutations implements ManyMutations {
   readonly #writes: Writes;
   readonly #packed: PackedWrites;
-  readonly #order: Uint32Array;
+  readonly #order: Int32Array;
 
-  constructor(writes: Writes, packed: PackedWrites, order: Uint32Array) {
+  constructor(writes: Writes, packed: PackedWrites, order: Int32Array) {
     this.#writes = writes;
     this.#packed = packed;
     this.#order = order;
@@ -121,13 +121,15 @@ class PackedMutations implements ManyMutations {
 
   slice(from: number, to: number): readonly Mutation[] {
     const mutations: Mutation[] = [];
-    for (const entry of this.#order.subarray(from, to)) {
-      const key = this.#packed.keyOf(entry);
-      const write = this.#packed.writeOf(entry);
-      const mutation =
-        write.isLockOnly === true
-          ? lockOf(this.#writes, key)
-          : mutationOf(this.#writes.isPessimistic, this.#packed.isLocked(entry), key, write);
+    const packed = this.#packed;
+    const writes = this.#writes;
+    const entries = this.#order.subarray(from, to);
+    for (let i = 0; i < entries.length; i++) {
+      const key = packed.keyOf(entries[i]!);
+      const write = packed.writeOf(entries[i]!);
+      const mutation = write.isLockOnly
+        ? lockOf(writes, key)
+        : mutationOf(writes.isPessimistic, write.isLocked, key, write);
       if (mutation !== undefined) mutations.push(mutation);
     }
     return mutations;
@@ -160,8 +162,6 @@ export function lockingKeys(mutations: readonly Mutation[]): Key[] {
   for (const { key, op } of mutations) if (op !== 'check-not-exists') keys.push(key);
   return keys;
 }
-
-const LOCK_ONLY = { value: null, mustNotExist: false, order: undefined, isLockOnly: true } as const;
 
 function* touchedKeys({ buffer, locked }: Writes): Generator<Key> {
   yield* buffer.keys();

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import fc from 'fast-check';
 import { type Key, SimulatedWorld, TemporaryFiles } from '../../../base/index.ts';
 import { PackedWrites } from '../../../tikv-lite/client/packed-writes.ts';
 
@@ -23,8 +24,7 @@ async function openFiles(): Promise<{ readonly world: SimulatedWorld; readonly f
 test('values in a file, keys in order both ways, and a way back to what was there before', async () => {
   const { world, files } = await openFiles();
   const writes = new PackedWrites(files, 1 << 20);
-  const put = (i: number, value: Uint8Array | null): void =>
-    writes.set(nameOf(i), { value, mustNotExist: i % 2 === 0, order: i });
+  const put = (i: number, value: Uint8Array | null) => writes.write(nameOf(i), value, i, i % 2 === 0);
   for (let i = 0; i < KEYS / 2; i++) put(i, bytesOf(i));
   const mark = writes.position;
   const before = writes.view({ start: '' as Key }, false);
@@ -51,11 +51,51 @@ test('values in a file, keys in order both ways, and a way back to what was ther
   assert.equal([...toIterable(before)].length, KEYS / 2, 'a view shows what was there when it was opened');
   writes.goBack(mark);
   assert.equal(writes.size, KEYS / 2);
-  assert.equal([...writes.entriesInOrder()].length, KEYS / 2);
+  assert.equal((await writes.entriesInOrder(() => undefined)).length, KEYS / 2);
   assert.equal(writes.get(nameOf(KEYS / 3))?.value?.toString(), bytesOf(KEYS / 3).toString());
   assert.equal(writes.get(nameOf(KEYS - 1)), undefined);
   await world.settle(writes.close());
   assert.equal(files.usedBytes, 0);
+});
+
+test('keys of any bytes and lengths are found and in order, whatever was read and taken back in between', async () => {
+  const units = ['\0', '\x01', '\x7f', '\x80', '\xff', '\0\0\0', 'k'.repeat(61)];
+  const keyAt = (n: number) =>
+    Array.from(n.toString(7), (digit) => units[Number(digit)])
+      .join('')
+      .slice(1) as Key;
+  const step = fc.record({ first: fc.nat(20_000), count: fc.constantFrom(1, 50, 4096, 7000), isUndone: fc.boolean() });
+  await fc.assert(
+    fc.asyncProperty(fc.array(step, { minLength: 2, maxLength: 5 }), async (steps) => {
+      const writes = new PackedWrites(undefined, 0);
+      let model = new Map<Key, string>();
+      for (const [round, { first, count, isUndone }] of steps.entries()) {
+        const [mark, before] = [writes.position, new Map(model)];
+        const values = [0, 1, 16, 17].map((length) => Buffer.from(String(round).repeat(length)));
+        for (let n = first; n < first + count; n++) {
+          writes.write(keyAt(n), values[(n >> 1) % 4]!, undefined, false);
+          model.set(keyAt(n), String(values[(n >> 1) % 4]));
+        }
+        const seen = Array.from(toIterable(writes.view({ start: '' as Key }, true)), ([key]) => key);
+        assert.deepEqual(seen, [...model.keys()].sort().reverse());
+        if (isUndone) {
+          writes.goBack(mark);
+          model = before;
+        }
+        for (let n = first; n < first + count; n++)
+          assert.equal(writes.get(keyAt(n))?.value?.toString(), model.get(keyAt(n)));
+      }
+      const keys = Array.from(await writes.entriesInOrder(() => undefined), (entry) => writes.keyOf(entry));
+      assert.deepEqual(keys, [...model.keys()].sort());
+    }),
+    { numRuns: 10 },
+  );
+});
+
+test('keys are found after their tables have grown', () => {
+  const writes = new PackedWrites(undefined, 0);
+  for (let n = 0; n < 100_000; n++) writes.write(`k${n}` as Key, null, n, false);
+  for (let n = 0; n < 100_000; n++) assert.equal(writes.get(`k${n}` as Key)?.order, n);
 });
 
 function* toIterable<T>(iterator: Iterator<T>): Generator<T> {

@@ -16,7 +16,7 @@ const value = bytes('x');
 
 test('48 bits fit everywhere', async () => {
   const packed = new PackedWrites(undefined, 1024);
-  packed.set(key('a'), { value, mustNotExist: false, order });
+  packed.write(key('a'), value, order, false);
   assert.equal(packed.get(key('a'))?.order, order);
   await packed.close();
   const sent = kvrpcpb.Mutation.encode(kvrpcpb.Mutation.fromPartial({ statementOrder: BigInt(order) })).finish();

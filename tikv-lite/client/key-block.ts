@@ -1,0 +1,138 @@
+/**
+ * Some thousand distinct keys outside of the heap, numbered as they came. Each begins at a word and is filled up with zeros, so
+ * that keys are hashed and compared four bytes at a time.
+ */
+
+import { bufferOver, type Key, readBinary, writeBinary } from '../../base/index.ts';
+import { newMemory, wordsFor } from '../kv/cache/words.ts';
+
+/** Putting a block in order takes a millisecond or two. */
+export const BLOCK_BITS = 12;
+export const BLOCK_KEYS = 1 << BLOCK_BITS;
+const FIRST_WORDS = 12 * BLOCK_KEYS;
+/** In the columns, and in the order. */
+const BYTES_PER_KEY = 18;
+
+export class KeyBlock {
+  count = 0;
+  words = new Int32Array(newMemory(FIRST_WORDS));
+  /** The first word of each key. */
+  readonly starts = new Int32Array(BLOCK_KEYS + 1);
+  readonly lengths = new Int32Array(BLOCK_KEYS);
+  readonly hashes = new Int32Array(BLOCK_KEYS);
+  /** A number for each key, which means what the owner makes of it. */
+  readonly tags = new Int32Array(BLOCK_KEYS);
+  #bytes = bufferOver(this.words.buffer, 0, this.words.byteLength);
+  /** Of the first keys. Replaced, never changed: readers keep theirs. */
+  #order: Uint16Array = new Uint16Array(0);
+
+  get memoryBytes(): number {
+    return this.words.byteLength + BLOCK_KEYS * BYTES_PER_KEY;
+  }
+
+  /** Lays a key down as number `count`, and answers its hash. It is one of the block's once `count` is raised. */
+  stage(key: Key): number {
+    const { count, starts } = this;
+    const start = starts[count]!;
+    const end = start + wordsFor(key.length);
+    if (end >= this.words.length) this.#resize(2 * end);
+    const { words } = this;
+    words[start + (key.length >> 2)] = 0;
+    writeBinary(this.#bytes, 4 * start, key);
+    starts[count + 1] = end;
+    this.lengths[count] = key.length;
+    let hash = key.length;
+    for (let at = start; at < end; at++) {
+      hash = Math.imul(hash ^ words[at]!, 0x2c1b_3c6d);
+      hash ^= hash >> 15;
+    }
+    // Keys of a table differ in few bits, and in their last ones.
+    hash = Math.imul(hash, 0x297a_2d39);
+    return (this.hashes[count] = (hash ^ (hash >>> 16)) & 0x3fff_ffff);
+  }
+
+  keyAt(at: number): Key {
+    const start = 4 * this.starts[at]!;
+    return readBinary(this.#bytes, start, start + this.lengths[at]!) as Key;
+  }
+
+  /** It is full. */
+  close(): void {
+    this.#resize(this.starts[this.count]!);
+    this.inOrder();
+  }
+
+  /** Only so many keys stay. */
+  cut(count: number): void {
+    this.count = count;
+    if (this.#order.length > count) this.#order = this.#order.filter((at) => at < count);
+  }
+
+  /** The numbers of its keys. */
+  inOrder(): Uint16Array {
+    const known = this.#order;
+    if (known.length === this.count) return known;
+    const added = NUMBERS.slice(known.length, this.count).sort((one, other) => compareKeys(this, one, this, other));
+    this.#order = known.length === 0 ? added : this.#merged(known, added);
+    return this.#order;
+  }
+
+  /** How many keys of an order are less. */
+  countBelow(order: Uint16Array, key: Key): number {
+    return firstOf(order, 0, (at) => this.keyAt(at) >= key);
+  }
+
+  /** Between two scans of a transaction few keys are added. */
+  #merged(known: Uint16Array, added: Uint16Array): Uint16Array {
+    const all = new Uint16Array(known.length + added.length);
+    let from = 0;
+    for (const [i, next] of added.entries()) {
+      const to = firstOf(known, from, (at) => compareKeys(this, at, this, next) > 0);
+      all.set(known.subarray(from, to), from + i);
+      all[to + i] = next;
+      from = to;
+    }
+    all.set(known.subarray(from), from + added.length);
+    return all;
+  }
+
+  #resize(length: number): void {
+    const words = new Int32Array(newMemory(length));
+    words.set(this.words.subarray(0, this.starts[this.count]));
+    this.words = words;
+    this.#bytes = bufferOver(words.buffer, 0, words.byteLength);
+  }
+}
+
+const NUMBERS = new Uint16Array(BLOCK_KEYS).map((_, i) => i);
+
+/** The first place from `from` on where `holds` does, as it does at all later ones. */
+function firstOf(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
+  let low = from;
+  for (let high = order.length; low < high; ) {
+    const middle = (low + high) >> 1;
+    if (holds(order[middle]!)) high = middle;
+    else low = middle + 1;
+  }
+  return low;
+}
+
+/** Negative, zero or positive. */
+export function compareKeys(block: KeyBlock, at: number, otherBlock: KeyBlock, otherAt: number): number {
+  const { words } = block;
+  const others = otherBlock.words;
+  const length = block.lengths[at]!;
+  const otherLength = otherBlock.lengths[otherAt]!;
+  let order = length - otherLength;
+  let i = block.starts[at]!;
+  let k = otherBlock.starts[otherAt]!;
+  for (let left = Math.min(length, otherLength); left > 0; left -= 4, i++, k++) {
+    const different = words[i]! ^ others[k]!;
+    if (different === 0) continue;
+    // The first byte of a word is its lowest.
+    const shift = (31 - Math.clz32(different & -different)) & 24;
+    order = ((words[i]! >> shift) & 255) - ((others[k]! >> shift) & 255);
+    break;
+  }
+  return order;
+}
