@@ -170,13 +170,11 @@ export class RowDecoder {
 
   #appendColumn(vector: Datum[], i: number, { bytes, places, count }: PackedRows, zone: TimeZone): void {
     const isInt = this.#layouts[i] === LAYOUT_INT;
-    const id = this.#ids[i] as number;
-    for (let at = 2; at < 4 * count; at += 4) {
-      opened.open(bytes, places[at] as number);
-      const slot = this.#hints[i] as number;
-      if (isInt && slot < opened.notNulls && opened.idAt(slot) === id) {
-        vector.push(readInt(bytes, opened.startOf(slot), opened.endOf(slot)));
-      } else vector.push(this.#column(opened, i, undefined, zone));
+    for (let row = 0; row < count; row++) {
+      opened.open(bytes, places[4 * row + 2] as number);
+      vector.push(this.#column(opened, i, undefined, zone));
+      if (isInt)
+        row += appendInts(vector, bytes, places, row + 1, count, this.#ids[i] as number, this.#hints[i] as number);
     }
   }
 
@@ -281,6 +279,34 @@ const opened = new OpenRow();
 function openRow(row: Uint8Array): OpenRow {
   opened.open(Buffer.isBuffer(row) ? row : Buffer.from(row.buffer, row.byteOffset, row.byteLength), 0);
   return opened;
+}
+
+/**
+ * Signed integers from the rows `from` … `to` − 1, for as long as these have the small form, in which ids and counts are one
+ * byte, and column `id` at `slot`. Answers how many. It reads the header itself, as a scan is half over before V8 has compiled it.
+ */
+function appendInts(
+  vector: Datum[],
+  bytes: Buffer,
+  places: Int32Array,
+  from: number,
+  to: number,
+  id: number,
+  slot: number,
+): number {
+  let row = from;
+  for (; row < to; row++) {
+    const start = places[4 * row + 2]!;
+    const notNulls = bytes[start + 2]!;
+    const ids = start + HEADER_BYTES;
+    if (bytes[start] !== ROW_VERSION || bytes[start + 1] !== 0 || slot >= notNulls || bytes[ids + slot] !== id) break;
+    const ends = ids + notNulls + bytes[start + 4]!;
+    const at = ends + 2 * slot;
+    const data = ends + 2 * notNulls;
+    const before = bytes[at - 2]! | (bytes[at - 1]! << 8);
+    vector.push(readInt(bytes, data + (slot === 0 ? 0 : before), data + (bytes[at]! | (bytes[at + 1]! << 8))));
+  }
+  return row - from;
 }
 
 /** The integer handles at the ends of record keys, or integers at another place in all of them. */

@@ -79,3 +79,20 @@ test('entries of an index decode like each by itself', () => {
   packedAppender(schema, byName, [2, 0])(all, packed(pairs), utc);
   assert.deepEqual(all, one);
 });
+
+test('integers are read from stretches of rows that look alike, and from the rows between them', () => {
+  const rows = Array.from({ length: 200 }, (_, i): Datum[] => [
+    i % 31 === 30 ? null : ids[i % ids.length]!,
+    i % 13 === 12 ? null : 'x'.repeat(i % 50 === 49 ? 70_000 : 3 * i),
+    i % 17 === 16 ? null : (-i) ** 3 + 1,
+    i,
+  ]);
+  const encoder = new RowEncoder(columns);
+  const pairs = rows.map((row, i) => [recordKey(5 as TableId, encodeIntHandle(i)), encoder.encode(row, utc)] as const);
+  const all: Datum[][] = [[], [], []];
+  packedAppender(table(columns, []), undefined, [0, 2, 3])(all, packed(pairs), utc);
+  assert.deepEqual(
+    all,
+    [0, 2, 3].map((offset) => rows.map((row) => row[offset])),
+  );
+});
