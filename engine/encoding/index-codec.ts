@@ -12,6 +12,7 @@ import type { ColumnInfo, IndexColumn, IndexInfo, TableInfo } from '../schema/sc
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import { IntegerKeys } from './integer-keys.ts';
 import { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './key-datum.ts';
 import { RowDecoder } from './row-decoder.ts';
 import { RowEncoder } from './row-encoder.ts';
@@ -44,6 +45,7 @@ export class IndexCodec {
   /** Columns whose text is stored in the value, and their encoder; none when no column needs it. */
   readonly #restored: readonly ColumnInfo[];
   readonly #restoredEncoder: RowEncoder | undefined;
+  readonly #integerKeys: IntegerKeys | undefined;
 
   constructor(table: TableInfo, index: IndexInfo) {
     this.index = index;
@@ -54,8 +56,9 @@ export class IndexCodec {
       assert(column !== undefined, `index ${index.name} has column ${columnOffset}`);
       return column;
     });
+    this.#integerKeys = IntegerKeys.of(table, index, this.#columns);
     this.#restored = restoredColumns(table, index, this.#columns);
-    this.#restoredEncoder = this.#restored.length > 0 ? new RowEncoder(this.#restored) : undefined;
+    this.#restoredEncoder = this.#restored.length > 0 ? RowEncoder.ofTableRows(this.#restored) : undefined;
   }
 
   /** The table columns that an entry is made of, beside the handle. */
@@ -65,6 +68,13 @@ export class IndexCodec {
 
   /** The entry of a row; `row[i]` is the value of table column i. */
   encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
+    const key = this.#integerKeys?.keyOf(row, handle);
+    if (key === undefined) return this.#encodeParts(row, handle, zone);
+    const distinct = this.index.unique;
+    return { key, value: distinct ? this.#value(row, handle, true, zone) : BARE_VALUE, distinct };
+  }
+
+  #encodeParts(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
     const parts = this.#parts(row, zone);
     const distinct = this.index.unique && !parts.hasNull;
     const { isCommonHandle } = this.#table;
@@ -74,6 +84,8 @@ export class IndexCodec {
 
   /** The key of the entry alone, for deletes. */
   encodeKey(row: readonly Datum[], handle: Handle, zone: TimeZone): Key {
+    const key = this.#integerKeys?.keyOf(row, handle);
+    if (key !== undefined) return key;
     const parts = this.#parts(row, zone);
     if (this.index.unique && !parts.hasNull) return parts.key as Key;
     return (parts.key + handleInIndexKey(handle, this.#table.isCommonHandle)) as Key;
@@ -132,7 +144,7 @@ export class IndexCodec {
   #part(position: number, value: Datum, zone: TimeZone): string {
     const part = this.index.columns[position];
     const { type } = this.#columns[position] as ColumnInfo;
-    assert(part !== undefined, `index ${this.index.name} has a column ${position}`);
+    assert(part !== undefined, 'the index has so many columns');
     const stored =
       value !== null && type.name === 'timestamp'
         ? timestampToUtc(value as DateTime, zone)
@@ -141,10 +153,7 @@ export class IndexCodec {
   }
 
   #value(row: readonly Datum[], handle: Handle, distinct: boolean, zone: TimeZone): Buffer {
-    const restored = this.#restoredEncoder?.encode(
-      this.#restored.map((column) => row[column.offset] ?? null),
-      zone,
-    );
+    const restored = this.#restoredEncoder?.encode(row, zone);
     if (this.#table.isCommonHandle) return clusteredValue(distinct ? handle : undefined, restored);
     if (restored === undefined) return distinct ? Buffer.from(unsignHandle(handle), 'latin1') : BARE_VALUE;
     const tail = distinct ? Buffer.from(unsignHandle(handle), 'latin1') : padding(1 + restored.length);
@@ -168,7 +177,7 @@ export class IndexCodec {
   #handleInKey(key: Key): Handle {
     let at = INDEX_VALUES_START;
     for (const part of this.index.columns) at = skipKeyPart(key, at, part.descending);
-    assert(at < key.length, `an entry of ${this.index.name} holds its handle`);
+    assert(at < key.length, 'an entry holds its handle');
     return key.slice(this.#table.isCommonHandle ? at : at + 1);
   }
 

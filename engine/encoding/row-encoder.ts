@@ -70,11 +70,19 @@ export class RowEncoder {
   /** Of the values in the row under construction. */
   readonly #ends: number[] = [];
 
-  /** `columns[i]` describes value i of the rows to come. */
-  constructor(columns: readonly Pick<ColumnInfo, 'id' | 'type'>[]) {
+  /** For whole rows of a table, of which it writes these columns. */
+  static ofTableRows(columns: readonly ColumnInfo[]): RowEncoder {
+    return new RowEncoder(
+      columns,
+      columns.map(({ offset }) => offset),
+    );
+  }
+
+  /** `columns[i]` describes value `offsets[i]` of the rows to come, or else value i. */
+  constructor(columns: readonly Pick<ColumnInfo, 'id' | 'type'>[], offsets?: readonly number[]) {
     const positions = columns.map((_, i) => i).sort((a, b) => (columns[a]?.id ?? 0) - (columns[b]?.id ?? 0));
     const sorted = positions.map((position) => columns[position] as Pick<ColumnInfo, 'id' | 'type'>);
-    this.#positions = positions;
+    this.#positions = positions.map((position) => offsets?.[position] ?? position);
     this.#ids = sorted.map((column) => column.id);
     this.#types = sorted.map((column) => column.type);
     this.#layouts = this.#types.map(layoutOf);

@@ -44,7 +44,6 @@ export class TableCodec {
   readonly hasRowId: boolean;
   /** Column that is the integer handle; −1 for hidden row ids and common handles. */
   readonly handleOffset: number;
-  readonly #stored: readonly ColumnInfo[];
   readonly #encoder: RowEncoder;
   readonly #decoders = new Map<string, RowDecoder>();
 
@@ -66,8 +65,7 @@ export class TableCodec {
     this.isBeingIndexed = table.indexes.some(({ state }) => state === 'write-only');
     this.hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.handleOffset = table.pkIsHandle ? (handleLayoutOf(table).columnOffsets[0] ?? -1) : -1;
-    this.#stored = table.columns.filter((column) => !isStoredInHandle(table, column));
-    this.#encoder = new RowEncoder(this.#stored);
+    this.#encoder = RowEncoder.ofTableRows(table.columns.filter((column) => !isStoredInHandle(table, column)));
   }
 
   recordKey(handle: Handle): Key {
@@ -97,10 +95,7 @@ export class TableCodec {
 
   /** `row[i]` is the value of table column i. */
   encodeRow(row: readonly Datum[], zone: TimeZone): Buffer {
-    return this.#encoder.encode(
-      this.#stored.map((column) => row[column.offset] ?? null),
-      zone,
-    );
+    return this.#encoder.encode(row, zone);
   }
 
   /** Decodes the columns at `offsets`, none of them −1. */

@@ -124,3 +124,24 @@ test(`key parts keep the order of their type (seed ${seed})`, () => {
     keepsOrder(fieldTypes.varchar(20, collation), letters, (a, b) => collation.compare(a, b));
   }
 });
+
+test('the key of integers is made of its parts, whichever row came before', () => {
+  const signed = column(1, 'signed', fieldTypes.bigint());
+  const unsigned = column(2, 'unsigned', { ...fieldTypes.bigint(), unsigned: true });
+  const schema = table([id, signed, unsigned], []);
+  const edges = [null, 0, 255, 2 ** 31 - 1, 2 ** 31, 2 ** 32 + 1, 2n ** 62n];
+  for (const unique of [false, true]) {
+    const codec = new IndexCodec(schema, index(2, [2, 1], { unique }));
+    for (const first of edges) {
+      for (const second of [...edges, -1]) {
+        const rowHandle = encodeIntHandle(second ?? -7);
+        const distinct = unique && first !== null && second !== null;
+        const key = codec.encodePrefix([first, second], utc) + (distinct ? '' : `\x03${rowHandle}`);
+        const entry = codec.encode([0, second, first], rowHandle, utc);
+        assert.deepEqual([entry.key, entry.distinct], [key, distinct]);
+        assert.equal(codec.encodeKey([0, second, first], rowHandle, utc), key);
+        assert.equal(codec.decodeHandle(entry.key, entry.value), rowHandle);
+      }
+    }
+  }
+});
