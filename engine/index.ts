@@ -303,6 +303,7 @@ export {
   MAX_BATCH_ROWS,
   MIN_BATCH_ROWS,
   nextBatchSize,
+  nullRow,
   plainVector,
   RowStore,
   rowAt,

@@ -104,6 +104,16 @@ export function nullVector(type: FieldType, length: number): Vector {
   return plainVector(type, new Array<Datum>(length).fill(null));
 }
 
+/**
+ * A row to be copied and filled in. V8 has several kinds of arrays, and compiles everything that a row passes anew for each kind
+ * that it meets: `map` makes three of them, copies of this are of one.
+ */
+export function nullRow(width: number): Datum[] {
+  const row: Datum[] = [];
+  while (row.length < width) row.push(null);
+  return row;
+}
+
 export function rowAt(batch: Batch, index: number): Datum[] {
   return batch.columns.map((column) => column.values[index]!);
 }

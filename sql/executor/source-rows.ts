@@ -10,6 +10,7 @@ import {
   type Datum,
   type EvaluationContext,
   HeldRows,
+  nullRow,
   type Operator,
 } from '../../engine/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
@@ -141,7 +142,12 @@ export class GatheredRows {
 
 export function rowsOf({ columns, length }: Batch): Row[] {
   const rows: Row[] = [];
-  for (let i = 0; i < length; i++) rows.push(columns.map((column) => column.values[i] as Datum));
+  const nulls = nullRow(columns.length);
+  for (let i = 0; i < length; i++) rows.push(nulls.slice());
+  for (let c = 0; c < columns.length; c++) {
+    const { values } = columns[c]!;
+    for (let i = 0; i < length; i++) rows[i]![c] = values[i] as Datum;
+  }
   return rows;
 }
 

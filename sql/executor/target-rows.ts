@@ -1,6 +1,6 @@
 /** The stored rows of one table that UPDATE and DELETE find in the rows of their plan. */
 
-import type { Datum } from '../../engine/index.ts';
+import { type Datum, nullRow } from '../../engine/index.ts';
 import type { BoundTarget } from '../planner/bind-write.ts';
 import type { RowChanger, RowChangers } from '../table/row-changer.ts';
 import type { StoredRow } from '../table/stored-row.ts';
@@ -9,17 +9,19 @@ import type { WriteSession } from '../table/write-session.ts';
 export class TargetRows {
   readonly changer: RowChanger;
   readonly #target: BoundTarget;
-  /** Positions of the primary key, which is NULL where an outer join found no row. */
-  readonly #keyPositions: readonly number[];
+  /** Of the hidden id or a part of the primary key, which is NULL where an outer join found no row. */
+  readonly #keyPosition: number;
+  readonly #nulls: readonly Datum[];
   /** The statement may have changed a row by the time its turn comes. */
   readonly #mayHaveChanged: boolean;
 
   constructor(target: BoundTarget, targets: readonly BoundTarget[], changers: RowChangers) {
-    const { table, positions } = target;
+    const { table, positions, rowIdPosition } = target;
     this.changer = changers.of(target);
     this.#target = target;
     const primary = table.indexes.find((index) => index.primary);
-    this.#keyPositions = (primary?.columns ?? []).map((part) => positions[part.columnOffset] ?? -1);
+    this.#keyPosition = rowIdPosition >= 0 ? rowIdPosition : (positions[primary?.columns[0]?.columnOffset ?? -1] ?? -1);
+    this.#nulls = nullRow(positions.length);
     const isNamedTwice = targets.some((other) => other !== target && other.table.id === table.id);
     this.#mayHaveChanged = isNamedTwice || this.changer.isReachedByCascades;
   }
@@ -39,20 +41,10 @@ export class TargetRows {
 
   #read(session: WriteSession, row: readonly Datum[]): StoredRow | undefined {
     const { positions, rowIdPosition } = this.#target;
-    if (rowIdPosition >= 0) {
-      const rowId = row[rowIdPosition] ?? null;
-      if (rowId === null) return undefined;
-      return this.#at(session, valuesAt(row, positions), rowId as number | bigint);
-    }
-    for (const position of this.#keyPositions) if ((row[position] ?? null) === null) return undefined;
-    return this.#at(session, valuesAt(row, positions), 0n);
-  }
-
-  #at(session: WriteSession, values: readonly Datum[], rowId: number | bigint): StoredRow {
+    if ((row[this.#keyPosition] ?? null) === null) return undefined;
+    const values = this.#nulls.slice();
+    for (let i = 0; i < values.length; i++) if (positions[i]! >= 0) values[i] = row[positions[i]!] ?? null;
+    const rowId = rowIdPosition < 0 ? 0n : (row[rowIdPosition] as number | bigint);
     return { handle: this.changer.writer.codec.handle(values, rowId, session.zone), values };
   }
-}
-
-function valuesAt(row: readonly Datum[], positions: readonly number[]): Datum[] {
-  return positions.map((position) => row[position] ?? null);
 }

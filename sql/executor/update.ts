@@ -155,7 +155,7 @@ export class UpdatePlan {
     const { session } = run;
     const row = target.rows.find(session, input);
     if (row === undefined) return false;
-    const known = run.seen.get(row.handle);
+    const known = this.#changesWhileReading ? undefined : run.seen.get(row.handle);
     if (known !== undefined) {
       if (this.#isSeenByOthers(target)) target.rows.show(input, known);
       return false;
