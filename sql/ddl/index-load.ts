@@ -23,6 +23,7 @@ import {
   type IndexCodec,
   type IndexInfo,
   indexRange,
+  nullRow,
   type Operator,
   type PackedRows,
   type RowDecoder,
@@ -141,6 +142,8 @@ interface Piece {
   /** By key, where a key can belong to one row only. */
   readonly handles: Map<Key, Handle> | undefined;
   sizeBytes: number;
+  /** The order of the columns is that of the keys but for rows that are equal in it. */
+  isInOrder: boolean;
 }
 
 class IndexLoader {
@@ -162,32 +165,50 @@ class IndexLoader {
     this.codec = this.#writer.codec.indexCodec(index);
     this.#asOf = asOf;
     this.#offsets = this.codec.columnOffsets;
-    this.#values = new Array<Datum>(table.columns.length).fill(null);
+    this.#values = nullRow(table.columns.length);
     this.#piece = this.#newPiece();
   }
 
   #newPiece(): Piece {
-    return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0 };
+    return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
   }
 
   /** Rows of `IndexedRows`, in the order of the index. */
-  async add({ length, columns }: Batch): Promise<void> {
+  async add(batch: Batch): Promise<void> {
+    for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
+  }
+
+  /** Until the piece is full; answers the first row that is left. */
+  #fill({ length, columns }: Batch, from: number): number {
     const { timeZone } = this.#load.evaluation;
     const handles = columns[columns.length - 1]!.values as (Handle | number | bigint)[];
-    for (let row = 0; row < length; row++) {
-      for (let i = 0; i < this.#offsets.length; i++) this.#values[this.#offsets[i]!] = columns[i]!.values[row]!;
+    const { codec } = this;
+    const piece = this.#piece;
+    const values = this.#values;
+    const offsets = this.#offsets;
+    const end = Math.min(length, from + PIECE - piece.pairs.length);
+    let row = from;
+    for (; row < end && piece.sizeBytes < PIECE_BYTES; row++) {
+      for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
       const read = handles[row]!;
       const handle = typeof read === 'string' ? read : encodeIntHandle(read);
-      const { key, value, distinct } = this.codec.encode(this.#values, handle, timeZone);
-      // Where only the beginning of a column counts, others may stand between two equal ones.
-      if (distinct && (key === this.#lastKey || this.#piece.handles?.has(key) === true))
-        throw this.#writer.dupEntry({ handle, values: this.#values.slice() }, this.codec);
+      const entry = codec.encode(values, handle, timeZone);
+      const { key } = entry;
+      if (entry.distinct) this.#claim(key, handle);
+      if (key < this.#lastKey) piece.isInOrder = false;
       this.#lastKey = key;
-      this.#piece.pairs.push({ key, value });
-      if (distinct) this.#piece.handles?.set(key, handle);
-      this.#piece.sizeBytes += key.length + value.length;
-      if (this.#piece.pairs.length >= PIECE || this.#piece.sizeBytes >= PIECE_BYTES) await this.#write();
+      piece.pairs.push(entry);
+      piece.sizeBytes += key.length + entry.value.length;
     }
+    return row;
+  }
+
+  /** Where only the beginning of a column counts, others may stand between two equal ones. */
+  #claim(key: Key, handle: Handle): void {
+    const { handles } = this.#piece;
+    if (key === this.#lastKey || handles?.has(key) === true)
+      throw this.#writer.dupEntry({ handle, values: this.#values.slice() }, this.codec);
+    handles?.set(key, handle);
   }
 
   async #write(): Promise<void> {
@@ -203,9 +224,8 @@ class IndexLoader {
     await this.#load.evaluation.yieldIfDue?.();
   }
 
-  async #ingest({ pairs, handles }: Piece): Promise<void> {
-    // The order of the columns is that of the keys but for rows that are equal in it.
-    pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
+  async #ingest({ pairs, handles, isInOrder }: Piece): Promise<void> {
+    if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
     const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
     const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
     const { storage } = this.#load;
