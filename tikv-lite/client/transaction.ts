@@ -301,15 +301,8 @@ export class ClientTransaction implements Transaction {
     }
     if (reply.kind === 'failed') return keys.find((key) => key === keyOf(reply.error)) ?? first;
     if (this.#isFinished) return this.#dropLateLocks(keys);
-    const taken: PessimisticLockReply = {
-      kind: 'locked',
-      isLocked: true,
-      value: undefined,
-      exists: false,
-      lockedWithConflictTs: NO_TS,
-      forUpdateTs,
-    };
-    for (const key of keys) this.#locksTaken(key, locking, taken);
+    setAll(this.#locked ?? this.#firstLock(first), keys, forUpdateTs);
+    locking.locked.push(...keys);
     return undefined;
   }
 
@@ -440,12 +433,7 @@ export class ClientTransaction implements Transaction {
     const heldAt = this.#locked?.get(key);
     if (!reply.isLocked && heldAt === undefined) return;
     if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
-    if (this.#locked === undefined) {
-      this.#locked = new Map();
-      this.#primary = key;
-      this.#heartBeats.add(this);
-    }
-    this.#locked.set(key, reply.forUpdateTs);
+    (this.#locked ?? this.#firstLock(key)).set(key, reply.forUpdateTs);
     if (reply.forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = reply.forUpdateTs;
     if (locking.options.returnValues !== true) {
       if (reply.lockedWithConflictTs > locking.options.forUpdateTs)
@@ -457,6 +445,13 @@ export class ClientTransaction implements Transaction {
     const own = this.#buffer.get(key);
     const value = own === undefined ? reply.value : (own.value ?? undefined);
     if (value !== undefined) locking.values.set(key, value);
+  }
+
+  #firstLock(primary: Key): Map<Key, Ts> {
+    this.#locked = new Map();
+    this.#primary = primary;
+    this.#heartBeats.add(this);
+    return this.#locked;
   }
 
   /** The wait ended after the transaction did: nobody would ever release the lock. */
@@ -577,6 +572,10 @@ export class ClientTransaction implements Transaction {
   #checkActive(): void {
     if (this.#isFinished) throw new TransactionError('aborted', 'the transaction has ended');
   }
+}
+
+function setAll(locked: Map<Key, Ts>, keys: readonly Key[], forUpdateTs: Ts): void {
+  for (let i = 0; i < keys.length; i++) locked.set(keys[i]!, forUpdateTs);
 }
 
 /** Nothing is to be told of the keys but that they are locked. */
