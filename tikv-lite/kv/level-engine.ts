@@ -27,6 +27,7 @@ import {
   type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import { Bursts } from './bursts.ts';
 import { type CompactedRange, Deletions } from './deletions.ts';
 import { FileCare } from './file-care.ts';
 import { LevelFiles } from './files/level-files.ts';
@@ -136,6 +137,7 @@ export class LevelEngine implements KvEngine {
   #failure: DiskError | undefined;
   readonly #queue = new WriteQueue();
   #isLingering = false;
+  readonly #bursts: Bursts;
   readonly #exclusive: ExclusiveWork[] = [];
   #isExclusive = false;
   #openScans = 0;
@@ -157,6 +159,7 @@ export class LevelEngine implements KvEngine {
     this.#database = database;
     const { directory, disk, timers } = options;
     this.#pace = new ReadPace(options.clock);
+    this.#bursts = new Bursts(timers, () => this.#pump());
     const damaged = (problem: string): void => this.#damaged(problem);
     this.#checks = new TableChecks({ directory, disk, timers, tables: () => this.#tables(), damaged });
     this.#care = new FileCare({ directory, disk, timers, failed: (error) => this.#fail(error) });
@@ -331,6 +334,8 @@ export class LevelEngine implements KvEngine {
     }
     if (operations.length === 0) return Promise.resolve();
     const { done } = this.#queue.add(operations, options.sync);
+    if (operations[0]!.kind === 'run') this.#bursts.noteRun();
+    if (options.sync) this.#bursts.release();
     this.#pumpSoon();
     return done;
   }
@@ -427,6 +432,7 @@ export class LevelEngine implements KvEngine {
   async #writtenSoFar(): Promise<void> {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
+    this.#bursts.release();
     this.#pump();
     await newest.done;
   }
@@ -434,7 +440,7 @@ export class LevelEngine implements KvEngine {
   /** Small unsynced writes wait a moment for company, as long as it can join them. */
   #pumpSoon(): void {
     const { waiting } = this.#queue;
-    if (waiting === undefined) return;
+    if (waiting === undefined || this.#bursts.holds(this.#queue)) return;
     if (waiting.sync || waiting !== this.#queue.newest || waiting.writes.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();
       return;
