@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { defined, type Env, untilSocketsRead, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, pause, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -44,6 +44,9 @@ import { loadFile } from './server-files.ts';
 import type { SessionState } from './session-state.ts';
 import { StatementSpill } from './statement-spill.ts';
 import { findVariable, type VariableDefinition } from './variables/variable-definition.ts';
+
+/** Starting a helper is a long call itself: who has waited for the last one is answered first, also after a commit. */
+const BEFORE_HELPER_MS = 10;
 
 export type StatementKind = EvaluationContext['statementKind'];
 
@@ -178,8 +181,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   beforeLongCall(): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    // Starting a helper is a long call itself.
-    throw new StatementSuspended(untilSocketsRead(this.#session.env.timers));
+    throw new StatementSuspended(pause(this.#session.env.timers, BEFORE_HELPER_MS));
   }
 
   /** It runs from its start again. */
