@@ -15,8 +15,8 @@ import {
   STREAM_CONCURRENCY,
 } from '../coprocessor/limits.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
+import { clip } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
-import { clip } from './region-router.ts';
 import type { DagStream } from './storage.ts';
 
 /** How the stream reaches regions; the snapshot it belongs to settles locks and errors. */

@@ -1,9 +1,9 @@
 /** Removes a range of keys region by region, whatever regions there are by then. */
 
 import type { KeyRange } from '../../base/index.ts';
+import { clip } from '../kv/key-tree.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { isRetryable, regionFailure, waitAfter } from './failures.ts';
-import { clip } from './region-router.ts';
 
 export async function destroyRange(context: ClientContext, range: KeyRange): Promise<void> {
   let { start } = range;

@@ -1,6 +1,6 @@
 /** Which region serves a key. One process knows its own regions; a cluster's router asks the placement driver. */
 
-import { type Key, type KeyRange, optional, type Timers, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, optional, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import type { RegionHost } from '../txn/region-host.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { BackOff } from './back-off.ts';
@@ -45,12 +45,4 @@ export class LocalRouter implements RegionRouter {
       if (region !== undefined) return region;
     }
   }
-}
-
-/** The part of `range` that lies in a region. */
-export function clip(range: KeyRange, region: KeyRange): KeyRange {
-  const start = range.start > region.start ? range.start : region.start;
-  let { end } = range;
-  if (region.end !== undefined && (end === undefined || region.end < end)) end = region.end;
-  return { start, end };
 }

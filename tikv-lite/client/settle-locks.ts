@@ -2,11 +2,12 @@
 
 import { type Key, type KeyRange, NO_TS, nextKey, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
+import { clip } from '../kv/key-tree.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { isRetryable } from './failures.ts';
 import { CLEARED_TOGETHER, LITE_TXN_KEYS, type LockResolver } from './lock-resolver.ts';
-import { clip, type RegionRouter } from './region-router.ts';
+import type { RegionRouter } from './region-router.ts';
 
 const LOCKS_PER_PAGE = CLEARED_TOGETHER;
 

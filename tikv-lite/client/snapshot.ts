@@ -18,7 +18,7 @@ import {
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
-import { rangeContains } from '../kv/key-tree.ts';
+import { clip, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import { type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
@@ -28,7 +28,6 @@ import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
 import { isRetryable, type RetryableError, regionFailure, waitAfter } from './failures.ts';
 import { groupByRegion, inParallel } from './region-groups.ts';
-import { clip } from './region-router.ts';
 import {
   type DagSelect,
   type DagStream,

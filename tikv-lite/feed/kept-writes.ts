@@ -9,6 +9,7 @@
 
 import { decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';
 import { ByteReader, ByteWriter } from '../raftstore/byte-writer.ts';
+import type { SpanSummary, WrittenSpan } from './written-spans.ts';
 
 export const keptWritesKey = '\x01feed' as Key;
 
@@ -18,6 +19,8 @@ export interface KeptWrites {
   /** Above it nothing was committed before the first of the entries. */
   readonly wholeAbove: Ts;
   readonly entries: readonly Uint8Array[];
+  /** Summaries stand behind all the rest, where versions that write none do not look. */
+  readonly summary?: SpanSummary | undefined;
 }
 
 const FORMAT = 1;
@@ -32,17 +35,39 @@ export function encodeKeptWrites(all: readonly KeptWrites[]): Uint8Array {
     writer.varint(entries.length);
     for (const entry of entries) writer.sized(entry);
   }
+  for (const { wholeAbove, summary } of all) writeSummary(writer, summary ?? { wholeAbove, spans: [] });
   return Uint8Array.from(writer.bytes);
+}
+
+function writeSummary(writer: ByteWriter, { wholeAbove, spans }: SpanSummary): void {
+  writer.key(encodeUint64(wholeAbove) as Key);
+  writer.varint(spans.length);
+  for (const { first, last, newestTs } of spans) {
+    writer.key(first);
+    writer.key(last);
+    writer.key(encodeUint64(newestTs) as Key);
+  }
+}
+
+function readSummary(reader: ByteReader): SpanSummary {
+  const wholeAbove = decodeUint64(reader.key()) as Ts;
+  const readSpan = (): WrittenSpan => ({
+    first: reader.key(),
+    last: reader.key(),
+    newestTs: decodeUint64(reader.key()) as Ts,
+  });
+  return { wholeAbove, spans: Array.from({ length: reader.varint() }, readSpan) };
 }
 
 export function decodeKeptWrites(record: Uint8Array): readonly KeptWrites[] {
   const reader = new ByteReader(Buffer.from(record.buffer, record.byteOffset, record.byteLength));
   if (reader.u8() !== FORMAT) return [];
-  return Array.from({ length: reader.varint() }, () => {
+  const all = Array.from({ length: reader.varint() }, () => {
     const checkpoint = reader.key();
     const wholeAbove = decodeUint64(reader.key()) as Ts;
     // Copies: a part that stays would hold the whole record.
     const entries = Array.from({ length: reader.varint() }, () => Uint8Array.from(reader.sized()));
     return { checkpoint, wholeAbove, entries };
   });
+  return reader.isAtEnd ? all : all.map((kept) => ({ ...kept, summary: readSummary(reader) }));
 }

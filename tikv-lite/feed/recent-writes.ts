@@ -7,14 +7,17 @@
  * the rest of the feed.
  */
 
-import { MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
+import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import { lastKeyOf } from '../kv/rising-writes.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
 import { newRecordOf } from './committed-versions.ts';
 import type { KeptWrites } from './kept-writes.ts';
 import { MAX_RECENT_BYTES } from './limits.ts';
+import type { FeedRegistration } from './region-feed.ts';
+import { WrittenSpans } from './written-spans.ts';
 
 /** Entries that go and are looked up together. */
 const BLOCK_BYTES = 128 << 10;
@@ -31,6 +34,7 @@ interface Block {
 export class RecentWrites {
   readonly #maxBytes: number;
   readonly #blocks: Block[] = [];
+  readonly #spans = new WrittenSpans();
   #sizeBytes = 0;
   /** The block that is being filled. */
   #entries: Uint8Array[] = [];
@@ -60,11 +64,13 @@ export class RecentWrites {
       const value = newRecordOf(operation);
       if (value === undefined) continue;
       hasCommits = true;
+      this.#spans.note(operation.key, lastKeyOf(operation), value);
       if (!isCommittedAfter(value, this.#high, this.#low)) continue;
       this.#high = commitHighOf(value);
       this.#low = commitLowOf(value);
     }
     if (!hasCommits) return false;
+    this.#spans.noteBytes(entry.length);
     this.#entries.push(entry);
     this.#entriesBytes += entry.length + ENTRY_OVERHEAD;
     if (this.#entriesBytes >= Math.min(BLOCK_BYTES, this.#maxBytes / 4)) this.#closeBlock();
@@ -91,11 +97,17 @@ export class RecentWrites {
 
   /** `freshTs` is above everything that was missing here when it was asked for. */
   note(freshTs: Ts): void {
-    if (this.#beganAt === MAX_TS) this.#beganAt = freshTs;
+    if (this.#beganAt === MAX_TS) {
+      this.#beganAt = freshTs;
+      this.#spans.begin({ wholeAbove: freshTs, spans: [] });
+    }
     if (this.#isReplacedSinceAsking) return;
     for (const [regionId, ts] of this.#replacedAt) {
       if (ts === MAX_TS) this.#replacedAt.set(regionId, freshTs);
-      else if (ts <= this.#droppedTs) this.#replacedAt.delete(regionId);
+      else if (ts <= this.#droppedTs) {
+        this.#replacedAt.delete(regionId);
+        this.#spans.missed(ts);
+      }
     }
   }
 
@@ -112,7 +124,8 @@ export class RecentWrites {
   }
 
   /** Before anything is added. */
-  restore({ wholeAbove, entries }: Pick<KeptWrites, 'wholeAbove' | 'entries'>): void {
+  restore({ wholeAbove, entries, summary }: Omit<KeptWrites, 'checkpoint'>): void {
+    this.#spans.begin(summary ?? { wholeAbove, spans: [] });
     this.#beganAt = wholeAbove;
     this.#high = tsHigh(wholeAbove);
     this.#low = tsLow(wholeAbove);
@@ -123,10 +136,10 @@ export class RecentWrites {
   }
 
   /** What `restore` needs of the state now, with the newest entries as far as `maxBytes` allows; undefined while unknown. */
-  keep(maxBytes: number): Pick<KeptWrites, 'wholeAbove' | 'entries'> | undefined {
+  keep(maxBytes: number): Omit<KeptWrites, 'checkpoint'> | undefined {
     if (this.#entries.length > 0) this.#closeBlock();
-    let wholeAbove = greater(this.#beganAt, this.#droppedTs);
-    for (const ts of this.#replacedAt.values()) wholeAbove = greater(wholeAbove, ts);
+    const replacedTs = [...this.#replacedAt.values()].reduce(greater, NO_TS);
+    let wholeAbove = greater(greater(this.#beganAt, this.#droppedTs), replacedTs);
     if (wholeAbove === MAX_TS) return undefined;
     let first = this.#blocks.length;
     for (let bytes = 0; first > 0; first--) {
@@ -135,7 +148,23 @@ export class RecentWrites {
     }
     const before = this.#blocks[first - 1];
     if (before !== undefined) wholeAbove = greater(wholeAbove, tsFromHalves(before.high, before.low));
-    return { wholeAbove, entries: this.#blocks.slice(first).flatMap(({ entries }) => entries) };
+    const { summary } = this.#spans;
+    return {
+      wholeAbove,
+      entries: this.#blocks.slice(first).flatMap(({ entries }) => entries),
+      summary: { ...summary, wholeAbove: greater(summary.wholeAbove, replacedTs) },
+    };
+  }
+
+  /** What has to be scanned for a follower of whom entries are missing. */
+  rangesFor({
+    regionId,
+    range,
+    after,
+    withoutIndexes,
+  }: Pick<FeedRegistration, 'regionId' | 'range' | 'after' | 'withoutIndexes'>): readonly KeyRange[] {
+    if (!withoutIndexes || after < (this.#replacedAt.get(regionId) ?? NO_TS)) return [range];
+    return this.#spans.partsOf(range, after);
   }
 
   /** All entries that may hold something of the region committed above `after`; undefined when some are missing. */

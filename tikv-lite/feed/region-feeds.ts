@@ -9,6 +9,7 @@
 
 import {
   isPromise,
+  type KeyRange,
   NO_TS,
   physicalMsOf,
   type RegionId,
@@ -381,7 +382,10 @@ export class RegionFeeds implements RegionObserver {
       this.#scanning.add(registration);
       this.scans++;
     }
-    stream.begin(registration, recent === undefined ? changesIn(engine.snapshot(), request) : changesOf(recent));
+    stream.begin(
+      registration,
+      recent === undefined ? changesIn(engine.snapshot(), this.#recent.rangesFor(request), after) : changesOf(recent),
+    );
   }
 
   #caughtUp(registration: Registration): void {
@@ -399,8 +403,8 @@ export class RegionFeeds implements RegionObserver {
 }
 
 /** The view is let go of at the end, also if nothing was read. */
-function changesIn(view: KvSnapshot, { range, after }: FeedRegistration): Backlog {
-  const versions = versionsAbove(view, range, after);
+function changesIn(view: KvSnapshot, ranges: readonly KeyRange[], after: Ts): Backlog {
+  const versions = versionsAbove(view, ranges, after);
   const end = async (): Promise<IteratorReturnResult<void>> => {
     view.release();
     await versions.return();

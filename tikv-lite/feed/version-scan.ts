@@ -1,5 +1,5 @@
 /**
- * All versions of a range that were committed above a timestamp, read from the data: the newest ones from `d`, older ones
+ * All versions of some ranges that were committed above a timestamp, read from the data: the newest ones from `d`, older ones
  * and what was there before from `h`. Both families have the same order of keys, so one walk over each is enough.
  */
 
@@ -21,6 +21,14 @@ import { MAX_CHANGES_AT_ONCE, SCAN_PAGE } from './limits.ts';
 
 /** Changes as they are found, of one key the newest first. An empty list says that the scan is at work. */
 export async function* versionsAbove(
+  view: KvReader,
+  ranges: readonly KeyRange[],
+  after: Ts,
+): AsyncGenerator<readonly CommittedChange[], void> {
+  for (const range of ranges) yield* versionsIn(view, range, after);
+}
+
+async function* versionsIn(
   view: KvReader,
   range: KeyRange,
   after: Ts,

@@ -26,3 +26,11 @@ export function rangeContains(range: KeyRange, key: Key): boolean {
   // Comparing a key that was just put together copies it first.
   return (range.start === '' || key >= range.start) && (range.end === undefined || key < range.end);
 }
+
+/** The part of `range` that lies in a region. */
+export function clip(range: KeyRange, region: KeyRange): KeyRange {
+  const start = range.start > region.start ? range.start : region.start;
+  let { end } = range;
+  if (region.end !== undefined && (end === undefined || region.end < end)) end = region.end;
+  return { start, end };
+}

@@ -1,0 +1,115 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import fc from 'fast-check';
+import { type Key, MIN_KEY, NO_TS, type RegionId, type TableId, type Ts } from '../../../base/index.ts';
+import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
+import { decodeKeptWrites, encodeKeptWrites } from '../../../tikv-lite/feed/kept-writes.ts';
+import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
+import { rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
+import { versionRun } from '../../../tikv-lite/mvcc/runs.ts';
+import { LoneHost } from './lone-host.ts';
+
+const REGION = 2 as RegionId;
+const EVERYTHING = { start: MIN_KEY };
+const ENTRY = new Uint8Array(1 << 20);
+const row = (table: number, id: number): Key => recordKey(table as TableId, encodeIntHandle(id));
+
+function restored(kept: Parameters<RecentWrites['restore']>[0] = { wholeAbove: NO_TS, entries: [] }): RecentWrites {
+  const recent = new RecentWrites();
+  recent.restore(kept);
+  return recent;
+}
+
+function restarted(recent: RecentWrites): RecentWrites {
+  return restored(decodeKeptWrites(encodeKeptWrites([{ checkpoint: 'c', ...recent.keep(0)! }]))[0]);
+}
+
+function commit(recent: RecentWrites, keys: readonly Key[], ts: number, asRun = false): void {
+  const run = versionRun(
+    keys.map((key) => ({ key })),
+    1n as Ts,
+    BigInt(ts) as Ts,
+  );
+  recent.add(ENTRY, asRun ? [run] : run.puts());
+}
+
+function scanned(recent: RecentWrites, after: number, withoutIndexes = true) {
+  return recent.rangesFor({ regionId: REGION, range: EVERYTHING, after: BigInt(after) as Ts, withoutIndexes });
+}
+
+test('after a crash in a load only the end of the table is scanned, but for those who follow indexes', () => {
+  const recent = restored();
+  for (let id = 0; id < 100; id++) commit(recent, [row(1, id)], 100 + id);
+  assert.deepEqual(scanned(restarted(recent), 197), [{ start: row(1, 96), end: row(1, 100) }]);
+  assert.deepEqual(scanned(recent, 197, false), [EVERYTHING]);
+});
+
+test('every row that is newer lies in one of the ranges, over restarts and more tables than are remembered', () => {
+  const step = fc.record({
+    tables: fc.constantFrom(1, 3, 600),
+    first: fc.nat(5),
+    id: fc.nat(300),
+    tail: fc.constantFrom('', '\xff'.repeat(40)),
+    ts: fc.integer({ min: 2, max: 30 }),
+    asRun: fc.boolean(),
+    restarts: fc.boolean(),
+  });
+  fc.assert(
+    fc.property(fc.array(step, { maxLength: 8 }), fc.nat(30), (steps, after) => {
+      let recent = restored();
+      const newer: Key[] = [];
+      for (const { tables, first, id, tail, ts, asRun, restarts } of steps) {
+        const keys = Array.from({ length: tables }, (_, i) => (row(first + i, id) + tail) as Key);
+        commit(recent, keys, ts, asRun);
+        if (ts > after) newer.push(...keys);
+        if (restarts) recent = restarted(recent);
+      }
+      const ranges = scanned(recent, after);
+      for (const key of newer) assert.equal(ranges.filter((range) => rangeContains(range, key)).length, 1);
+    }),
+    { numRuns: 60 },
+  );
+});
+
+test('what a snapshot has brought may lie anywhere, also when the entries of that time are gone', () => {
+  const recent = restored();
+  recent.replaced(REGION);
+  for (const ts of [20, 40]) {
+    recent.asking();
+    recent.note(BigInt(ts) as Ts);
+    for (const asked of [recent, restarted(recent)]) assert.deepEqual(scanned(asked, 15), [EVERYTHING]);
+    for (let id = 0; id < 40; id++) commit(recent, [row(1, id)], ts + 1);
+  }
+});
+
+test('a record without a summary tells nothing of where its writes lie, and is the beginning of one that has it', () => {
+  const without = Buffer.from('0101016308000000000000003200', 'hex');
+  const all = decodeKeptWrites(without);
+  assert.deepEqual(scanned(restored(all[0]), 49), [EVERYTHING]);
+  assert.deepEqual(Buffer.from(encodeKeptWrites(all).subarray(0, without.length)), without);
+});
+
+test('a follower that is behind a checkpoint hears of its rows after a crash', async () => {
+  const host = new LoneHost(1);
+  await host.open();
+  await host.write({ a: 'old', b: 'old' });
+  const after = await host.storage.currentTs();
+  for (const key of ['b', 'x', 'y']) await host.write({ [key]: 'x'.repeat(3 << 20) });
+  await host.world.run(20_000);
+  host.crash();
+  await host.open();
+  const told: string[] = [];
+  const subscription = host.lone.feed.subscribe({
+    ranges: [EVERYTHING],
+    after,
+    withoutIndexes: true,
+    listener: {
+      changes: (changes) => void told.push(...changes.map(({ key, oldValue }) => `${key} ${oldValue ?? '-'}`)),
+      resolved: () => {},
+    },
+    failed: assert.ifError,
+  });
+  await host.settle(subscription.reach(await host.storage.currentTs()));
+  assert.deepEqual([told, host.lone.node.feeds.scans], [['b old', 'x -', 'y -'], 1]);
+  await host.close();
+});

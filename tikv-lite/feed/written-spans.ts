@@ -1,0 +1,117 @@
+/**
+ * Between which keys rows were committed, and up to when: a summary that reaches much further back than the entries which a store
+ * keeps. Whoever needs a scan is spared the tables, and the parts of a growing table, in which nothing has happened since.
+ * Entries of indexes are left out.
+ */
+
+import { type Key, type KeyRange, MAX_TS, NO_TS, prefixNextKey, type Ts } from '../../base/index.ts';
+import { HANDLE_START } from '../../engine/index.ts';
+import { clip, endOf } from '../kv/key-tree.ts';
+import { DATA_FAMILY } from '../mvcc/keys.ts';
+import { commitTsOf } from '../mvcc/version.ts';
+import { areIndexKeys, isIndexKey } from './index-keys.ts';
+
+/** Of entries; then new spans begin. */
+const PERIOD_BYTES = 4 << 20;
+/** The oldest are forgotten beyond. */
+const MAX_SPANS = 512;
+/** Of a key that bounds a span. */
+const BOUND_LENGTH = 32;
+/** Keys that begin alike so far share a span. Any length would be right. */
+const KIND_LENGTH = DATA_FAMILY.length + HANDLE_START;
+
+/** From `first` to all keys that begin with `last`. */
+export interface WrittenSpan {
+  readonly first: Key;
+  readonly last: Key;
+  readonly newestTs: Ts;
+}
+
+export interface SpanSummary {
+  /** Whatever was committed above it lies in a span. */
+  readonly wholeAbove: Ts;
+  readonly spans: readonly WrittenSpan[];
+}
+
+/** Of `d` keys. */
+interface OpenSpan {
+  first: Key;
+  last: Key;
+  newestTs: Ts;
+}
+
+export class WrittenSpans {
+  #wholeAbove = MAX_TS;
+  /** Of the spans that were forgotten, and of what came by another way. */
+  #missedTs = NO_TS;
+  readonly #closed: WrittenSpan[] = [];
+  #open = new Map<string, OpenSpan>();
+  #periodBytes = 0;
+
+  /** What was there before the first entry. */
+  begin({ wholeAbove, spans }: SpanSummary): void {
+    this.#wholeAbove = wholeAbove;
+    this.#closed.unshift(...spans);
+    this.#close();
+  }
+
+  /** Something up to `ts` may lie anywhere. */
+  missed(ts: Ts): void {
+    if (ts > this.#missedTs) this.#missedTs = ts;
+  }
+
+  /** The `d` keys from `first` to `last` have versions of the same commit as `record`. */
+  note(first: Key, last: Key, record: Uint8Array): void {
+    if (first === last ? isIndexKey(first, DATA_FAMILY.length) : areIndexKeys(first, last, DATA_FAMILY.length)) return;
+    const kind = first.slice(0, KIND_LENGTH);
+    const newestTs = commitTsOf(record);
+    const span = this.#open.get(kind);
+    if (span === undefined) {
+      if (this.#open.size === MAX_SPANS) this.#close();
+      this.#open.set(kind, { first, last, newestTs });
+      return;
+    }
+    if (first < span.first) span.first = first;
+    if (last > span.last) span.last = last;
+    if (newestTs > span.newestTs) span.newestTs = newestTs;
+  }
+
+  /** Behind the keys of an entry. */
+  noteBytes(bytes: number): void {
+    this.#periodBytes += bytes;
+    if (this.#periodBytes >= PERIOD_BYTES) this.#close();
+  }
+
+  get summary(): SpanSummary {
+    const wholeAbove = this.#missedTs > this.#wholeAbove ? this.#missedTs : this.#wholeAbove;
+    return { wholeAbove, spans: [...this.#closed, ...Array.from(this.#open.values(), closed)] };
+  }
+
+  /** The parts of a range in which rows may have been committed above `after`: in order, and apart. */
+  partsOf(range: KeyRange, after: Ts): readonly KeyRange[] {
+    const { wholeAbove, spans } = this.summary;
+    if (after < wholeAbove) return [range];
+    const newer = spans.filter(({ newestTs }) => newestTs > after).sort((a, b) => (a.first < b.first ? -1 : 1));
+    const parts: KeyRange[] = [];
+    for (const { first, last } of newer) {
+      const part = clip({ start: first, end: prefixNextKey(last) }, range);
+      if (part.start >= endOf(part)) continue;
+      const before = parts.at(-1);
+      if (before === undefined || endOf(before) < part.start) parts.push(part);
+      else if (endOf(before) < endOf(part)) parts[parts.length - 1] = { start: before.start, end: part.end };
+    }
+    return parts;
+  }
+
+  #close(): void {
+    for (const span of this.#open.values()) this.#closed.push(closed(span));
+    this.#open = new Map();
+    this.#periodBytes = 0;
+    for (const { newestTs } of this.#closed.splice(0, this.#closed.length - MAX_SPANS)) this.missed(newestTs);
+  }
+}
+
+function closed({ first, last, newestTs }: OpenSpan): WrittenSpan {
+  const bound = (key: Key): Key => key.slice(DATA_FAMILY.length, DATA_FAMILY.length + BOUND_LENGTH) as Key;
+  return { first: bound(first), last: bound(last), newestTs };
+}
