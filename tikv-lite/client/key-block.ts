@@ -59,7 +59,6 @@ export class KeyBlock {
   /** It is full. */
   close(): void {
     this.#resize(this.starts[this.count]!);
-    this.inOrder();
   }
 
   /** Only so many keys stay. */

@@ -45,7 +45,7 @@ export class PackedKeys {
     if (slots[slot] !== NO_KEY) return slots[slot]!;
     slots[slot] = this.count;
     if (2 * ++this.#usedSlots[table]! > slots.length) this.#grow(table);
-    if (++open.count === BLOCK_KEYS) this.#closeBlock();
+    if ((++open.count & (IN_BLOCK >> 1)) === 0) this.#tidy();
     return this.count++;
   }
 
@@ -88,7 +88,12 @@ export class PackedKeys {
     this.#open.cut(count & IN_BLOCK);
   }
 
-  #closeBlock(): void {
+  /** A block is put in order when the next is half full: the first is filled in one turn, which is long enough without that. */
+  #tidy(): void {
+    if (this.#open.count < BLOCK_KEYS) {
+      this.#blocks.at(-2)?.inOrder();
+      return;
+    }
     this.#open.close();
     this.#closedBytes += this.#open.memoryBytes;
     this.#open = new KeyBlock();
