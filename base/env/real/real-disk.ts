@@ -52,6 +52,9 @@ async function makeDirectory(path: string): Promise<void> {
 /** Linux syncs as it writes, one trip to the thread pool instead of two; elsewhere the flag promises less than fdatasync. */
 const SYNCED_WRITES = process.platform === 'linux' ? constants.O_RDWR | constants.O_DSYNC : undefined;
 
+/** The syncs of other files wait behind so many zeros. */
+const ALLOCATED_PER_SYNC = 4 << 20;
+
 class RealFile implements DiskFile {
   readonly path: string;
   readonly #handle: fs.FileHandle;
@@ -155,6 +158,7 @@ class RealFile implements DiskFile {
         const { bytesWritten } = await this.#handle.write(chunk, 0, length, at);
         if (bytesWritten === 0) throw new DiskError('ENOSPC', `${this.path}: no space left on device`);
         at += bytesWritten;
+        if (at < size && at % ALLOCATED_PER_SYNC === 0) await this.#handle.datasync();
       }
       await this.#handle.sync();
     });

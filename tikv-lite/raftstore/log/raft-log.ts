@@ -30,7 +30,8 @@ const RECORD_TARGET_BYTES = 1 << 20;
 const KEEP_BUFFER_BYTES = 4 << 20;
 /** Kept free for what raft itself appends: no-ops, conf changes, hard states, links. */
 const RESERVE_BYTES = 64 << 10;
-const MAX_RECYCLED_FILES = 2;
+/** What one checkpoint frees under load. Commits wait for the disk while it takes a new file, or gives an old one up. */
+const MAX_RECYCLED_FILES = 4;
 /** What a segment and a record take beside their contents. */
 const SEGMENT_OVERHEAD_BYTES = 1 << 10;
 
