@@ -56,6 +56,8 @@ export interface Timers {
    * slice in each of its turns. Without it `nextTurn` serves.
    */
   ownTurn?(callback: () => void): void;
+  /** Of work that somebody waits for: slices pause while it is late. What is answered is called once, at its end. */
+  beginShortWork?(): () => void;
 }
 
 export interface Random {

@@ -31,6 +31,9 @@ export const CHUNK_KEYS = 256;
 /** Records that one turn of the event loop reads ahead: a millisecond or two. */
 const RECORDS_PER_TURN = 256;
 
+/** A write of few keys and so many bytes is no piece of long work. */
+const SHORT_BYTES = 16 << 10;
+
 const OK: Done = { kind: 'ok' };
 const OVERSIZE = { kind: 'oversize' } as const;
 
@@ -196,7 +199,7 @@ export class LeaderWrites {
 
   /** Sends changes through the log; lock table, latches and waiters follow when they are applied. */
   write(changes: Changes, ticket: LatchTicket, hooks?: WriteHooks): ValueOrPromise<void> {
-    const { kv } = this.#parts;
+    const { kv, timers } = this.#parts;
     if (ticket.epochVersion !== kv.epoch.version) {
       hooks?.undo(false);
       this.release(ticket);
@@ -215,12 +218,16 @@ export class LeaderWrites {
     }
     this.#inFlight++;
     this.newest.note(ticket.keys, changes.newestTs);
+    const ended =
+      ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES ? timers.beginShortWork?.() : undefined;
     return this.#proposeAll(changes, ticket, onApplied).then(
       () => {
+        ended?.();
         this.#settled();
         this.release(ticket);
       },
       (error: unknown) => {
+        ended?.();
         hooks?.undo(isUndetermined(error));
         this.#doubt(error);
         this.#settled();

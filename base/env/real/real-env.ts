@@ -2,7 +2,7 @@
 
 import { randomBytes, randomInt } from 'node:crypto';
 import type { Clock, Env, Random, TimerHandle, Timers } from '../env.ts';
-import { ownTurn } from './own-turns.ts';
+import { OwnTurns } from '../own-turns.ts';
 import { realDisk } from './real-disk.ts';
 import { realHost } from './real-host.ts';
 import { realNetwork } from './real-network.ts';
@@ -17,7 +17,7 @@ const realClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-const realTimers: Timers = {
+const nodeTimers: Timers = {
   after(delayMs: number, callback: () => void): TimerHandle {
     const timer = setTimeout(callback, delayMs);
     return { cancel: () => clearTimeout(timer) };
@@ -25,8 +25,10 @@ const realTimers: Timers = {
   nextTurn(callback: () => void): void {
     setImmediate(callback);
   },
-  ownTurn,
 };
+
+const { ownTurn, beginShortWork } = new OwnTurns(realClock, nodeTimers);
+const realTimers: Timers = { ...nodeTimers, ownTurn, beginShortWork };
 
 const realRandom: Random = {
   float: () => Math.random(),

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { realEnv, untilNextTurn } from '../../../base/index.ts';
+import { OwnTurns } from '../../../base/env/own-turns.ts';
+import { realEnv, SimulatedWorld, untilNextTurn } from '../../../base/index.ts';
 
 test('long works take turns, and short work comes between any two of their slices', async () => {
   const { timers } = realEnv;
@@ -19,4 +20,53 @@ test('long works take turns, and short work comes between any two of their slice
   short(5);
   await works;
   assert.equal(order, '.a.b.c.a.b.c');
+});
+
+/** Long work that asks for a slice every millisecond. */
+function sliced() {
+  const world = new SimulatedWorld(1);
+  const { clock, timers } = world.machine('server');
+  const turns = new OwnTurns(clock, timers);
+  let slices = 0;
+  const slice = (): void => {
+    slices++;
+    timers.after(1, () => turns.ownTurn(slice));
+  };
+  slice();
+  const slicesIn = async (ms: number): Promise<number> => {
+    slices = 0;
+    await world.run(ms);
+    return slices;
+  };
+  return { turns, slicesIn };
+}
+
+test('slices pause while short work is late, and go on when it ends', async () => {
+  const { turns, slicesIn } = sliced();
+  const ended = turns.beginShortWork();
+  await slicesIn(5);
+  assert.equal(await slicesIn(50), 0);
+  ended();
+  assert.ok((await slicesIn(5)) >= 4);
+});
+
+test('short work that never ends costs them a quarter of the time', async () => {
+  const { turns, slicesIn } = sliced();
+  const alone = await slicesIn(1000);
+  turns.beginShortWork();
+  await slicesIn(1000);
+  assert.ok(Math.abs((await slicesIn(1000)) / alone - 0.75) < 0.02);
+});
+
+test('short works that keep ending cost them nothing', async () => {
+  const { turns, slicesIn } = sliced();
+  const alone = await slicesIn(100);
+  turns.beginShortWork();
+  let beside = 0;
+  for (let ms = 0; ms < 100; ms++) {
+    const ended = turns.beginShortWork();
+    beside += await slicesIn(1);
+    ended();
+  }
+  assert.ok(beside >= alone - 1);
 });
