@@ -7,6 +7,7 @@ import { type Address, type Env, Rounds, type ValueOrPromise, within } from '../
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
+import { GatheredAnswers } from './gathered-answers.ts';
 import { QueryFigures } from './query-figures.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
@@ -76,6 +77,7 @@ export class MySqlServer {
       clock: env.clock,
       random: env.random,
       timers: env.timers,
+      answers: new GatheredAnswers(env.timers),
       sessions,
       authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
       version: serverVersion(options.version),
