@@ -4,9 +4,12 @@ export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
-/** Throws AssertionError when `condition` is false. For invariants only, never for user input. */
-export function assert(condition: boolean, message: string): asserts condition {
-  if (!condition) throw new AssertionError(message);
+/**
+ * Throws AssertionError when `condition` is false. For invariants only, never for user input. On a hot path a message with
+ * figures is a function, or it would be put together at each call.
+ */
+export function assert(condition: boolean, message: string | (() => string)): asserts condition {
+  if (!condition) throw new AssertionError(typeof message === 'string' ? message : message());
 }
 
 /** The default branch of a switch over a discriminated union. */

@@ -58,7 +58,7 @@ export class RaftLog {
   get lastEntryId(): EntryId {
     const index = this.lastIndex;
     const term = this.term(index);
-    assert(typeof term === 'number', `no term for the last index ${index}`);
+    assert(typeof term === 'number', () => `no term for the last index ${index}`);
     return { term, index };
   }
 
@@ -93,16 +93,16 @@ export class RaftLog {
 
   /** The entries lo ≤ index < hi, as many as fit `maxSize` but at least one. */
   slice(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap {
-    assert(lo <= hi, `invalid slice ${lo} > ${hi}`);
+    assert(lo <= hi, () => `invalid slice ${lo} > ${hi}`);
     if (lo < this.firstIndex) return 'compacted';
-    assert(hi <= this.lastIndex + 1, `slice[${lo},${hi}) out of bound [${this.firstIndex},${this.lastIndex}]`);
+    assert(hi <= this.lastIndex + 1, () => `slice[${lo},${hi}) out of bound [${this.firstIndex},${this.lastIndex}]`);
     if (lo === hi) return NO_ENTRIES;
     const offset = this.#unstable.offset;
     if (lo >= offset) return limitSize(this.#unstable.slice(lo, hi), maxSize);
     const cut = Math.min(hi, offset);
     const stored = this.#storage.entries(lo, cut, maxSize);
     if (typeof stored === 'string' || hi <= offset || stored.length < cut - lo) {
-      assert(stored !== 'unavailable', `entries[${lo}:${cut}) is unavailable from storage`);
+      assert(stored !== 'unavailable', () => `entries[${lo}:${cut}) is unavailable from storage`);
       return stored;
     }
     const room = maxSize - entriesSize(stored);
@@ -115,7 +115,7 @@ export class RaftLog {
   some(lo: number, hi: number, pageSize: number, visit: (entry: Entry) => boolean): boolean {
     for (let at = lo; at < hi; ) {
       const page = this.slice(at, hi, pageSize);
-      assert(typeof page !== 'string' && page.length > 0, `log entries [${at}, ${hi}) are gone`);
+      assert(typeof page !== 'string' && page.length > 0, () => `log entries [${at}, ${hi}) are gone`);
       if (page.some(visit)) return true;
       at += page.length;
     }
@@ -133,7 +133,7 @@ export class RaftLog {
     if (conflict !== undefined) {
       assert(
         conflict > this.#committed,
-        `entry ${conflict} conflict with committed entry [committed(${this.#committed})]`,
+        () => `entry ${conflict} conflict with committed entry [committed(${this.#committed})]`,
       );
       this.append(entries.slice(conflict - previous.index - 1));
     }
@@ -145,7 +145,10 @@ export class RaftLog {
   append(entries: readonly Entry[]): number {
     const first = entries[0];
     if (first === undefined) return this.lastIndex;
-    assert(first.index > this.#committed, `after(${first.index - 1}) is out of range [committed(${this.#committed})]`);
+    assert(
+      first.index > this.#committed,
+      () => `after(${first.index - 1}) is out of range [committed(${this.#committed})]`,
+    );
     this.#unstable.truncateAndAppend(entries);
     return this.lastIndex;
   }
@@ -167,7 +170,8 @@ export class RaftLog {
     if (index <= this.#committed) return;
     assert(
       index <= this.lastIndex,
-      `tocommit(${index}) is out of range [lastIndex(${this.lastIndex})]. Was the raft log corrupted, truncated, or lost?`,
+      () =>
+        `tocommit(${index}) is out of range [lastIndex(${this.lastIndex})]. Was the raft log corrupted, truncated, or lost?`,
     );
     this.#committed = index;
   }
@@ -227,15 +231,15 @@ export class RaftLog {
   nextCommittedEntries(allowUnstable: boolean): readonly Entry[] {
     if (!this.hasNextCommittedEntries(allowUnstable)) return NO_ENTRIES;
     const room = this.#maxApplyingSize - this.#applyingSize;
-    assert(room > 0, `applying entry size (${this.#applyingSize}) exceeds its limit (${this.#maxApplyingSize})`);
+    assert(room > 0, () => `applying entry size (${this.#applyingSize}) exceeds its limit (${this.#maxApplyingSize})`);
     const entries = this.slice(this.#applying + 1, this.#maxAppliableIndex(allowUnstable) + 1, room);
-    assert(typeof entries !== 'string', `committed entries after ${this.#applying} are gone`);
+    assert(typeof entries !== 'string', () => `committed entries after ${this.#applying} are gone`);
     return entries;
   }
 
   /** The host was given the committed entries up to `index`, `size` bytes of them. */
   acceptApplying(index: number, size: number, allowUnstable: boolean): void {
-    assert(index <= this.#committed, `applying(${index}) is out of range [committed(${this.#committed})]`);
+    assert(index <= this.#committed, () => `applying(${index}) is out of range [committed(${this.#committed})]`);
     this.#applying = index;
     this.#applyingSize += size;
     this.#applyingPaused =
@@ -246,7 +250,7 @@ export class RaftLog {
   appliedTo(index: number, size: number): void {
     assert(
       index <= this.#committed && index >= this.#applied,
-      `applied(${index}) is out of range [prevApplied(${this.#applied}), committed(${this.#committed})]`,
+      () => `applied(${index}) is out of range [prevApplied(${this.#applied}), committed(${this.#committed})]`,
     );
     this.#applied = index;
     this.#applying = Math.max(this.#applying, index);

@@ -69,7 +69,7 @@ export class Unstable {
   slice(lo: number, hi: number): readonly Entry[] {
     assert(
       lo >= this.#offset && lo <= hi && hi <= this.#offset + this.#entries.length,
-      `unstable.slice[${lo},${hi}) out of bound [${this.#offset},${this.#offset + this.#entries.length}]`,
+      () => `unstable.slice[${lo},${hi}) out of bound [${this.#offset},${this.#offset + this.#entries.length}]`,
     );
     return this.#entries.slice(lo - this.#offset, hi - this.#offset);
   }

@@ -64,7 +64,7 @@ export class RegionLog {
 
   /** Entries with low ≤ index < high, all of which must be in memory. */
   slice(low: number, high: number): Entry[] {
-    assert(low >= this.firstIndex && high <= this.lastIndex + 1, `log slice [${low}, ${high}) outside the log`);
+    assert(low >= this.firstIndex && high <= this.lastIndex + 1, () => `log slice [${low}, ${high}) outside the log`);
     return this.#entries.slice(low - this.firstIndex, high - this.firstIndex);
   }
 
@@ -72,8 +72,8 @@ export class RegionLog {
   append(entries: readonly Entry[]): void {
     const first = entries[0];
     if (first === undefined) return;
-    assert(first.index <= this.lastIndex + 1, `entry ${first.index} leaves a hole behind ${this.lastIndex}`);
-    assert(first.index > this.#releasedIndex, `entry ${first.index} would replace an applied one`);
+    assert(first.index <= this.lastIndex + 1, () => `entry ${first.index} leaves a hole behind ${this.lastIndex}`);
+    assert(first.index > this.#releasedIndex, () => `entry ${first.index} would replace an applied one`);
     // Setting an array's length is slow, and drops its storage when it empties.
     const kept = first.index - this.firstIndex;
     if (kept < this.#entries.length) {
