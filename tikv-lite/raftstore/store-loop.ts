@@ -18,6 +18,7 @@ import { CommitNews } from './commit-news.ts';
 import { DiskSpace } from './disk-space.ts';
 import { EngineRoom } from './engine-room.ts';
 import type { FlowControl } from './flow-control.ts';
+import { afterBusyTurns } from './group-delay.ts';
 import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_TURN } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
@@ -25,7 +26,7 @@ import type { Peer } from './peer.ts';
 import { PendingItems, withNewest } from './pending-items.ts';
 import type { SnapshotReceiver } from './snapshot/receiving.ts';
 import type { SnapshotSender } from './snapshot/sending.ts';
-import type { RegionMessage, StoreTransport } from './transport.ts';
+import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
 
 /** What the loop needs of its store. */
 export interface LoopHost {
@@ -190,11 +191,16 @@ export class StoreLoop {
   schedule(): void {
     if (this.#isScheduled || this.#isWriting) return;
     this.#isScheduled = true;
-    this.#host.env.timers.nextTurn(() => {
-      this.#isScheduled = false;
-      this.guard(() => this.#turn());
-    });
+    const { clock, timers } = this.#host.env;
+    // Other stores would wait for what a turn sends.
+    if (this.#host.transport === noTransport) afterBusyTurns(clock, timers, this.#scheduled);
+    else timers.nextTurn(this.#scheduled);
   }
+
+  readonly #scheduled = (): void => {
+    this.#isScheduled = false;
+    this.guard(() => this.#turn());
+  };
 
   /** A broken invariant in the loop must not be survived: the store stops and says so. */
   guard(step: () => void): void {
