@@ -432,7 +432,6 @@ export class LevelEngine implements KvEngine {
   async #writtenSoFar(): Promise<void> {
     const newest = this.#queue.newest;
     if (newest === undefined) return;
-    this.#bursts.release();
     this.#pump();
     await newest.done;
   }
