@@ -15,9 +15,8 @@ interface Run {
   readonly step: number;
 }
 
-function decodeRuns(base64: string): Run[] {
+function* decodeRuns(base64: string): Generator<Run, undefined> {
   const bytes = Buffer.from(base64, 'base64');
-  const runs: Run[] = [];
   let at = 0;
   const next = (): number => {
     let value = 0;
@@ -40,9 +39,8 @@ function decodeRuns(base64: string): Run[] {
     const step = nextSigned();
     const weights = Array.from({ length }, (_, i) => (i === 0 ? first + nextSigned() : next()));
     first = weights[0] ?? first;
-    runs.push({ start, end, weights, step });
+    yield { start, end, weights, step };
   }
-  return runs;
 }
 
 const HANGUL_START = 0xac00;
@@ -60,15 +58,15 @@ export interface WeightTableOptions {
 }
 
 export class WeightTable {
-  readonly #base64: string;
   readonly #options: WeightTableOptions;
-  /** Decoded at first use: a start that never sorts text pays nothing. */
-  #runs: Run[] | undefined;
+  /** Decoded as far as they are needed: all of them take ten milliseconds. */
+  readonly #runs: Run[] = [];
+  readonly #undecoded: Iterator<Run, undefined>;
   /** Weights of code points below 0x180, which most text is made of. */
   readonly #common: (Weights | undefined)[] = new Array(0x180).fill(undefined);
 
   constructor(base64: string, options: WeightTableOptions) {
-    this.#base64 = base64;
+    this.#undecoded = decodeRuns(base64);
     this.#options = options;
   }
 
@@ -81,7 +79,7 @@ export class WeightTable {
   }
 
   #find(codePoint: number): Weights {
-    this.#runs ??= decodeRuns(this.#base64);
+    this.#decodeUpTo(codePoint);
     let low = 0;
     let high = this.#runs.length;
     while (low < high) {
@@ -95,6 +93,14 @@ export class WeightTable {
       return this.#hangul(codePoint);
     }
     return this.#options.computed(codePoint);
+  }
+
+  #decodeUpTo(codePoint: number): void {
+    while ((this.#runs.at(-1)?.end ?? 0) <= codePoint) {
+      const run = this.#undecoded.next().value;
+      if (run === undefined) return;
+      this.#runs.push(run);
+    }
   }
 
   #hangul(codePoint: number): Weights {
