@@ -18,6 +18,8 @@ import { KeyedRows, SortedRows } from './sorted-rows.ts';
 
 /** Beyond it rows are sorted in runs. */
 const MAX_KEPT_ROWS = MAX_SORTED_ROWS / 4;
+/** The sooner there is a bound, the fewer rows are read in full. */
+const MIN_CUT_ROWS = 128;
 
 export class TopN implements Operator {
   readonly output: readonly FieldType[];
@@ -131,7 +133,7 @@ class BestRows {
     this.#shared = shared;
     this.#keyed = keyed;
     this.#keep = keep;
-    this.#threshold = Math.max(2 * keep, MAX_BATCH_ROWS);
+    this.#threshold = Math.max(2 * keep, MIN_CUT_ROWS);
     this.#context = context;
     this.#store = new RowStore(keyed.types);
   }
