@@ -299,6 +299,7 @@ export type { Batch, Vector } from './vector/batch.ts';
 export {
   batchBytes,
   datumBytes,
+  emptyVectors,
   gatherBatch,
   MAX_BATCH_ROWS,
   MIN_BATCH_ROWS,

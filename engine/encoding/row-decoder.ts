@@ -169,12 +169,16 @@ export class RowDecoder {
   }
 
   #appendColumn(vector: Datum[], i: number, { bytes, places, count }: PackedRows, zone: TimeZone): void {
-    const isInt = this.#layouts[i] === LAYOUT_INT;
-    for (let row = 0; row < count; row++) {
-      opened.open(bytes, places[4 * row + 2] as number);
-      vector.push(this.#column(opened, i, undefined, zone));
-      if (isInt)
-        row += appendInts(vector, bytes, places, row + 1, count, this.#ids[i] as number, this.#hints[i] as number);
+    const layout = this.#layouts[i] as ValueLayout;
+    for (let row = 0; row < count; ) {
+      const found = locate(bytes, places, row, Math.min(count, row + LOCATED_ROWS), this.#ids[i]!, this.#hints[i]!);
+      if (found === 0) {
+        opened.open(bytes, places[4 * row++ + 2] as number);
+        vector.push(this.#column(opened, i, undefined, zone));
+      } else if (layout === LAYOUT_INT) appendInts(vector, bytes, found);
+      else if (layout === LAYOUT_TEXT) appendTexts(vector, bytes, found);
+      else appendOthers(vector, bytes, found, layout, zone);
+      row += found;
     }
   }
 
@@ -197,7 +201,7 @@ export class RowDecoder {
       if (slot < 0) return row.find(id, row.notNulls, row.count) >= 0 ? null : this.#default(i, zone);
       this.#hints[i] = slot;
     }
-    return readValue(row, row.startOf(slot), row.endOf(slot), this.#layouts[i] as ValueLayout, zone);
+    return readValue(row.bytes, row.startOf(slot), row.endOf(slot), this.#layouts[i] as ValueLayout, zone);
   }
 
   #default(i: number, zone: TimeZone): Datum {
@@ -281,19 +285,16 @@ function openRow(row: Uint8Array): OpenRow {
   return opened;
 }
 
+const LOCATED_ROWS = 256;
+/** Start and end of each value that `locate` has found. */
+const located = new Int32Array(2 * LOCATED_ROWS);
+
 /**
- * Signed integers from the rows `from` … `to` − 1, for as long as these have the small form, in which ids and counts are one
- * byte, and column `id` at `slot`. Answers how many. It reads the header itself, as a scan is half over before V8 has compiled it.
+ * Finds a column in the rows `from` … `to` − 1, for as long as these have the small form, in which ids and counts are one byte, and
+ * column `id` at `slot`. Answers in how many. One loop without calls for all types, and a short one for each: a scan is half over
+ * before V8 has compiled anything longer.
  */
-function appendInts(
-  vector: Datum[],
-  bytes: Buffer,
-  places: Int32Array,
-  from: number,
-  to: number,
-  id: number,
-  slot: number,
-): number {
+function locate(bytes: Buffer, places: Int32Array, from: number, to: number, id: number, slot: number): number {
   let row = from;
   for (; row < to; row++) {
     const start = places[4 * row + 2]!;
@@ -304,9 +305,22 @@ function appendInts(
     const at = ends + 2 * slot;
     const data = ends + 2 * notNulls;
     const before = bytes[at - 2]! | (bytes[at - 1]! << 8);
-    vector.push(readInt(bytes, data + (slot === 0 ? 0 : before), data + (bytes[at]! | (bytes[at + 1]! << 8))));
+    located[2 * (row - from)] = data + (slot === 0 ? 0 : before);
+    located[2 * (row - from) + 1] = data + (bytes[at]! | (bytes[at + 1]! << 8));
   }
   return row - from;
+}
+
+function appendInts(vector: Datum[], bytes: Buffer, count: number): void {
+  for (let at = 0; at < 2 * count; at += 2) vector.push(readInt(bytes, located[at]!, located[at + 1]!));
+}
+
+function appendTexts(vector: Datum[], bytes: Buffer, count: number): void {
+  for (let at = 0; at < 2 * count; at += 2) vector.push(readText(bytes, located[at]!, located[at + 1]!));
+}
+
+function appendOthers(vector: Datum[], bytes: Buffer, count: number, layout: ValueLayout, zone: TimeZone): void {
+  for (let at = 0; at < 2 * count; at += 2) vector.push(readValue(bytes, located[at]!, located[at + 1]!, layout, zone));
 }
 
 /** The integer handles at the ends of record keys, or integers at another place in all of them. */
@@ -328,8 +342,7 @@ export function appendIntHandles(
   }
 }
 
-function readValue(row: OpenRow, start: number, end: number, layout: ValueLayout, zone: TimeZone): Datum {
-  const { bytes } = row;
+function readValue(bytes: Buffer, start: number, end: number, layout: ValueLayout, zone: TimeZone): Datum {
   switch (layout) {
     case LAYOUT_INT:
       return readInt(bytes, start, end);

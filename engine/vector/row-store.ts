@@ -19,7 +19,7 @@ export class RowStore {
 
   constructor(types: readonly FieldType[]) {
     this.types = types;
-    this.columns = types.map(() => []);
+    this.columns = emptyVectors(types.length);
   }
 
   get length(): number {
@@ -112,6 +112,16 @@ export function nullRow(width: number): Datum[] {
   const row: Datum[] = [];
   while (row.length < width) row.push(null);
   return row;
+}
+
+const NO_VALUES = nullRow(1);
+NO_VALUES.pop();
+
+/** To be appended to; of the same kind, whatever they will hold. */
+export function emptyVectors(count: number): Datum[][] {
+  const vectors: Datum[][] = [];
+  for (let i = 0; i < count; i++) vectors.push(NO_VALUES.slice());
+  return vectors;
 }
 
 export function rowAt(batch: Batch, index: number): Datum[] {

@@ -16,6 +16,7 @@ import {
   type Datum,
   decodeIntHandle,
   type EvaluationContext,
+  emptyVectors,
   encodeIntHandle,
   type FieldType,
   fieldTypes,
@@ -104,7 +105,7 @@ class IndexedRows implements Operator {
   async next(): Promise<Batch | null> {
     const { timeZone } = this.#evaluation;
     const { isCommonHandle } = this.#codec.table;
-    const columns: Datum[][] = this.output.map(() => []);
+    const columns = emptyVectors(this.output.length);
     const handles = columns[columns.length - 1]!;
     const packed = await this.#scanner.nextPacked?.(PAGE_ROWS);
     if (packed !== undefined) {

@@ -5,13 +5,20 @@
  */
 
 import { chain, isPromise, type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';
-import { type Batch, type Datum, encodeIntHandle, type FieldType, type Operator } from '../../engine/index.ts';
+import {
+  type Batch,
+  type Datum,
+  emptyVectors,
+  encodeIntHandle,
+  type FieldType,
+  type Operator,
+} from '../../engine/index.ts';
 import type { PhysicalLookup } from '../planner/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { DagRows } from './dag-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledReader } from './reader-operator.ts';
-import { batchOf, emptyVectors } from './table-access.ts';
+import { batchOf } from './table-access.ts';
 
 /** Entries in the first group, and at most. */
 const FIRST_GROUP = 256;

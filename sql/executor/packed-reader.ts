@@ -8,6 +8,7 @@ import {
   type CompiledConjunction,
   type Datum,
   type EvaluationContext,
+  emptyVectors,
   type FieldType,
   type PackedAppender,
   type PackedRows,
@@ -16,7 +17,7 @@ import {
   type Vector,
 } from '../../engine/index.ts';
 import type { PhysicalScan } from '../planner/physical-plan.ts';
-import { batchOf, emptyVectors, valuesAt } from './table-access.ts';
+import { batchOf, valuesAt } from './table-access.ts';
 
 /** The rows that pass, and where they lie. */
 export interface PassingRows {

@@ -5,6 +5,7 @@ import {
   type Batch,
   type CompiledPredicate,
   compileConjunction,
+  emptyVectors,
   type FieldType,
   type IndexCodec,
   type Operator,
@@ -16,7 +17,7 @@ import type { PhysicalPointGet } from '../planner/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileKey, type KeyFunction } from './key-function.ts';
-import { batchOf, emptyVectors } from './table-access.ts';
+import { batchOf } from './table-access.ts';
 
 interface IndexEntry {
   readonly index: IndexCodec;

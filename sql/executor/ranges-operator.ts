@@ -5,14 +5,14 @@
  */
 
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
-import type { Batch, FieldType, Operator } from '../../engine/index.ts';
+import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
 import { keyParts } from '../planner/access-path.ts';
 import type { PhysicalScan } from '../planner/physical-plan.ts';
 import { countPairs } from './examined.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledScan } from './scan-operator.ts';
-import { batchOf, emptyVectors, gather } from './table-access.ts';
+import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
 const MAX_BATCH = 1024;

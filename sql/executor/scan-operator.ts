@@ -18,6 +18,7 @@ import {
   type Batch,
   type CompiledConjunction,
   compileConjunction,
+  emptyVectors,
   type FieldType,
   Filter,
   indexAppender,
@@ -40,7 +41,7 @@ import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { hasManyRanges, hasWholeKeys, RangesOperator } from './ranges-operator.ts';
 import { lockRows } from './row-locker.ts';
-import { batchOf, emptyVectors, gather } from './table-access.ts';
+import { batchOf, gather } from './table-access.ts';
 
 const FIRST_BATCH = 128;
 /** At first, where conditions leave an unknown share of the rows. */

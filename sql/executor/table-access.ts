@@ -3,12 +3,6 @@
 import type { Key, KvPair } from '../../base/index.ts';
 import type { Batch, Datum, FieldType } from '../../engine/index.ts';
 
-export function emptyVectors(count: number): Datum[][] {
-  const vectors: Datum[][] = [];
-  for (let i = 0; i < count; i++) vectors.push([]);
-  return vectors;
-}
-
 export function batchOf(vectors: readonly Datum[][], types: readonly FieldType[], length: number): Batch {
   return { length, columns: vectors.map((values, i) => ({ kind: 'plain', type: types[i] as FieldType, values })) };
 }

@@ -1,11 +1,11 @@
 /** Reads a computed table: information_schema and the like. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, FieldType, Operator } from '../../engine/index.ts';
+import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { PhysicalVirtualScan } from '../planner/physical-plan.ts';
 import { compileEarlyTests, type EarlyTests, mayWant } from './early-tests.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
-import { batchOf, emptyVectors } from './table-access.ts';
+import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;
 

@@ -80,7 +80,7 @@ test('entries of an index decode like each by itself', () => {
   assert.deepEqual(all, one);
 });
 
-test('integers are read from stretches of rows that look alike, and from the rows between them', () => {
+test('columns are read from stretches of rows that look alike, and from the rows between them', () => {
   const rows = Array.from({ length: 200 }, (_, i): Datum[] => [
     i % 31 === 30 ? null : ids[i % ids.length]!,
     i % 13 === 12 ? null : 'x'.repeat(i % 50 === 49 ? 70_000 : 3 * i),
@@ -89,10 +89,10 @@ test('integers are read from stretches of rows that look alike, and from the row
   ]);
   const encoder = new RowEncoder(columns);
   const pairs = rows.map((row, i) => [recordKey(5 as TableId, encodeIntHandle(i)), encoder.encode(row, utc)] as const);
-  const all: Datum[][] = [[], [], []];
-  packedAppender(table(columns, []), undefined, [0, 2, 3])(all, packed(pairs), utc);
+  const all: Datum[][] = [[], [], [], []];
+  packedAppender(table(columns, []), undefined, [0, 1, 2, 3])(all, packed(pairs), utc);
   assert.deepEqual(
     all,
-    [0, 2, 3].map((offset) => rows.map((row) => row[offset])),
+    [0, 1, 2, 3].map((offset) => rows.map((row) => row[offset])),
   );
 });
