@@ -4,7 +4,7 @@
  * beginning only.
  */
 
-import type { TimerHandle, Timers } from '../../base/index.ts';
+import type { Timers } from '../../base/index.ts';
 
 /** A burst is over after a round without a run. */
 const ROUND_MS = 30;
@@ -15,8 +15,8 @@ const MAX_HELD_BYTES = 16 << 20;
 export class Bursts {
   readonly #timers: Timers;
   readonly #released: () => void;
-  /** Set during a burst. */
-  #round: TimerHandle | undefined;
+  #isUnderWay = false;
+  /** A run has come in this round. */
   #goesOn = false;
   #heldRounds = 0;
 
@@ -27,8 +27,9 @@ export class Bursts {
   }
 
   noteRun(): void {
-    this.#goesOn = this.#round !== undefined;
-    if (this.#goesOn) return;
+    this.#goesOn = this.#isUnderWay;
+    if (this.#isUnderWay) return;
+    this.#isUnderWay = true;
     this.#heldRounds = MAX_HELD_ROUNDS;
     this.#nextRound();
   }
@@ -45,10 +46,10 @@ export class Bursts {
   }
 
   #nextRound(): void {
-    this.#round = this.#timers.after(ROUND_MS, () => {
+    this.#timers.after(ROUND_MS, () => {
       const wasHeld = this.#heldRounds > 0;
       this.#heldRounds = this.#goesOn && wasHeld ? this.#heldRounds - 1 : 0;
-      this.#round = undefined;
+      this.#isUnderWay = this.#goesOn;
       if (this.#goesOn) this.#nextRound();
       this.#goesOn = false;
       if (wasHeld && this.#heldRounds === 0) this.#released();
