@@ -58,6 +58,8 @@ export interface Timers {
   ownTurn?(callback: () => void): void;
   /** Of work that somebody waits for: slices pause while it is late. What is answered is called once, at its end. */
   beginShortWork?(): () => void;
+  /** This turn goes without a slice, unless many before it did: for what comes one at a turn. */
+  freeTurn?(): void;
 }
 
 export interface Random {

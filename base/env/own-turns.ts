@@ -14,6 +14,8 @@ const PAUSED_SHARE = 1 / 4;
 const MOST_SAVED_MS = 150;
 /** No timer is more exact. */
 const SHORTEST_PAUSE_MS = 2;
+/** In a row. */
+const MOST_FREE_TURNS = 16;
 
 export class OwnTurns {
   readonly #clock: Pick<Clock, 'monotonicMs'>;
@@ -25,6 +27,8 @@ export class OwnTurns {
   #savedMs = MOST_SAVED_MS;
   #savedAtMs: number;
   #pause: TimerHandle | undefined;
+  #isTurnFree = false;
+  #freeTurns = 0;
 
   constructor(clock: Pick<Clock, 'monotonicMs'>, timers: Timers) {
     this.#clock = clock;
@@ -46,12 +50,23 @@ export class OwnTurns {
     if (this.#pause !== undefined) this.#resume();
   };
 
+  readonly freeTurn = (): void => {
+    this.#isTurnFree = this.#freeTurns < MOST_FREE_TURNS;
+  };
+
   readonly #turn = (): void => {
+    if (this.#isTurnFree) {
+      this.#isTurnFree = false;
+      this.#freeTurns++;
+      this.#timers.nextTurn(this.#turn);
+      return;
+    }
     const pauseMs = this.#shortWorks === 0 ? 0 : this.#allowedPauseMs();
     if (pauseMs >= SHORTEST_PAUSE_MS) {
       this.#pause = this.#timers.after(pauseMs, () => this.#resume());
       return;
     }
+    this.#freeTurns = 0;
     const first = this.#line.shift();
     if (this.#line.length > 0) this.#timers.nextTurn(this.#turn);
     first?.();

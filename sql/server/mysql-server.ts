@@ -94,7 +94,11 @@ export class MySqlServer {
         this.#left(connection);
       },
     };
-    this.#server = createServer({ noDelay: true }, (socket) => this.accept(socket));
+    this.#server = createServer({ noDelay: true }, (socket) => {
+      // libuv accepts one client in a turn, and thousands may wait.
+      env.timers.freeTurn?.();
+      this.accept(socket);
+    });
   }
 
   /** Rejects with Node's error (EADDRINUSE …) when the address cannot be had. */

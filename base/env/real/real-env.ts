@@ -27,8 +27,8 @@ const nodeTimers: Timers = {
   },
 };
 
-const { ownTurn, beginShortWork } = new OwnTurns(realClock, nodeTimers);
-const realTimers: Timers = { ...nodeTimers, ownTurn, beginShortWork };
+const { ownTurn, beginShortWork, freeTurn } = new OwnTurns(realClock, nodeTimers);
+const realTimers: Timers = { ...nodeTimers, ownTurn, beginShortWork, freeTurn };
 
 const realRandom: Random = {
   float: () => Math.random(),

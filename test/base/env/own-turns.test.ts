@@ -70,3 +70,22 @@ test('short works that keep ending cost them nothing', async () => {
   }
   assert.ok(beside >= alone - 1);
 });
+
+test('of turns that are all asked to be free every seventeenth has a slice', async () => {
+  const world = new SimulatedWorld(1);
+  const { clock, timers } = world.machine('server');
+  const turns = new OwnTurns(clock, timers);
+  let order = '';
+  const accept = (): void => {
+    order += '.';
+    turns.freeTurn();
+    if (order.length < 35) timers.nextTurn(accept);
+  };
+  timers.nextTurn(accept);
+  for (const name of 'ab')
+    turns.ownTurn(() => {
+      order += name;
+    });
+  await world.run(1);
+  assert.equal(order, `${'.'.repeat(17)}a${'.'.repeat(17)}b`);
+});
