@@ -44,8 +44,10 @@ import {
 } from './storage.ts';
 import { UnionReader } from './union-reader.ts';
 
-/** Keys that are locked or released in one turn of the event loop. */
+/** Keys that are locked or released one by one in one turn of the event loop. */
 const KEYS_PER_TURN = 256;
+/** The same with one request for many: a statement that was killed waits for all these turns. */
+const RELEASED_PER_TURN = 2048;
 /** More of them are locked with one request in this process, too. */
 const FEW_KEYS = 32;
 /** How often a wait for a lock looks whether it shall go on. */
@@ -615,8 +617,8 @@ export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly
 }
 
 async function releaseInTurns(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
-  for (let at = 0; at < keys.length; at += KEYS_PER_TURN) {
-    await releaseLocks(context, startTs, keys.slice(at, at + KEYS_PER_TURN));
+  for (let at = 0; at < keys.length; at += RELEASED_PER_TURN) {
+    await releaseSlowly(context, startTs, keys.slice(at, at + RELEASED_PER_TURN));
     await untilNextTurn(context.timers);
   }
 }

@@ -115,3 +115,19 @@ test('keys are put in order in turns, whatever their order was', async () => {
   }
   assert.deepEqual(await world.settle(sortInTurns([], giveWay)), []);
 });
+
+test('ten thousand locks in two regions are given up within ten turns', async () => {
+  const cluster = await openCluster({ splits: ['m'] });
+  const { machine, world, storage } = cluster;
+  const txn = await cluster.begin('pessimistic');
+  const options = { forUpdateTs: await cluster.now(), waitTimeoutMs: 0 };
+  await world.settle(Promise.resolve(txn.lockKeys(names.map(keyOf).sort(), options)));
+  assert.equal(storage.state.locks, KEYS);
+  const locksAfter = async (turns: number): Promise<number> => {
+    for (let turn = 0; turn < turns; turn++) await untilNextTurn(machine.timers);
+    return storage.state.locks;
+  };
+  const [, early, late] = await world.settle(Promise.all([txn.rollback(), locksAfter(1), locksAfter(10)]));
+  assert.ok(early > 0, 'others have their turn in between');
+  assert.equal(late, 0);
+});
