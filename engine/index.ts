@@ -118,6 +118,7 @@ export { reportDataError, tooLongForPacket } from './expression/diagnostics.ts';
 export type {
   EvaluationContext,
   FileContents,
+  LongCallStep,
   MemoryTracker,
   SessionFunctions,
   SpillSpace,

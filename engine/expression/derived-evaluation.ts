@@ -4,7 +4,7 @@
  */
 
 import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
-import type { EvaluationContext } from './evaluation-context.ts';
+import type { EvaluationContext, LongCallStep } from './evaluation-context.ts';
 
 export type EvaluationChanges = Partial<
   Pick<EvaluationContext, 'parameters' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
@@ -118,8 +118,8 @@ class DerivedEvaluation implements EvaluationContext {
     return this.#base.yieldIfDue?.();
   }
 
-  beforeLongCall(): void {
-    this.#base.beforeLongCall?.();
+  beforeLongCall(step?: LongCallStep): void {
+    this.#base.beforeLongCall?.(step);
   }
 }
 

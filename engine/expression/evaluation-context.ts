@@ -7,6 +7,9 @@ import type { FieldType } from '../types/field-type.ts';
 import type { GtidSet } from '../types/gtid-set.ts';
 import type { HostCodecs } from './host-codecs.ts';
 
+/** Takes a long call a little further, and answers whether it has ended. Throws what the call would. */
+export type LongCallStep = () => boolean;
+
 export interface EvaluationContext {
   /** Values of ParameterExpression by index. */
   readonly parameters: readonly Datum[];
@@ -43,8 +46,11 @@ export interface EvaluationContext {
   checkInterrupted(): void;
   /** A promise when the statement has held the event loop for too long: operators wait for it between batches. */
   readonly yieldIfDue?: (() => Promise<void> | undefined) | undefined;
-  /** A call is about to go on for long, and gives way to nobody. Throws StatementSuspended where the statement can go on elsewhere. */
-  readonly beforeLongCall?: (() => void) | undefined;
+  /**
+   * A call is about to go on for long, and gives way to nobody. Throws StatementSuspended where the statement can go on elsewhere;
+   * only then are steps taken, which tell whether the call fails anyway.
+   */
+  readonly beforeLongCall?: ((step?: LongCallStep) => void) | undefined;
   /** Memory account of the statement; throws when over quota. */
   readonly memory: MemoryTracker;
   /** Where operators go on when memory gets short. Without it everything is held in memory, as far as the quota goes. */

@@ -4,13 +4,14 @@
  */
 
 import { createHash } from 'node:crypto';
-import { defined, type Env, pause, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, pause, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
   type EvaluationContext,
   findTimeZone,
   type HostCodecs,
+  type LongCallStep,
   type MemoryTracker,
   type SessionFunctions,
   type SpillSpace,
@@ -178,10 +179,20 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
     this.#undo = undo;
   }
 
-  beforeLongCall(): void {
+  beforeLongCall(step?: LongCallStep): void {
     if (this.longCalls === 'stay') return;
     this.longCalls = 'met';
-    throw new StatementSuspended(pause(this.#session.env.timers, BEFORE_HELPER_MS));
+    throw new StatementSuspended(this.#beforeHelper(step));
+  }
+
+  /** A call that ends in an error needs none. */
+  async #beforeHelper(step: LongCallStep | undefined): Promise<void> {
+    const { timers } = this.#session.env;
+    do {
+      await untilNextTurn(timers);
+      this.checkInterrupted();
+    } while (step?.() === false);
+    await pause(timers, BEFORE_HELPER_MS);
   }
 
   /** It runs from its start again. */

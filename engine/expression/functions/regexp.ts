@@ -43,7 +43,7 @@ export function limitsCache(): (context: EvaluationContext) => Limits {
     limits = {
       ticks: limit('regexp_time_limit'),
       stackBytes: limit('regexp_stack_limit'),
-      beforeLong: () => context.beforeLongCall?.(),
+      beforeLong: (step) => context.beforeLongCall?.(step),
     };
     asked = context;
     return limits;

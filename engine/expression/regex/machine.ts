@@ -5,6 +5,7 @@
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { LongCallStep } from '../evaluation-context.ts';
 import { foldCharacter, foldText } from './case-folding.ts';
 import { isLineEnd, type Matcher } from './matchers.ts';
 import * as op from './program.ts';
@@ -12,8 +13,9 @@ import { isWordBoundary } from './word-boundary.ts';
 
 /** Branches that make one unit of regexp_time_limit. */
 const BRANCHES_PER_TICK = 10_000;
-/** Some milliseconds: a search that has taken so many is a long one. */
+/** Some milliseconds: a search that has taken so many is a long one, and pauses. From then on it does so much more often. */
 const LONG_BRANCHES = 2 * BRANCHES_PER_TICK;
+const BRANCHES_PER_PAUSE = 2000;
 /** Characters looked at by loops that count as one branch. */
 const STEPS_PER_BRANCH = 256;
 const FRAME = 4;
@@ -26,13 +28,17 @@ const RESTORE = -1;
 const GIVE_BACK = -2;
 const TAKE_MORE = -3;
 
+export const NO_MATCH = -1;
+/** The match is not decided yet: `goOn` takes it further. */
+export const PAUSED = -2;
+
 export interface Limits {
   /** regexp_time_limit; 0 for none. */
   readonly ticks: number;
   /** regexp_stack_limit in bytes; 0 for none. */
   readonly stackBytes: number;
-  /** Called once in a search that turns out to be long. It may throw. */
-  readonly beforeLong?: () => void;
+  /** Called once in a search that turns out to be long. It may throw, and take the search to its end by steps. */
+  readonly beforeLong?: (step: LongCallStep) => void;
 }
 
 export class Machine {
@@ -41,7 +47,9 @@ export class Machine {
   #mostBranches = 0;
   /** The number of branches at which the limits are looked at next. */
   #lookAt = 0;
-  #beforeLong: Limits['beforeLong'];
+  #mustPause = false;
+  /** Where a match that has paused goes on in the program. */
+  #resumePc = 0;
   #mostFrames = 0;
   #stack = new Int32Array(64 * FRAME);
   #height = 0;
@@ -54,34 +62,50 @@ export class Machine {
   }
 
   /** A new budget, for all matches in one text. */
-  begin({ ticks, stackBytes, beforeLong }: Limits): void {
+  begin({ ticks, stackBytes }: Limits): void {
     this.#mostBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
     this.#lookAt = Math.min(this.#mostBranches, LONG_BRANCHES);
-    this.#beforeLong = beforeLong;
+    this.#mustPause = false;
     this.#mostFrames = stackBytes === 0 ? Number.POSITIVE_INFINITY : stackBytes / FRAME_BYTES;
     this.#branches = 0;
     this.#steps = 0;
     if (this.#stack.length > KEPT_FRAMES * FRAME) this.#stack = new Int32Array(KEPT_FRAMES * FRAME);
   }
 
-  /** Matches at exactly `start`: pairs of indexes for the whole match and each group, −1 for groups that took no part. */
-  match(text: string, start: number, searchStart: number): Int32Array | undefined {
+  /** Matches at exactly `start`. Answers where the match ends, NO_MATCH or PAUSED. */
+  match(text: string, start: number, searchStart: number): number {
     this.#height = 0;
     this.#registers.fill(-1);
-    const end = this.#run(text, start, searchStart);
-    if (end < 0) return undefined;
+    return this.#run(text, searchStart, 0, start);
+  }
+
+  /** Answers as `match` does. */
+  goOn(text: string, searchStart: number): number {
+    return this.#run(text, searchStart, this.#resumePc, this.#resumeAt);
+  }
+
+  /** Of the last match: pairs of indexes for all of it and for each group, −1 for groups that took no part. */
+  groups(start: number, end: number): Int32Array {
     const found = this.#registers.slice(0, 2 * (this.#program.groups + 1));
     found[0] = start;
     found[1] = end;
     return found;
   }
 
-  #run(text: string, start: number, searchStart: number): number {
+  #pause(pc: number, at: number): number {
+    this.#mustPause = false;
+    this.#resumePc = pc;
+    this.#resumeAt = at;
+    return PAUSED;
+  }
+
+  #run(text: string, searchStart: number, firstPc: number, start: number): number {
     const { code, texts, matchers } = this.#program;
     const registers = this.#registers;
-    let pc = 0;
+    let pc = firstPc;
     let at = start;
     for (;;) {
+      if (this.#mustPause) return this.#pause(pc, at);
       const a = code[pc + 1] as number;
       const b = code[pc + 2] as number;
       let ok = true;
@@ -184,7 +208,7 @@ export class Machine {
       }
       if (ok) continue;
       pc = this.#backtrack(text);
-      if (pc < 0) return -1;
+      if (pc < 0) return NO_MATCH;
       at = this.#resumeAt;
     }
   }
@@ -269,8 +293,8 @@ export class Machine {
 
   #goOnIfAllowed(): void {
     if (this.#branches > this.#mostBranches) throw sqlErrors.regexpTimeOut();
-    this.#lookAt = this.#mostBranches;
-    this.#beforeLong?.();
+    this.#lookAt = Math.min(this.#mostBranches, this.#branches + BRANCHES_PER_PAUSE);
+    this.#mustPause = true;
   }
 
   #spend(steps: number): void {

@@ -1,7 +1,7 @@
 /** MySQL's regular expressions: ICU's syntax and meaning, searched in UTF-16 texts. */
 
 import { type FirstCharacters, firstCharacters } from './first-characters.ts';
-import { type Limits, Machine } from './machine.ts';
+import { type Limits, Machine, NO_MATCH, PAUSED } from './machine.ts';
 import { type NativePattern, nativePattern } from './native.ts';
 import { parsePattern } from './parser.ts';
 import type { Flags } from './pattern-reader.ts';
@@ -19,6 +19,16 @@ export interface Found {
 export interface Search {
   /** The next match at `from` or behind it. */
   find(from: number): Found | undefined;
+}
+
+interface MachineSearch {
+  readonly machine: Machine;
+  readonly text: string;
+  /** Where the match under way was looked for, and where it would begin. */
+  from: number;
+  start: number;
+  /** Until it is told. */
+  beforeLong: Limits['beforeLong'];
 }
 
 const NON_ASCII = /[^\0-\x7f]/;
@@ -50,19 +60,47 @@ export class Regex {
       return { find: (from) => findNative(native.expression, text, from) };
     }
     this.#machine ??= new Machine(this.#program);
-    const machine = this.#machine;
-    machine.begin(limits());
-    return { find: (from) => this.#find(machine, text, from) };
+    const given = limits();
+    this.#machine.begin(given);
+    const search: MachineSearch = { machine: this.#machine, text, from: 0, start: 0, beforeLong: given.beforeLong };
+    return { find: (from) => this.#find(search, from) };
   }
 
-  #find(machine: Machine, text: string, from: number): Found | undefined {
+  #find(search: MachineSearch, from: number): Found | undefined {
+    search.from = from;
+    let end = this.#matchFrom(search, from);
+    if (end === PAUSED) this.#tellLong(search);
+    while (end === PAUSED) end = this.#goOn(search);
+    if (end === NO_MATCH) return undefined;
+    const { machine, text, start } = search;
+    return { start, end, groups: groupTexts(text, machine.groups(start, end)) };
+  }
+
+  /** Other searches may come between its steps: it keeps the machine. */
+  #tellLong(search: MachineSearch): void {
+    const { beforeLong } = search;
+    if (beforeLong === undefined) return;
+    search.beforeLong = undefined;
+    this.#machine = undefined;
+    beforeLong(() => this.#goOn(search) !== PAUSED);
+  }
+
+  /** Answers as the machine does, for the first place from `first` on where it does not fail. */
+  #matchFrom(search: MachineSearch, first: number): number {
+    const { machine, text, from } = search;
     const last = this.#isAnchored ? 0 : text.length;
-    for (let start = from; start <= last; start++) {
+    for (let start = first; start <= last; start++) {
       if (!this.#mayStart(text, start)) continue;
-      const found = machine.match(text, start, from);
-      if (found !== undefined) return { start, end: found[1] as number, groups: groupTexts(text, found) };
+      search.start = start;
+      const end = machine.match(text, start, from);
+      if (end !== NO_MATCH) return end;
     }
-    return undefined;
+    return NO_MATCH;
+  }
+
+  #goOn(search: MachineSearch): number {
+    const end = search.machine.goOn(search.text, search.from);
+    return end === NO_MATCH ? this.#matchFrom(search, search.start + 1) : end;
   }
 
   #mayStart(text: string, at: number): boolean {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { caseVariants } from '../../../engine/expression/regex/case-folding.ts';
-import { Machine } from '../../../engine/expression/regex/machine.ts';
+import { Machine, NO_MATCH } from '../../../engine/expression/regex/machine.ts';
 import { nativePattern } from '../../../engine/expression/regex/native.ts';
 import { parsePattern } from '../../../engine/expression/regex/parser.ts';
 import { compileProgram } from '../../../engine/expression/regex/program.ts';
@@ -59,9 +59,11 @@ test('simple patterns find the same with and without the machine', () => {
       quick.expression.lastIndex = 0;
       const match: RegExpExecArray | null = quick.expression.exec(text);
       machine.begin(LIMITS);
-      let found: Int32Array | undefined;
-      for (let at = 0; at <= text.length && found === undefined; at++) found = machine.match(text, at, 0);
-      const expected: unknown = found === undefined ? undefined : [found[0], text.slice(found[0], found[1])];
+      let expected: unknown;
+      for (let at = 0; at <= text.length && expected === undefined; at++) {
+        const end = machine.match(text, at, 0);
+        if (end !== NO_MATCH) expected = [at, text.slice(at, end)];
+      }
       const actual: unknown = match === null ? undefined : [match.index, match[0]];
       assert.deepEqual(actual, expected, `${parts.join('')} on ${JSON.stringify(text)}`);
     }
@@ -77,6 +79,34 @@ test('a pattern that would take for ever stops within its budget', () => {
   const shallow = { ticks: 0, stackBytes: 1_000 };
   assert.throws(() => deep.search('ab'.repeat(5_000), () => shallow).find(0), { errno: 3698 });
   assert.throws(() => new Regex('('.repeat(1_000), FLAGS), { errno: 3700 });
+});
+
+test('a long search finds the same through its pauses, and says once that it is long', () => {
+  const regex = new Regex('(a+)+(b)', FLAGS);
+  const text = `${'a'.repeat(14)}!aab ${'a'.repeat(14)}!ab`;
+  let told = 0;
+  const search = regex.search(text, () => ({ ...LIMITS, beforeLong: () => told++ }));
+  assert.deepEqual(search.find(0), { start: 15, end: 18, groups: ['aab', 'aa', 'b'] });
+  assert.deepEqual(search.find(18), { start: 34, end: 36, groups: ['ab', 'a', 'b'] });
+  assert.equal(search.find(36), undefined);
+  assert.equal(told, 1);
+});
+
+test('a search that was left goes to its end in steps, with other searches between them', () => {
+  const regex = new Regex('^(a+)+$', FLAGS);
+  const stepsOf = (text: string): number => {
+    let rest = (): boolean => true;
+    const beforeLong = (step: () => boolean): never => {
+      rest = step;
+      throw new Error('left');
+    };
+    assert.throws(() => regex.search(text, () => ({ ...LIMITS, beforeLong })).find(0), /left/);
+    let steps = 1;
+    for (; !rest(); steps++) assert.equal(regex.search('aaa', () => LIMITS).find(0)?.end, 3);
+    return steps;
+  };
+  assert.ok(stepsOf(`${'a'.repeat(16)}!`) > 10);
+  assert.throws(() => stepsOf(`${'a'.repeat(60)}!`), { errno: 3699 });
 });
 
 test('a letter and its variants, also beyond ASCII, name the same characters', () => {

@@ -90,7 +90,7 @@ describe('queries in a helper process', () => {
     assert.deepEqual(await rowsOf(client, 'select 1 as n'), [{ n: 1 }]);
   });
 
-  it('takes a query over where a pattern backtracks for long', async () => {
+  it('takes a query over where a pattern backtracks for long, unless it runs out of time', async () => {
     const plain = await startSqlServer(undefined, { helpers: { ...helperSettings, isForced: false } });
     const connection = await plain.connect();
     const matching = (length: number): string =>
@@ -99,8 +99,9 @@ describe('queries in a helper process', () => {
       assert.deepEqual(await rowsOf(connection, matching(8)), [{ n: 1, m: 0 }]);
       assert.equal(plain.sql.offload?.queries, 0);
       assert.deepEqual(await rowsOf(connection, matching(16)), [{ n: 2, m: 0 }]);
+      assert.equal(plain.sql.offload?.queries, 1);
       await assert.rejects(connection.query(matching(60)), { errno: 3699 });
-      assert.equal(plain.sql.offload?.queries, 2);
+      assert.equal(plain.sql.offload?.queries, 1);
     } finally {
       await plain.close();
     }
