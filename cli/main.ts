@@ -7,6 +7,7 @@ import { addBackupCommands } from './backup/commands.ts';
 import { type Config, configSchema } from './config.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
+import type { Compiler } from './quick-compiling.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { explainStartError } from './start-error.ts';
 
@@ -107,11 +108,14 @@ function listenerTable({ addr, advertiseAddr, statusPort, dataDir }: ClusterFlag
   return { addr, 'advertise-addr': advertiseAddr, 'status-port': statusPort, 'data-dir': dataDir };
 }
 
+/** Of the executable. */
+let compiler: Compiler | undefined;
+
 async function run(load: () => Promise<OpenRole>, flags: CommonFlags, tables: Tables): Promise<void> {
   await orExplain(async () => {
     const config = configOf(flags, tables);
     const endsWithInput = flags.endWithInput === true;
-    await runRole(await load(), config, { json: flags.json === true, endsWithInput });
+    await runRole(await load(), config, { json: flags.json === true, endsWithInput, compiler });
   });
 }
 
@@ -353,6 +357,7 @@ In a minute:
   shoal backup DIRECTORY --log     a copy of everything, and the log from then on`,
 );
 
-export async function runCommand(): Promise<void> {
+export async function runCommand(given?: Compiler): Promise<void> {
+  compiler = given;
   await program.parseAsync();
 }

@@ -9,7 +9,7 @@ import type { Bytecode } from './bytecode.cts';
 import type { V8Flags } from './v8-flags.cts';
 
 const { loadProgram } = require('./bytecode.cjs') as Bytecode;
-const { setV8Flags } = require('./v8-flags.cjs') as V8Flags;
+const { setV8Flags, setQuickCompiling } = require('./v8-flags.cjs') as V8Flags;
 
 setV8Flags(process.argv[2] ?? '');
 
@@ -18,12 +18,12 @@ process.env['UV_THREADPOOL_SIZE'] ??= '8';
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
 
 interface Program {
-  runCommand(): Promise<void>;
+  runCommand(compiler: Pick<V8Flags, 'setQuickCompiling'>): Promise<void>;
 }
 
 // Made by the build, from cli/main.ts.
 const { runCommand } = loadProgram('main.js') as Program;
-runCommand().catch((error: unknown) => {
+runCommand({ setQuickCompiling }).catch((error: unknown) => {
   process.stderr.write(`shoal: ${String(error)}\n`);
   process.exitCode = 1;
 });

@@ -4,11 +4,30 @@ const { setFlagsFromString } = process.getBuiltinModule('node:v8');
 
 export interface V8Flags {
   setV8Flags(command: string): void;
+  /** For what is compiled from now on, in a process that runs statements. */
+  setQuickCompiling(isQuick: boolean): void;
+}
+
+const isNode20 = process.versions.node.startsWith('20.');
+
+/** Bytes of bytecode that are compiled into one caller, in all. */
+const THOROUGH_BYTES = 2500;
+const QUICK_BYTES = 250;
+
+/**
+ * A compilation reads this bound once. That on a single function must stay as it is: V8 asks twice, and ends the process if it
+ * has shrunk meanwhile.
+ */
+function setInlining(bytes: number): void {
+  setFlagsFromString(`--max-inlined-bytecode-size-cumulative=${bytes}`);
+}
+
+/** Later versions have a quick compiler of their own. */
+function setQuickCompiling(isQuick: boolean): void {
+  if (isNode20) setInlining(isQuick ? QUICK_BYTES : THOROUGH_BYTES);
 }
 
 function setV8Flags(command: string): void {
-  const isNode20 = process.versions.node.startsWith('20.');
-
   // A statement runs through a thousand functions, none of which is hot by itself: V8 compiles them after a quarter of the
   // work that it waits for by default, and the server is at its full speed so much earlier. Stores and placement drivers have
   // few hot paths; there it would compile all that a split or an election runs through, on the cores that readers need.
@@ -17,7 +36,7 @@ function setV8Flags(command: string): void {
     if (isNode20) setFlagsFromString('--interrupt-budget=16384');
     // Most of them are short, and call the next: compiled in one piece they take a tenth less.
     setFlagsFromString('--max-inlined-bytecode-size=800');
-    setFlagsFromString('--max-inlined-bytecode-size-cumulative=2500');
+    setInlining(THOROUGH_BYTES);
   }
 
   // Where little is allocated V8 lets its heap grow by a tenth only, and then marks all of it again and again, which shows in
@@ -37,4 +56,4 @@ function setV8Flags(command: string): void {
   if (isNode20) setFlagsFromString('--no-flush-bytecode');
 }
 
-module.exports = { setV8Flags } satisfies V8Flags;
+module.exports = { setV8Flags, setQuickCompiling } satisfies V8Flags;

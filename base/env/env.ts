@@ -31,6 +31,8 @@ export interface Host {
   readonly processors: number;
   /** How long the event loop has had nothing to do, since the start; absent where nobody knows. */
   idleMs?(): number;
+  /** Told with each slice of a statement that has had several. */
+  noteLongStatement?(): void;
 }
 
 export interface Clock {

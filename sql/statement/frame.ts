@@ -9,6 +9,8 @@ import { requireHeap } from './heap-room.ts';
 
 /** How long a statement may hold the event loop before others get a turn. */
 const SLICE_MS = 1;
+/** With so many slices it is a long one. */
+const LONG_SLICES = 4;
 
 /** The heap is asked for room each time a statement has taken so much more, or has run for so long: not all that it holds is charged. */
 const HEAP_LOOK_BYTES = 1024 * 1024;
@@ -43,8 +45,8 @@ export class Frame implements MemoryTracker {
   #deadlineMs: number;
   #memoryBytes = 0;
   #sliceStartMs = 0;
-  /** Since the heap was last asked. */
   #slices = 0;
+  #slicesAtHeapLook = 0;
 
   /** Throws 1436. */
   constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
@@ -61,11 +63,11 @@ export class Frame implements MemoryTracker {
 
   yieldIfDue(): Promise<void> | undefined {
     if (this.parent !== undefined) return this.parent.yieldIfDue();
-    const { clock, timers } = this.#host.env;
+    const { clock, timers, host } = this.#host.env;
     const nowMs = clock.monotonicMs();
     if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
     if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
-    this.#slices++;
+    if (++this.#slices >= LONG_SLICES) host.noteLongStatement?.();
     return (this.#host.nextTurn?.() ?? untilNextTurn(timers)).then(() => {
       this.#sliceStartMs = clock.monotonicMs();
     });
@@ -75,12 +77,12 @@ export class Frame implements MemoryTracker {
     this.#host.checkKilled();
     for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
       frame.#checkTime();
-      if (frame.#slices >= HEAP_LOOK_SLICES) frame.#checkHeap();
+      if (frame.#slices - frame.#slicesAtHeapLook >= HEAP_LOOK_SLICES) frame.#checkHeap();
     }
   }
 
   #checkHeap(): void {
-    this.#slices = 0;
+    this.#slicesAtHeapLook = this.#slices;
     requireHeap(this.#host.env.host, HEAP_LOOK_BYTES);
   }
 
