@@ -23,6 +23,7 @@ export { withoutOwnCodes } from './charset/own-codes.ts';
 export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
+export { EvenPairs } from './encoding/even-pairs.ts';
 export {
   encodeCommonHandle,
   encodeHandleValues,

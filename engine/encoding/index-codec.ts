@@ -12,6 +12,8 @@ import type { ColumnInfo, IndexColumn, IndexInfo, TableInfo } from '../schema/sc
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import type { Batch } from '../vector/batch.ts';
+import { EvenPairs } from './even-pairs.ts';
 import { IntegerKeys } from './integer-keys.ts';
 import { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './key-datum.ts';
 import { RowDecoder } from './row-decoder.ts';
@@ -72,6 +74,19 @@ export class IndexCodec {
     if (key === undefined) return this.#encodeParts(row, handle, zone);
     const distinct = this.index.unique;
     return { key, value: distinct ? this.#value(row, handle, true, zone) : BARE_VALUE, distinct };
+  }
+
+  /**
+   * The entries of rows that come in their order, with the columns of the index and the handle as a number behind them. Undefined
+   * unless the index is not unique and these are all numbers.
+   */
+  encodeEvenly({ columns, length }: Batch): EvenPairs | undefined {
+    if (this.index.unique) return undefined;
+    const tails = this.#integerKeys?.tailsOf(
+      columns.map(({ values }) => values),
+      length,
+    );
+    return tails && new EvenPairs(this.prefix, tails, tails.length / length, BARE_VALUE);
   }
 
   #encodeParts(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {

@@ -13,7 +13,7 @@ import { canonicalInt, type Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { readDecimal } from './decimal-binary.ts';
 import { decodeJson } from './json-binary.ts';
-import { decodeKeyDatum, needsRestoredData } from './key-datum.ts';
+import { decodeKeyDatum, INT_PART_BYTES, needsRestoredData } from './key-datum.ts';
 import {
   HEADER_BYTES,
   LARGE_FLAG,
@@ -38,8 +38,6 @@ const TWO_32 = 0x1_0000_0000;
 const SIGN_BIT = 0x80000000;
 const NANOS_PER_MICRO = 1000;
 const SHORT_TEXT = 12;
-/** An integer in a common handle: a flag and eight bytes. */
-const INT_PART_BYTES = 9;
 
 /** Where the primary key's columns lie in a table's handles. */
 export interface HandleLayout {

@@ -16,6 +16,7 @@ import {
   type Datum,
   decodeIntHandle,
   type EvaluationContext,
+  type EvenPairs,
   emptyVectors,
   encodeIntHandle,
   type FieldType,
@@ -176,6 +177,11 @@ class IndexLoader {
 
   /** Rows of `IndexedRows`, in the order of the index. */
   async add(batch: Batch): Promise<void> {
+    const even = this.codec.encodeEvenly(batch);
+    if (even !== undefined) {
+      await this.#write();
+      return this.#send(this.#ingestEven(even));
+    }
     for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
   }
 
@@ -216,13 +222,21 @@ class IndexLoader {
     const piece = this.#piece;
     if (piece.pairs.length === 0) return;
     this.#piece = this.#newPiece();
-    const written = this.#ingest(piece);
+    await this.#send(this.#ingest(piece));
+  }
+
+  async #send(written: Promise<void>): Promise<void> {
     // Whoever waits for it hears of its failure.
     written.catch(() => undefined);
     this.#underWay.push(written);
     if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
     await this.#load.reached(this.#rows);
     await this.#load.evaluation.yieldIfDue?.();
+  }
+
+  async #ingestEven(pairs: EvenPairs): Promise<void> {
+    await this.#load.storage.ingest!(pairs, { asOf: this.#asOf, areDistinct: false });
+    this.#rows += pairs.count;
   }
 
   async #ingest({ pairs, handles, isInOrder }: Piece): Promise<void> {

@@ -4,7 +4,7 @@
  */
 
 import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, PackedRows, SqlWarning } from '../../engine/index.ts';
+import type { Batch, Datum, EvenPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { RecordCount } from '../txn/region-service.ts';
@@ -38,7 +38,9 @@ export interface Storage {
    * order, each key once; a part may be written when it fails, and writing it again does no harm. Answers the keys that
    * were left out on account of somebody else. Throws TransactionError. Absent where the regions are reached over a network.
    */
-  readonly ingest?: ((pairs: readonly KvPair[], options: IngestOptions) => Promise<readonly Key[]>) | undefined;
+  readonly ingest?:
+    | ((pairs: readonly KvPair[] | EvenPairs, options: IngestOptions) => Promise<readonly Key[]>)
+    | undefined;
   /** Removes a whole range without MVCC; only for ranges that no transaction uses any more (dropped tables). */
   destroyRange(range: KeyRange): Promise<void>;
   close(): Promise<void>;

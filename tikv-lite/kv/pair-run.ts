@@ -5,7 +5,17 @@
  *   1 · length of the key (varint) · key · length of the value (varint) · value
  */
 
-import { assert, bufferOver, type Key, type KeyRange, type KvPair, readBinary, writeBinary } from '../../base/index.ts';
+import {
+  assert,
+  bufferOver,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  readBinary,
+  viewOf,
+  writeBinary,
+} from '../../base/index.ts';
+import type { EvenPairs } from '../../engine/index.ts';
 import { PLACES } from './files/entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
@@ -64,6 +74,33 @@ export class RunWriter {
   }
 }
 
+/** The keys of the pairs, each with `value`: the first pair is repeated, and the ends of the keys are written over it. */
+export function evenRun(family: string, { first, count, tails, tailBytes }: EvenPairs, value: Uint8Array): PairRun {
+  const writer = new RunWriter(family, { pairs: 1, bytes: first.length + value.length });
+  writer.add(first, value, new Uint8Array(0));
+  const model = writer.finish();
+  const pairBytes = model.bytes.length;
+  const bytes = Buffer.allocUnsafeSlow(count * pairBytes + SPARE_BYTES).fill(model.bytes);
+  copyTails(viewOf(tails), tailBytes, viewOf(bytes), model.places[1]! - tailBytes, pairBytes);
+  const places = new Int32Array(PLACES * count);
+  places.set(model.places);
+  repeatPlaces(places, pairBytes);
+  return new PairRun(bytes.buffer, places, count * model.sizeBytes);
+}
+
+/** Four bytes at a time; the last four may overlap those before. */
+function copyTails(tails: DataView, tailBytes: number, target: DataView, first: number, step: number): void {
+  const last = tailBytes - 4;
+  for (let from = 0, end = tails.byteLength, to = first; from < end; from += tailBytes, to += step) {
+    for (let at = 0; at < last; at += 4) target.setInt32(to + at, tails.getInt32(from + at, true), true);
+    target.setInt32(to + last, tails.getInt32(from + last, true), true);
+  }
+}
+
+function repeatPlaces(places: Int32Array, step: number): void {
+  for (let at = PLACES; at < places.length; at++) places[at] = places[at - PLACES]! + step;
+}
+
 export class PairRun {
   readonly kind = 'run';
   /** The first one. */
@@ -79,7 +116,7 @@ export class PairRun {
   readonly places: Int32Array;
   readonly #memory: ArrayBufferLike;
 
-  /** For `RunWriter`. */
+  /** For `RunWriter` and `evenRun`. */
   constructor(memory: ArrayBufferLike, places: Int32Array, sizeBytes: number) {
     this.#memory = memory;
     this.bytes = bufferOver(memory, 0, places[places.length - 1]!);

@@ -5,14 +5,14 @@
  * record that carries the newest status; a pessimistic lock leaves no trace in the engine unless it was persisted.
  */
 
-import { type Key, NO_TS, type Ts } from '../../base/index.ts';
-import { HANDLE_START, isRecordKey } from '../../engine/index.ts';
+import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
+import { type EvenPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import type { PairRun } from '../kv/pair-run.ts';
 import { RecordSpace } from '../kv/record-space.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
-import { type AlikeLocks, type KeyedValue, lockRun, versionRun } from './runs.ts';
+import { type AlikeLocks, entryRun, type KeyedValue, lockRun, versionRun } from './runs.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -141,6 +141,12 @@ export class Changes {
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
       this.#grow(first, commitTs, puts.length);
     else for (const { key } of puts) this.#grow(key, commitTs, 1);
+  }
+
+  /** Entries of an index that are older than all transactions, and have no `d` record. */
+  putOldEntries(entries: EvenPairs): void {
+    assert(entries.count <= RUN_PAIRS && !isRecordKey(entries.first), 'they are one run, and no rows');
+    this.#putRun(entryRun(entries));
   }
 
   #grow(key: Key, commitTs: Ts, records: number | undefined): void {

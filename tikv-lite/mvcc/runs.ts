@@ -1,7 +1,8 @@
 /** Records of many rising keys as one run. What they have in common is encoded once, and copied in front of each value. */
 
-import type { Key, Ts } from '../../base/index.ts';
-import { type PairRun, RunWriter } from '../kv/pair-run.ts';
+import { type Key, NO_TS, type Ts } from '../../base/index.ts';
+import type { EvenPairs } from '../../engine/index.ts';
+import { evenRun, type PairRun, RunWriter } from '../kv/pair-run.ts';
 import { DATA_FAMILY, LOCK_FAMILY } from './keys.ts';
 import { encodeLock, type Lock, lockKindOf, type MutationOp, withKind } from './lock.ts';
 import { encodeVersion, withOrder } from './version.ts';
@@ -34,6 +35,18 @@ function addVersions(writer: RunWriter, puts: readonly KeyedValue[], plain: Uint
     const { key, value, order } = puts[i]!;
     writer.add(key, order === undefined ? plain : withOrder(ordered, order), value ?? NO_VALUE);
   }
+}
+
+/** Versions that are older than all transactions. */
+export function entryRun(entries: EvenPairs): PairRun {
+  const record = encodeVersion({
+    kind: 'put',
+    startTs: NO_TS,
+    commitTs: NO_TS,
+    value: entries.value,
+    order: undefined,
+  });
+  return evenRun(DATA_FAMILY, entries, record);
 }
 
 /** Locks of one transaction that follow each other, and differ in kind, value and order only. */

@@ -26,7 +26,7 @@ export interface RequestContext {
 /** What goes over the network; the others are for callers in the same process. */
 export type RegionMethod = Exclude<
   keyof RegionService,
-  'range' | 'scanKnown' | 'getKnown' | 'countRecords' | 'scanPacked' | 'ingest'
+  'range' | 'scanKnown' | 'getKnown' | 'countRecords' | 'scanPacked' | 'ingest' | 'ingestEven'
 >;
 export type RegionArguments<M extends RegionMethod> = Parameters<RegionService[M]>;
 export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<RegionService[M]>>;

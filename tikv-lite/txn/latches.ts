@@ -5,7 +5,7 @@
  * for each other. Held from the first read of a command until its writes are applied.
  *
  * A ticket of many keys in order that meets nobody is kept as a whole; its keys are entered one by one only when somebody else
- * wants one of them.
+ * wants one of them. A ticket for all keys between two gets those that others want, as they ask.
  */
 
 import { assert, type Key, PassingMap } from '../../base/index.ts';
@@ -39,6 +39,13 @@ export class LatchTicket {
   }
 }
 
+interface Span {
+  readonly first: Key;
+  readonly last: Key;
+  /** The keys of its ticket. */
+  readonly wanted: Key[];
+}
+
 export class Latches {
   readonly #owners = new PassingMap<Key, LatchTicket>();
   readonly #queues = new Map<Key, LatchTicket[]>();
@@ -46,10 +53,21 @@ export class Latches {
   readonly #watchers = new Map<Key, (() => void)[]>();
   /** Held, and not among the owners; none lies between the first and the last key of another. */
   readonly #whole = new Set<LatchTicket>();
+  /** Held; they have no key in common. */
+  readonly #spans = new Map<LatchTicket, Span>();
 
   isFree(key: Key): boolean {
+    if (this.#spans.size > 0) this.#enterInSpan(key);
     if (this.#owners.size > 0 && this.#owners.has(key)) return false;
     return this.#wholeWith(key) === undefined;
+  }
+
+  #enterInSpan(key: Key): void {
+    for (const [ticket, { first, last, wanted }] of this.#spans) {
+      if (key < first || key > last || this.#owners.has(key)) continue;
+      wanted.push(key);
+      this.#owners.set(key, ticket);
+    }
   }
 
   #wholeWith(key: Key): LatchTicket | undefined {
@@ -79,6 +97,7 @@ export class Latches {
   /** Claims keys (a repeated one counts once); the ticket is held at once when all of them are free. */
   acquire(keys: readonly Key[]): LatchTicket {
     const ticket = new LatchTicket(keys);
+    if (this.#spans.size > 0) for (const key of keys) this.#enterInSpan(key);
     if (keys.length < MANY_KEYS) for (const key of keys) this.#takeApart(this.#wholeWith(key));
     else if (this.#mayStayWhole(keys)) {
       this.#whole.add(ticket);
@@ -104,8 +123,21 @@ export class Latches {
     return ticket;
   }
 
+  /** Holds all keys from `first` to `last`; undefined where somebody is at work between them. */
+  acquireBetween(first: Key, last: Key): LatchTicket | undefined {
+    const meets = (from: Key, to: Key): boolean => from <= last && first <= to;
+    for (const key of this.#owners.keys()) if (meets(key, key)) return undefined;
+    for (const { keys } of this.#whole) if (meets(keys[0]!, keys.at(-1)!)) return undefined;
+    for (const span of this.#spans.values()) if (meets(span.first, span.last)) return undefined;
+    const wanted: Key[] = [];
+    const ticket = new LatchTicket(wanted);
+    this.#spans.set(ticket, { first, last, wanted });
+    return ticket;
+  }
+
   release(ticket: LatchTicket): void {
     assert(ticket.isHeld, 'only a held ticket is released');
+    if (this.#spans.size > 0) this.#spans.delete(ticket);
     if (this.#whole.size > 0 && this.#whole.delete(ticket)) return;
     for (const key of ticket.keys) {
       if (this.#watchers.size > 0) this.#notify(key);
@@ -116,6 +148,7 @@ export class Latches {
 
   /** Resolves when the present holder of the key has finished; the next may hold it then. */
   whenReleased(key: Key): Promise<void> {
+    this.#enterInSpan(key);
     this.#takeApart(this.#wholeWith(key));
     assert(this.#owners.has(key), 'somebody holds the key');
     return new Promise((resolve) => {

@@ -90,8 +90,11 @@ export class LeaderWrites {
   #latched<R>(keys: readonly Key[], work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
     const { kv, latches } = this.#parts;
     checkKeys(kv, keys);
-    const ticket = latches.acquire(keys);
-    ticket.epochVersion = kv.epoch.version;
+    return this.#holding(latches.acquire(keys), work);
+  }
+
+  #holding<R>(ticket: LatchTicket, work: (ticket: LatchTicket) => ValueOrPromise<R>): ValueOrPromise<R> {
+    ticket.epochVersion = this.#parts.kv.epoch.version;
     const guarded = (): ValueOrPromise<R> => {
       try {
         return work(ticket);
@@ -169,6 +172,22 @@ export class LeaderWrites {
           return answer(result);
         }
         return chain(this.write(changes, ticket), () => answer(result));
+      }),
+    );
+  }
+
+  /** A command on all keys from `first` to `last`. False where it has no changes, or another one is at work there. */
+  async commandBetween(first: Key, last: Key, command: (reader: MvccReader) => Changes | undefined): Promise<boolean> {
+    const { kv, latches } = this.#parts;
+    await kv.untilRoomForMany?.();
+    checkKeys(kv, [first, last]);
+    const ticket = latches.acquireBetween(first, last);
+    if (ticket === undefined) return false;
+    return this.#holding(ticket, () =>
+      chain(this.run(ticket, command), (changes) => {
+        if (changes !== undefined) return chain(this.write(changes, ticket), () => true);
+        this.release(ticket);
+        return false;
       }),
     );
   }

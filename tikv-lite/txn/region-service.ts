@@ -6,6 +6,7 @@
  */
 
 import type { Key, KeyRange, KvPair, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
+import type { EvenPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
@@ -141,6 +142,8 @@ export interface RegionService {
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice>;
   /** Puts pairs below all transactions, and answers the keys of those that were left out. Absent: not over the network. */
   ingest?(request: IngestRequest): ValueOrPromise<readonly Key[]>;
+  /** The same for all of them or none: false where anything lies between their keys, or is about to. */
+  ingestEven?(pairs: EvenPairs): Promise<boolean>;
   /** Removes the part of `range` that lies in the region from all families, without MVCC. */
   destroyRange(range: KeyRange): Promise<void>;
 }

@@ -25,6 +25,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
+import type { EvenPairs } from '../../engine/index.ts';
 import { recordRange } from '../../engine/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
@@ -35,7 +36,7 @@ import { checkSecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../mvcc/commands/check-txn-status.ts';
 import { type CommitRequest, commit } from '../mvcc/commands/commit.ts';
 import { type FlushRequest, prewriteOfFlush } from '../mvcc/commands/flush.ts';
-import { type IngestRequest, ingest } from '../mvcc/commands/ingest.ts';
+import { type IngestRequest, ingest, ingestEven } from '../mvcc/commands/ingest.ts';
 import {
   type PessimisticLockRequest,
   type TxnHeartBeatRequest,
@@ -637,6 +638,10 @@ export class TransactionRegion implements RegionService {
       (reader) => ingest(reader, request),
       ({ left }) => left,
     );
+  }
+
+  ingestEven(pairs: EvenPairs): Promise<boolean> {
+    return this.#writes.commandBetween(pairs.first, pairs.last, (reader) => ingestEven(reader, pairs));
   }
 
   async destroyRange(range: KeyRange): Promise<void> {

@@ -109,6 +109,27 @@ test('an entry has the text of a primary key that its own key does not tell', as
   assert.equal(Number(count?.['n']), ROWS);
 });
 
+test('integers of every size and sign have their entries, and so has NULL', async () => {
+  await changer.query('CREATE TABLE numbers (id BIGINT PRIMARY KEY, s BIGINT, u BIGINT UNSIGNED, t TINYINT, y YEAR)');
+  const rows = Array.from({ length: 4 * ROWS }, (_, i) => {
+    const signed = i === 0 ? 'NULL' : i === 1 ? '9223372036854775807' : ((i * 7) % 999) * 2 ** 27 - 2 ** 36 - (i % 2);
+    return `(${(i - ROWS) * 2 ** 22 + 1}, ${signed}, ${(i % 50) * 2 ** 31}, ${(i % 256) - 128}, ${1901 + (i % 200)})`;
+  });
+  await changer.query(`INSERT INTO numbers VALUES ${rows.join(', ')}`);
+  for (const columns of ['s', 'u', 'y', 't, u']) {
+    await changer.query(`ALTER TABLE numbers ADD INDEX fresh (${columns})`);
+    const read = (hint: string) =>
+      rowsOf(
+        changer,
+        `SELECT CONCAT_WS(' ', ${columns}, id) FROM numbers ${hint} INDEX (fresh) ORDER BY ${columns}, id`,
+      );
+    assert.deepEqual(await read('FORCE'), await read('IGNORE'));
+    const [checked] = await rowsOf(changer, 'CHECK TABLE numbers');
+    assert.equal(checked?.['Msg_text'], 'OK');
+    await changer.query('ALTER TABLE numbers DROP INDEX fresh');
+  }
+});
+
 test('a unique index that finds duplicates leaves nothing behind', async () => {
   await makeTable('b');
   await changer.query('UPDATE b SET v = 14 WHERE id = 1199');

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
+import { EvenPairs } from '../../../engine/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
-import { ingest } from '../../../tikv-lite/mvcc/commands/ingest.ts';
+import { ingest, ingestEven } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
 import { KeySpace } from './key-space.ts';
 
@@ -57,4 +58,30 @@ test('of keys that have one owner those are left out that somebody else has or w
   space.lock('e', 12, 12);
   assert.equal(put(space, 'abcdef', true), 'abde');
   assert.equal(space.scan(11), 'a=v10 c=old f=old');
+});
+
+test('even pairs are written as they would be one by one, or not at all', () => {
+  for (const tails of [['aaaa'], ['aaaa', 'aaab'], ['aaaaa', 'aaaab', '\xffaaaa']]) {
+    const pairs = new EvenPairs(
+      keyOf('k'),
+      Buffer.from(tails.join(''), 'latin1'),
+      tails[0]!.length,
+      Buffer.from('old'),
+    );
+    const [even, single] = [new KeySpace(), new KeySpace()];
+    const changes = ingestEven(even.reader, pairs)!;
+    assert.deepEqual(committedVersions(changes.operations), []);
+    even.apply(changes);
+    single.apply(ingest(single.reader, { pairs: pairs.toPairs(), areDistinct: false }).changes);
+    assert.equal(even.records('d').length, tails.length);
+    assert.deepEqual(even.records('d'), single.records('d'));
+    const written = new KeySpace();
+    written.put(pairs.last, 10, 11, { op: 'delete' });
+    assert.equal(ingestEven(written.reader, pairs), undefined);
+  }
+});
+
+test('even pairs whose keys do not rise are a broken invariant', () => {
+  for (const tails of ['aaaabaaaab', 'aaaabaaaaa', 'baaaaabbbb'])
+    assert.throws(() => new EvenPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /their keys rise/);
 });

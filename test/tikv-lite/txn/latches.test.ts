@@ -81,3 +81,32 @@ test('a watcher of one of many keys hears of their end', async () => {
   await released;
   assert.ok(latches.isFree('1050' as Key) && latches.isFree('1051' as Key));
 });
+
+test('a ticket for all keys between two makes everybody wait who comes there', async () => {
+  const latches = new Latches();
+  const key = (n: number): Key => String(n) as Key;
+  const span = latches.acquireBetween(key(1020), key(1030))!;
+  const few = latches.acquire([key(1030), key(1031)]);
+  const many = latches.acquire(Array.from({ length: 70 }, (_, i) => `1020${99 - i}` as Key));
+  const ordered = latches.acquire(Array.from({ length: 70 }, (_, i) => `1025${String(i).padStart(2, '0')}` as Key));
+  const aside = latches.acquire([key(1040)]);
+  const released = latches.whenReleased(key(1022));
+  const held = (): boolean[] => [few, many, ordered, aside].map(({ isHeld }) => isHeld);
+  assert.deepEqual(held(), [false, false, false, true]);
+  assert.equal(latches.isFree(key(1023)), false);
+  assert.ok(span.keys.includes(key(1023)), 'who found it taken is woken by its keys');
+  latches.release(span);
+  await released;
+  assert.deepEqual(held(), [true, true, true, true]);
+  assert.ok(latches.isFree(key(1022)) && latches.isFree(key(1023)) && latches.isFree(key(1024)));
+});
+
+test('nobody gets all keys between two where another is at work', () => {
+  const latches = new Latches();
+  const between = (first: string, last: string) => latches.acquireBetween(first as Key, last as Key);
+  latches.acquire(keys('c'));
+  latches.acquire(Array.from({ length: 100 }, (_, i) => `m${100 + i}` as Key));
+  assert.ok(between('e', 'g')?.isHeld);
+  for (const [first, last] of ['ac', 'cd', 'de', 'gh', 'ff', 'ln']) assert.equal(between(first!, last!), undefined);
+  assert.ok(between('h', 'm')?.isHeld);
+});

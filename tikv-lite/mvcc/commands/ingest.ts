@@ -5,6 +5,7 @@
  */
 
 import { type Key, type KvPair, NO_TS } from '../../../base/index.ts';
+import type { EvenPairs } from '../../../engine/index.ts';
 import { Changes } from '../changes.ts';
 import { dataKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
@@ -25,9 +26,7 @@ export interface IngestResult {
 export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest): IngestResult {
   const changes = new Changes(pairs.length);
   const left: Key[] = [];
-  const [first, last] = [pairs[0]!.key, pairs[pairs.length - 1]!.key];
-  // Pairs of a whole index come in order: mostly one look tells that nothing lies between them.
-  const isEmpty = reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
+  const isEmpty = isEmptyBetween(reader, pairs[0]!.key, pairs[pairs.length - 1]!.key);
   if (isEmpty && (!areDistinct || pairs.every(({ key }) => reader.lock(key) === undefined))) {
     changes.putFirstVersions(pairs, NO_TS, NO_TS);
     return { changes, left };
@@ -40,6 +39,19 @@ export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest
     else changes.putVersion(key, newest, { kind: 'put', startTs: NO_TS, commitTs: NO_TS, value });
   }
   return { changes, left };
+}
+
+/** Nothing where anything lies between their keys. */
+export function ingestEven(reader: MvccReader, pairs: EvenPairs): Changes | undefined {
+  if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
+  const changes = new Changes();
+  changes.putOldEntries(pairs);
+  return changes;
+}
+
+/** Pairs of a whole index come in order: mostly one look tells that nothing lies between them. */
+function isEmptyBetween(reader: MvccReader, first: Key, last: Key): boolean {
+  return reader.page({ start: dataKey(first), end: `${dataKey(last)}\0` as Key }, 1).length === 0;
 }
 
 function holds(newest: Uint8Array, value: Uint8Array): boolean {
