@@ -5,6 +5,7 @@
 
 import { bufferOver, type Key, readBinary, writeBinary } from '../../base/index.ts';
 import { newMemory, wordsFor } from '../kv/cache/words.ts';
+import { compareKeys, type KeyWords, sortKeys } from './key-order.ts';
 
 /** Putting a block in order takes a millisecond or two. */
 export const BLOCK_BITS = 12;
@@ -13,7 +14,7 @@ const FIRST_WORDS = 12 * BLOCK_KEYS;
 /** In the columns, and in the order. */
 const BYTES_PER_KEY = 18;
 
-export class KeyBlock {
+export class KeyBlock implements KeyWords {
   count = 0;
   words = new Int32Array(newMemory(FIRST_WORDS));
   /** The first word of each key. */
@@ -44,7 +45,7 @@ export class KeyBlock {
     let hash = key.length;
     for (let at = start; at < end; at++) {
       hash = Math.imul(hash ^ words[at]!, 0x2c1b_3c6d);
-      hash ^= hash >> 15;
+      hash ^= hash >>> 15;
     }
     // Keys of a table differ in few bits, and in their last ones.
     hash = Math.imul(hash, 0x297a_2d39);
@@ -71,7 +72,8 @@ export class KeyBlock {
   inOrder(): Uint16Array {
     const known = this.#order;
     if (known.length === this.count) return known;
-    const added = NUMBERS.slice(known.length, this.count).sort((one, other) => compareKeys(this, one, this, other));
+    const added = NUMBERS.slice(known.length, this.count);
+    sortKeys(this, added);
     this.#order = known.length === 0 ? added : this.#merged(known, added);
     return this.#order;
   }
@@ -114,24 +116,4 @@ function firstOf(order: Uint16Array, from: number, holds: (at: number) => boolea
     else low = middle + 1;
   }
   return low;
-}
-
-/** Negative, zero or positive. */
-export function compareKeys(block: KeyBlock, at: number, otherBlock: KeyBlock, otherAt: number): number {
-  const { words } = block;
-  const others = otherBlock.words;
-  const length = block.lengths[at]!;
-  const otherLength = otherBlock.lengths[otherAt]!;
-  let order = length - otherLength;
-  let i = block.starts[at]!;
-  let k = otherBlock.starts[otherAt]!;
-  for (let left = Math.min(length, otherLength); left > 0; left -= 4, i++, k++) {
-    const different = words[i]! ^ others[k]!;
-    if (different === 0) continue;
-    // The first byte of a word is its lowest.
-    const shift = (31 - Math.clz32(different & -different)) & 24;
-    order = ((words[i]! >> shift) & 255) - ((others[k]! >> shift) & 255);
-    break;
-  }
-  return order;
 }

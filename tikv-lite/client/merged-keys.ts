@@ -2,7 +2,8 @@
 
 import type { KeyRange } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
-import { BLOCK_BITS, compareKeys, type KeyBlock } from './key-block.ts';
+import { BLOCK_BITS, type KeyBlock } from './key-block.ts';
+import { compareKeys } from './key-order.ts';
 
 export const NO_KEY = -1;
 

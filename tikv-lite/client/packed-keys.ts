@@ -1,7 +1,8 @@
 /** The distinct keys of a large transaction outside of the heap: numbered as they came, found by their hashes, each with a tag. */
 
 import type { Key, KeyRange } from '../../base/index.ts';
-import { BLOCK_BITS, BLOCK_KEYS, compareKeys, KeyBlock } from './key-block.ts';
+import { BLOCK_BITS, BLOCK_KEYS, KeyBlock } from './key-block.ts';
+import { compareKeys } from './key-order.ts';
 import { MergedKeys, NO_KEY } from './merged-keys.ts';
 
 const IN_BLOCK = BLOCK_KEYS - 1;

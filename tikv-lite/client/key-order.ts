@@ -1,0 +1,124 @@
+/**
+ * The order of keys that lie in words. Many are sorted a word at a time: they have long beginnings in common, which every comparison
+ * would read again. The first word in which they differ is sorted as a number, and those that are equal in it go on by themselves.
+ */
+
+/** Keys by their numbers. Each begins at a word and is filled up with zeros. */
+export interface KeyWords {
+  readonly words: Int32Array;
+  /** The first word of each key, and the one behind the last. */
+  readonly starts: Int32Array;
+  /** In bytes. */
+  readonly lengths: Int32Array;
+}
+
+/** Numbers of keys lie below it. */
+const NUMBERS = 1 << 16;
+const NO_DIFFERENCE = 1 << 29;
+/** Fewer are compared with each other. */
+const FEW_KEYS = 8;
+
+/** Places among the numbers, of keys that are equal in front of `word`. */
+interface Group {
+  readonly from: number;
+  readonly to: number;
+  readonly word: number;
+}
+
+/** Negative, zero or positive. */
+export function compareKeys(block: KeyWords, at: number, otherBlock: KeyWords, otherAt: number): number {
+  const { words } = block;
+  const others = otherBlock.words;
+  const length = block.lengths[at]!;
+  const otherLength = otherBlock.lengths[otherAt]!;
+  let order = length - otherLength;
+  let i = block.starts[at]!;
+  let k = otherBlock.starts[otherAt]!;
+  for (let left = Math.min(length, otherLength); left > 0; left -= 4, i++, k++) {
+    const different = words[i]! ^ others[k]!;
+    if (different === 0) continue;
+    // The first byte of a word is its lowest.
+    const shift = (31 - Math.clz32(different & -different)) & 24;
+    order = ((words[i]! >> shift) & 255) - ((others[k]! >> shift) & 255);
+    break;
+  }
+  return order;
+}
+
+/** `numbers`: of distinct keys. */
+export function sortKeys(block: KeyWords, numbers: Uint16Array): void {
+  const groups: Group[] = [{ from: 0, to: numbers.length, word: 0 }];
+  const packed = new Float64Array(numbers.length);
+  for (let group = groups.pop(); group !== undefined; group = groups.pop()) {
+    const { from, to } = group;
+    if (to - from <= FEW_KEYS) {
+      sortFew(block, numbers, group);
+      continue;
+    }
+    const word = firstDifference(block, numbers, group);
+    if (word === undefined) {
+      numbers.subarray(from, to).sort((one, other) => block.lengths[one]! - block.lengths[other]!);
+      continue;
+    }
+    pack(block, numbers, { from, to, word }, packed);
+    packed.subarray(from, to).sort();
+    unpack(packed, { from, to, word }, numbers, groups);
+  }
+}
+
+/** Undefined where they differ in their lengths only: behind its end a key counts as zeros. */
+function firstDifference(
+  { words, starts }: KeyWords,
+  numbers: Uint16Array,
+  { from, to, word }: Group,
+): number | undefined {
+  const model = starts[numbers[from]!]!;
+  const modelWords = starts[numbers[from]! + 1]! - model;
+  let found = NO_DIFFERENCE;
+  for (let i = from + 1; i < to && found > word; i++) {
+    const start = starts[numbers[i]!]!;
+    const length = starts[numbers[i]! + 1]! - start;
+    const end = Math.min(found, Math.max(length, modelWords));
+    let at = word;
+    while (at < end && (at < length ? words[start + at] : 0) === (at < modelWords ? words[model + at] : 0)) at++;
+    if (at < end) found = at;
+  }
+  return found === NO_DIFFERENCE ? undefined : found;
+}
+
+/** The word of each key, with its first byte as the highest, and the key's number below it. */
+function pack(
+  { words, starts }: KeyWords,
+  numbers: Uint16Array,
+  { from, to, word }: Group,
+  packed: Float64Array,
+): void {
+  for (let i = from; i < to; i++) {
+    const number = numbers[i]!;
+    const at = starts[number]! + word;
+    const bytes = at < starts[number + 1]! ? words[at]! : 0;
+    const head = (bytes << 24) | ((bytes & 0xff00) << 8) | ((bytes >> 8) & 0xff00) | (bytes >>> 24);
+    packed[i] = (head >>> 0) * NUMBERS + number;
+  }
+}
+
+/** Adds the groups of those that are equal in the word. */
+function unpack(packed: Float64Array, { from, to, word }: Group, numbers: Uint16Array, groups: Group[]): void {
+  let first = from;
+  for (let i = from; i < to; i++) {
+    const number = packed[i]! & (NUMBERS - 1);
+    numbers[i] = number;
+    if (i + 1 < to && packed[i + 1]! - packed[i]! + number < NUMBERS) continue;
+    if (i > first) groups.push({ from: first, to: i + 1, word: word + 1 });
+    first = i + 1;
+  }
+}
+
+function sortFew(block: KeyWords, numbers: Uint16Array, { from, to }: Group): void {
+  for (let i = from + 1; i < to; i++) {
+    const number = numbers[i]!;
+    let at = i;
+    for (; at > from && compareKeys(block, numbers[at - 1]!, block, number) > 0; at--) numbers[at] = numbers[at - 1]!;
+    numbers[at] = number;
+  }
+}
