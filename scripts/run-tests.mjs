@@ -31,6 +31,19 @@ const LIMIT_MS = 900_000;
 /** They look at whole processes, or keep a core busy for long. */
 const ALONE = ['cli', 'simulation'];
 
+/**
+ * Most code of a short test runs too briefly to pay for V8's compiling, which has no core of its own here: these take a quarter off the CPU.
+ * Later versions of Node do not know the budget.
+ */
+const FOR_SHORT_TESTS = [
+  '--v8-pool-size=1',
+  '--max-inlined-bytecode-size=100',
+  '--max-inlined-bytecode-size-cumulative=200',
+  '--min-semi-space-size=16',
+  '--heap-growing-percent=300',
+  ...(process.versions.node.startsWith('20.') ? ['--interrupt-budget=600000'] : []),
+];
+
 function folderOf(name) {
   return name.split('/')[0];
 }
@@ -68,6 +81,7 @@ mkdirSync(shared, { recursive: true });
 const result = spawnSync(
   process.execPath,
   [
+    ...(isSlow ? [] : FOR_SHORT_TESTS),
     '--import',
     sourcePositions,
     '--test',
