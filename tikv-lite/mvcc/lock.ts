@@ -136,7 +136,7 @@ export function decodeLock(record: Uint8Array): Lock {
   }
   let order: number | undefined;
   if (flags & HAS_ORDER) {
-    order = bytes.readUIntBE(at, 6);
+    order = readOrder(bytes, at);
     at += 6;
   }
   return {

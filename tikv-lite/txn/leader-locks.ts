@@ -98,8 +98,7 @@ export class LeaderLocks {
       toDone,
     );
     return chain(locked, (done) => {
-      if (done.kind === 'ok' && this.#waits.waiting > 0)
-        for (const key of keys) this.#waits.holderChanged(key, startTs);
+      if (done.kind === 'ok') for (const key of keys) this.#waits.holderChanged(key, startTs);
       return done;
     });
   }

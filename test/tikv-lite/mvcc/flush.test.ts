@@ -3,7 +3,8 @@ import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
 import { type FlushRequest, prewriteOfFlush, readFlushed } from '../../../tikv-lite/mvcc/commands/flush.ts';
 import { txnHeartBeat } from '../../../tikv-lite/mvcc/commands/pessimistic-lock.ts';
-import { type MutationOp, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
+import { prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
+import type { MutationOp } from '../../../tikv-lite/mvcc/lock.ts';
 import { blocksRead } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace, show, ts } from './key-space.ts';
 

@@ -16,15 +16,11 @@ import { commit } from '../../../tikv-lite/mvcc/commands/commit.ts';
 import { prewriteOfFlush } from '../../../tikv-lite/mvcc/commands/flush.ts';
 import { gcKey } from '../../../tikv-lite/mvcc/commands/gc.ts';
 import { pessimisticLock } from '../../../tikv-lite/mvcc/commands/pessimistic-lock.ts';
-import {
-  type Mutation,
-  type MutationOp,
-  type PrewriteResult,
-  prewrite,
-} from '../../../tikv-lite/mvcc/commands/prewrite.ts';
+import { type Mutation, type PrewriteResult, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { resolveLock } from '../../../tikv-lite/mvcc/commands/resolve-lock.ts';
 import { batchRollback } from '../../../tikv-lite/mvcc/commands/rollback.ts';
 import { dataKey, versionedUserKey } from '../../../tikv-lite/mvcc/keys.ts';
+import type { MutationOp } from '../../../tikv-lite/mvcc/lock.ts';
 import { usesAsyncCommit } from '../../../tikv-lite/mvcc/lock.ts';
 import { blocksRead, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace } from './key-space.ts';

@@ -15,8 +15,6 @@ import type { MvccReader } from '../reader.ts';
 import type { AlikeLocks } from '../runs.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
 
-export type { MutationOp };
-
 /** What a pessimistic transaction knows about the key: nothing to check, its lock must be there, or check at commit. */
 export type PessimisticAction = 'skip-check' | 'pessimistic-check' | 'constraint-check';
 

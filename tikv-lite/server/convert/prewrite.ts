@@ -3,7 +3,8 @@
 import { keyFromBytes, keyToBytes, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
 import type { FlushRequest } from '../../mvcc/commands/flush.ts';
-import type { Mutation, MutationOp, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
+import type { Mutation, PessimisticAction, PrewriteRequest } from '../../mvcc/commands/prewrite.ts';
+import type { MutationOp } from '../../mvcc/lock.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 import { atMostUint32, contextToProto, keysFromBytes, NO_BYTES, ownBytes } from './basics.ts';
 
