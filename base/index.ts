@@ -97,6 +97,7 @@ export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { SoftMap } from './soft-map.ts';
 export { type GiveWay, sortInTurns } from './sort-in-turns.ts';
+export { atOnce, mapInSteps, type Steps, withRests } from './steps.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

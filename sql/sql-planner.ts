@@ -3,7 +3,7 @@
  * are the session's own business (SET, SHOW, transactions, accounts) answer undefined.
  */
 
-import type { TableId, Ts } from '../base/index.ts';
+import { atOnce, type Steps, type TableId, type Ts } from '../base/index.ts';
 import { type FieldType, sqlErrors, type TableInfo } from '../engine/index.ts';
 import type { LoadData, QueryExpression, Statement } from '../parser/index.ts';
 import type { Catalog } from './catalog/catalog.ts';
@@ -32,7 +32,7 @@ import { type InsertBatch, loadAside } from './load-aside.ts';
 import type { BindContext, PlanEnvironment } from './planner/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from './planner/bind-insert.ts';
 import { lockedTables } from './planner/locked-tables.ts';
-import { type PreparedPlan, type PreparedQuery, prepareQuery } from './planner/prepare-query.ts';
+import { type PreparedPlan, type PreparedQuery, prepareInSteps, prepareQuery } from './planner/prepare-query.ts';
 import { readEngines } from './planner/read-engines.ts';
 import { originOf } from './planner/result-columns.ts';
 import { rowBinder } from './planner/table-expression.ts';
@@ -59,8 +59,8 @@ function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan 
 
 /** The query by which a statement finds the rows that it changes, for EXPLAIN. */
 function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
-  if (statement.kind === 'update') return bindUpdate(statement, environment).plan;
-  return statement.kind === 'delete' ? bindDelete(statement, environment).plan : undefined;
+  if (statement.kind === 'update') return atOnce(bindUpdate(statement, environment)).plan;
+  return statement.kind === 'delete' ? atOnce(bindDelete(statement, environment)).plan : undefined;
 }
 
 export class SqlPlanner implements StatementPlanner {
@@ -170,16 +170,27 @@ export class SqlPlanner implements StatementPlanner {
     });
   }
 
-  /** Undefined for statements that are the session's own. `source` is the UTF-8 text that spans refer to. */
-  tryPlan(
+  /** Throws 1235 for statements that are the session's own. `source` is the UTF-8 text that spans refer to. */
+  *planInSteps(
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
     catalog = this.schema(),
-  ): ExecutablePlan | undefined {
+  ): Steps<ExecutablePlan> {
+    const plan = yield* this.#tryPlan(statement, source, request, catalog);
+    if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
+    return plan;
+  }
+
+  *#tryPlan(
+    statement: Statement,
+    source: Uint8Array,
+    request: PlanRequest,
+    catalog: CatalogSnapshot,
+  ): Steps<ExecutablePlan | undefined> {
     const values = this.statistics.valuesOf(request);
     try {
-      const plan = this.#planWith(values, statement, source, request, catalog);
+      const plan = yield* this.#planWith(values, statement, source, request, catalog);
       if (plan !== undefined && statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
         plan.lockedTables = lockedTables(statement, request.currentDatabase, catalog);
       return plan;
@@ -188,13 +199,13 @@ export class SqlPlanner implements StatementPlanner {
     }
   }
 
-  #planWith(
+  *#planWith(
     values: StatementValues,
     statement: Statement,
     source: Uint8Array,
     request: PlanRequest,
     catalog: CatalogSnapshot,
-  ): ExecutablePlan | undefined {
+  ): Steps<ExecutablePlan | undefined> {
     const mayReadPast = statement.kind === 'query' || statement.kind === 'explain';
     const environment: PlanEnvironment = { ...this.#environment(request, catalog, values), mayReadPast };
     if (statement.kind !== 'explain') {
@@ -202,22 +213,23 @@ export class SqlPlanner implements StatementPlanner {
     }
     switch (statement.kind) {
       case 'query': {
-        const prepared = this.#prepare(statement, environment, request);
+        const epoch = this.#columnar?.epoch;
+        const prepared = yield* this.#prepare(statement, environment, request);
         const isPoint = prepared.context.warnings.length === 0;
         const plan = (isPoint ? pointSelect(prepared) : undefined) ?? renewed(new SelectPlan(prepared), values);
-        return this.#mayReadColumns(prepared) ? this.#renewedWithCopies(plan) : plan;
+        return this.#mayReadColumns(prepared) ? this.#renewedWithCopies(plan, epoch) : plan;
       }
       case 'insert': {
-        const bound = bindInsert(statement, environment);
-        return this.#guard(bound.context, new InsertPlan(bound, this.#catalogOf(bound.table)), [bound]);
+        const bound = yield* bindInsert(statement, environment);
+        return this.#guard(bound.context, yield* InsertPlan.of(bound, this.#catalogOf(bound.table)), [bound]);
       }
       case 'update': {
-        const bound = bindUpdate(statement, environment);
+        const bound = yield* bindUpdate(statement, environment);
         const plan = new UpdatePlan(bound, (table) => this.#catalogOf(table));
         return renewed(this.#guard(bound.context, plan, bound.targets), values);
       }
       case 'delete': {
-        const bound = bindDelete(statement, environment);
+        const bound = yield* bindDelete(statement, environment);
         const plan = new DeletePlan(bound, (table) => this.#catalogOf(table));
         return renewed(this.#guard(bound.context, plan, bound.targets), values);
       }
@@ -225,7 +237,7 @@ export class SqlPlanner implements StatementPlanner {
         if (statement.target.kind !== 'statement') return undefined;
         return explainPlan(
           statement,
-          this.tryPlan(statement.target.statement, source, request, catalog),
+          yield* this.#tryPlan(statement.target.statement, source, request, catalog),
           sourceOfWrite(statement.target.statement, { ...environment, needs: [] }),
         );
       default:
@@ -249,12 +261,12 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Over rows or over columnar copies. Throws 1815. */
-  #prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): PreparedQuery {
+  *#prepare(query: QueryExpression, environment: PlanEnvironment, request: PlanRequest): Steps<PreparedQuery> {
     const engines = readEngines(request.variable('session', 'tidb_isolation_read_engines').value);
     const copies = this.#columnar;
     const hasColumns = (table: TableInfo): boolean => engines.columns && copies?.isReady(table.id) === true;
     const needs = [...environment.needs];
-    const plan = prepareQuery(query, { ...environment, hasColumns });
+    const plan = yield* prepareInSteps(query, { ...environment, hasColumns });
     return chooseEngine({
       plan,
       engines,
@@ -279,9 +291,9 @@ export class SqlPlanner implements StatementPlanner {
     return this.#columnar?.isWatching === true && rowsOf(prepared, rows) >= MANY_ROWS;
   }
 
-  #renewedWithCopies(plan: ExecutablePlan): ExecutablePlan {
+  /** `epoch`: of the copies when planning began. */
+  #renewedWithCopies(plan: ExecutablePlan, epoch: number | undefined): ExecutablePlan {
     const copies = this.#columnar;
-    const epoch = copies?.epoch;
     const { isOutdated } = plan;
     plan.isOutdated = () => copies?.epoch !== epoch || isOutdated?.() === true;
     return plan;
@@ -340,16 +352,12 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws 1235 for statements that are the session's own. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ExecutablePlan {
-    const plan = this.tryPlan(statement, source, request);
-    if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
-    return plan;
+    return atOnce(this.planInSteps(statement, source, request));
   }
 
   /** For a read as of a timestamp: bound to the schema of that time. Throws 1235. */
   async planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan> {
-    const plan = this.tryPlan(statement, source, request, await this.catalog.snapshotAt(ts));
-    if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
-    return plan;
+    return atOnce(this.planInSteps(statement, source, request, await this.catalog.snapshotAt(ts)));
   }
 
   planBehind(
@@ -362,9 +370,7 @@ export class SqlPlanner implements StatementPlanner {
     const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporary?.over(schema) ?? schema;
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
-    const plan = this.tryPlan(statement, source, request, over(schema));
-    if (plan === undefined) throw sqlErrors.notSupportedYet(statement.kind.toUpperCase());
-    return plan;
+    return atOnce(this.planInSteps(statement, source, request, over(schema)));
   }
 
   transactionJoined(transaction: object, joined: object): void {

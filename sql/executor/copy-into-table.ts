@@ -1,5 +1,6 @@
 /** CREATE TABLE … SELECT's second half: an INSERT … SELECT in a transaction of its own. */
 
+import { atOnce } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { CreateTableSelect } from '../../parser/index.ts';
@@ -44,7 +45,7 @@ export async function copyIntoTable(
   const { database, info, isHidden = false, tell } = table;
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
-  const plan = new InsertPlan(bindInsert(insertNode(table, columns, select), environment), catalog);
+  const plan = atOnce(InsertPlan.of(atOnce(bindInsert(insertNode(table, columns, select), environment)), catalog));
   // The binlog has the rows where the table appears; what they were in between is to be known until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
   const ts = await catalog.storage.currentTs();
@@ -70,7 +71,9 @@ export async function copyWithStatement(
   columns: readonly string[],
   select: CreateTableSelect,
 ): Promise<number> {
-  const plan = new InsertPlan(bindInsert(insertNode(table, columns, select), origin.environment), catalog);
+  const plan = atOnce(
+    InsertPlan.of(atOnce(bindInsert(insertNode(table, columns, select), origin.environment)), catalog),
+  );
   origin.context.transaction.acceptSchema();
   const outcome = await plan.execute(origin.context);
   return outcome.kind === 'ok' ? outcome.result.affectedRows : 0;

@@ -1,6 +1,6 @@
 /** INSERT and REPLACE: the statement's own rows, or those of a query, go into the table. */
 
-import { chain, defined, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator, SqlWarning } from '../../engine/index.ts';
 import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
@@ -21,7 +21,7 @@ export class InsertPlan {
   readonly #catalog: Catalog;
   readonly #inserter: RowInserter;
   /** Behind the plain ones. */
-  readonly #rows: readonly (readonly AssignedValue[])[];
+  #rows: readonly (readonly AssignedValue[])[] = [];
   readonly #source: OperatorFactory | undefined;
   readonly #sourceItems: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
@@ -31,11 +31,16 @@ export class InsertPlan {
   /** Several rows: the answer counts records, duplicates and warnings. */
   readonly #isBulk: boolean;
 
-  constructor(bound: BoundInsert, catalog: Catalog) {
+  static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
+    const plan = new InsertPlan(bound, catalog);
+    plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#assigned(row));
+    return plan;
+  }
+
+  private constructor(bound: BoundInsert, catalog: Catalog) {
     this.#bound = bound;
     this.#catalog = catalog;
     this.#inserter = new RowInserter(bound, catalog);
-    this.#rows = bound.rows.map((row) => this.#assigned(row));
     this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
     this.#sourceItems = this.#assigned(bound.sourceItems);
     const subqueries = compileInitial(bound.initial.initial);

@@ -1,5 +1,6 @@
 /** INSERT and REPLACE: which column gets which expression. Expressions see the table's columns by their offsets. */
 
+import { atOnce, mapInSteps, type Steps } from '../../base/index.ts';
 import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
@@ -74,7 +75,7 @@ export interface BoundInsert {
   readonly context: BindContext;
 }
 
-export function bindInsert(node: ast.Insert, environment: PlanEnvironment): BoundInsert {
+export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Steps<BoundInsert> {
   const context = newBindContext(environment);
   const target = insertTarget(context, node, node.columns, node.replace ? 'REPLACE' : 'INSERT');
   const { database, table, named } = target;
@@ -114,7 +115,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   } as const;
   const expressions = [source.kind === 'rows' ? source.rows : [], node.onDuplicateKeyUpdate];
   checkTargetNotRead(expressions, write, environment);
-  const ownRows = source.kind === 'rows' ? bindRows(context, source, named, offsets) : NO_ROWS;
+  const ownRows = source.kind === 'rows' ? yield* bindRows(context, source, named, offsets) : NO_ROWS;
   context.reserveUids(2 * table.columns.length + read.columns.length);
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
@@ -124,7 +125,7 @@ export function bindInsert(node: ast.Insert, environment: PlanEnvironment): Boun
   });
   needBelowView(target, offsets, { replace: node.replace, changed: onDuplicate.map(({ offset }) => offset) });
   // Last of all: the subqueries of the assignments are planned with it.
-  const planned = planLogical(logical ?? oneRow, context);
+  const planned = yield* planLogical(logical ?? oneRow, context);
   return {
     database,
     table,
@@ -229,7 +230,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     onDuplicate: [],
     viewChecks: target.viewChecks,
     partitions: target.partitions,
-    initial: planLogical(oneRow, context),
+    initial: atOnce(planLogical(oneRow, context)),
     repeatsInitial: context.initialSubqueries.some(
       ({ plan }) => given.length < node.columns.length || plan.kind === 'stored-call',
     ),
@@ -274,12 +275,12 @@ type OwnRows = Pick<BoundInsert, 'rowCount' | 'plainRows' | 'rows'>;
 
 const NO_ROWS: OwnRows = { rowCount: 0, plainRows: undefined, rows: [] };
 
-function bindRows(
+function* bindRows(
   context: BindContext,
   { plain, rows }: Extract<ast.InsertSource, { kind: 'rows' }>,
   target: WriteTarget,
   offsets: readonly number[],
-): OwnRows {
+): Steps<OwnRows> {
   const { table } = target;
   const binder = rowBinder(context, tableScope(target, table.name, 0), defaultsOf(context, target));
   const bindRow = (row: readonly ast.Expression[], at: number): InsertItem[] => {
@@ -308,7 +309,8 @@ function bindRows(
   // They are mostly alike: what is wrong with the first is told before anything is done.
   plainRows?.row(0, () => undefined);
   const before = plain?.count ?? 0;
-  return { rowCount: before + rows.length, plainRows, rows: rows.map((row, i) => bindRow(row, before + i)) };
+  const bound = yield* mapInSteps(rows, (row, i) => bindRow(row, before + i));
+  return { rowCount: before + rows.length, plainRows, rows: bound };
 }
 
 function bindItem(binder: ValueBinder, item: ast.Expression, table: TableInfo, offset: number): InsertItem {

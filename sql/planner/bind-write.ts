@@ -4,6 +4,7 @@
  * they are read.
  */
 
+import type { Steps } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
@@ -165,13 +166,13 @@ function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>): Logi
 }
 
 /** The columns `wanted` of the targets and those that assignments need, without repetition. */
-function finish(
+function* finish(
   source: Source,
   plan: LogicalPlan,
   targets: readonly DataSource[],
   isWanted: (target: DataSource, offset: number) => boolean,
   expressions: readonly (Expression | undefined)[],
-): { readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] } {
+): Steps<{ readonly prepared: PreparedPlan; readonly columns: readonly PlanColumn[] }> {
   const available = new Map(plan.columns.map((column) => [column.uid, column]));
   const wanted = new Map<number, PlanColumn>();
   const want = (uid: number): void => {
@@ -185,7 +186,7 @@ function finish(
     if (expression !== undefined) forEachColumn(expression, (column) => want(column.index));
   }
   const locked = lockTargets(plan, new Set<LogicalPlan>(targets));
-  const prepared = planLogical(keep(locked, [...wanted.values()]), source.context);
+  const prepared = yield* planLogical(keep(locked, [...wanted.values()]), source.context);
   return { prepared, columns: prepared.plan.columns };
 }
 
@@ -204,7 +205,7 @@ function targetOf(target: DataSource, columns: readonly PlanColumn[]): BoundTarg
 
 /* ------------------------------------------------------------------ UPDATE */
 
-export function bindUpdateStatement(node: ast.Update, environment: PlanEnvironment): BoundUpdate {
+export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironment): Steps<BoundUpdate> {
   const isSingle = node.tables.length === 1 && node.tables[0]?.kind === 'table';
   if (!isSingle && node.limit !== undefined) throw sqlErrors.wrongUsage('UPDATE', 'LIMIT');
   if (!isSingle && node.orderBy.length > 0) throw sqlErrors.wrongUsage('UPDATE', 'ORDER BY');
@@ -236,7 +237,7 @@ export function bindUpdateStatement(node: ast.Update, environment: PlanEnvironme
   checkTargetNotRead(read, { operation: 'UPDATE', named: firstNamed(node.tables), targets }, environment);
   checkSafeUpdate(source.context, source.plan, targets, node.limit !== undefined);
   const plan = withOrder(source, node, applyPending(source.plan, source.applies));
-  const { prepared, columns } = finish(
+  const { prepared, columns } = yield* finish(
     source,
     plan,
     targets,
@@ -325,7 +326,7 @@ function checkKeysOfTwins(
 
 /* ------------------------------------------------------------------ DELETE */
 
-export function bindDeleteStatement(node: ast.Delete, environment: PlanEnvironment): BoundWrite {
+export function* bindDeleteStatement(node: ast.Delete, environment: PlanEnvironment): Steps<BoundWrite> {
   const source = bindSource(environment, node, node.from);
   const targets = node.targets === undefined ? [onlyTarget(source, node)] : namedTargets(source, node.targets);
   const named = firstNamed(node.from, node.targets?.[0]?.name.name);
@@ -336,7 +337,7 @@ export function bindDeleteStatement(node: ast.Delete, environment: PlanEnvironme
   const isNeeded: typeof isKeyColumn = (target, offset) =>
     isKeyColumn(target, offset) ||
     environment.catalog.triggersOf(target.table).some(({ trigger }) => trigger?.event === 'DELETE');
-  const { prepared, columns } = finish(source, plan, targets, isNeeded, []);
+  const { prepared, columns } = yield* finish(source, plan, targets, isNeeded, []);
   return {
     targets: targets.map((target) => targetOf(target, columns)),
     plan: prepared,

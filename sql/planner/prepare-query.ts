@@ -1,5 +1,6 @@
 /** A query from AST to physical plan: bind, optimise, choose. Pure; what executes the plan is `sql/executor`. */
 
+import { atOnce, type Steps } from '../../base/index.ts';
 import type { QueryBody, QueryExpression, Select } from '../../parser/index.ts';
 import { BindContext, type BinderSteps, type PlanEnvironment } from './bind-context.ts';
 import { bindMergedView } from './bind-merged-view.ts';
@@ -45,6 +46,10 @@ export function newBindContext(environment: PlanEnvironment): BindContext {
 }
 
 export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
+  return atOnce(prepareInSteps(query, environment));
+}
+
+export function* prepareInSteps(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
   const context = newBindContext(environment);
   context.leadingSelect = leadingSelect(query);
   context.statement = query;
@@ -53,7 +58,7 @@ export function prepareQuery(query: QueryExpression, environment: PlanEnvironmen
   const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
   const maxExecutionTimeMs = timeLimit(context.leadingSelect);
   return {
-    ...planLogical(plan, context),
+    ...(yield* planLogical(plan, context)),
     output: bound.output,
     context,
     maxExecutionTimeMs,
@@ -87,7 +92,7 @@ function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
 const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 
 /** Optimises a bound plan and its initial subqueries. */
-export function planLogical(logical: LogicalPlan, context: BindContext): PreparedPlan {
+export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
   const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>() };
   // Stores know the names of months and days in English only.
@@ -95,12 +100,19 @@ export function planLogical(logical: LogicalPlan, context: BindContext): Prepare
   const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
   const place = pushes ? pushDown(context) : keepPlan;
   const trace = context.environment.trace?.bind(context.environment);
-  const choose = (bound: LogicalPlan): PhysicalPlan => {
+  function* choose(bound: LogicalPlan): Steps<PhysicalPlan> {
+    yield;
     trace?.('bound', bound);
     const unnested = unnestScalars(delaySubqueries(bound), context);
     trace?.('scalar subqueries to joins', unnested);
-    return place(buildPhysical(optimize(unnested, trace), build));
-  };
-  const initial = context.initialSubqueries.map(({ slot, mode, plan }) => ({ slot, mode, plan: choose(plan) }));
-  return { plan: choose(logical), initial, slotCount: context.slotCount };
+    const optimized = optimize(unnested, trace);
+    yield;
+    const chosen = place(buildPhysical(optimized, build));
+    yield;
+    return chosen;
+  }
+  const initial: PhysicalInitialSubquery[] = [];
+  for (const { slot, mode, plan } of [...context.initialSubqueries])
+    initial.push({ slot, mode, plan: yield* choose(plan) });
+  return { plan: yield* choose(logical), initial, slotCount: context.slotCount };
 }

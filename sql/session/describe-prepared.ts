@@ -1,6 +1,6 @@
 /** What PREPARE tells of a statement: the types of its parameters, and its columns. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { atOnce, chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import { hasInto } from './commands/select-into.ts';
 import { lookedUpEarly } from './early-look.ts';
@@ -8,6 +8,7 @@ import type { PreparedStatement } from './prepared-statements.ts';
 import { findProcedure } from './programs/call-procedure.ts';
 import type { Session } from './session.ts';
 import type { Description, SharedPlans } from './shared-plans.ts';
+import { isLong } from './statement-kinds.ts';
 
 /** Looks up what the statement names. `shared`: where other sessions find the answer, too. */
 export function describePrepared(
@@ -27,9 +28,10 @@ export function describePrepared(
   const unknown = new Array<undefined>(parameterCount).fill(undefined);
   const request = session.plans.request(unknown);
   const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
-  const plan = session.plans.withLog(() =>
-    session.server.planner.plan(lookedUp, source, { ...request, describeMarker }),
-  );
+  const plan = session.plans.withLog(() => {
+    const steps = session.server.planner.planInSteps(lookedUp, source, { ...request, describeMarker });
+    return isLong(statement) ? session.plans.withRests(steps) : atOnce(steps);
+  });
   return chain(plan, (ready) => {
     const { needs } = ready;
     session.access.check(needs);

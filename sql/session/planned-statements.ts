@@ -10,7 +10,7 @@ import type { LoadBatch } from '../executor/load-rows.ts';
 import type { ReplaySettings } from '../executor/replay-plan.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
-import { commitsBefore } from '../statement/schema-changes.ts';
+import { commitsBefore, isSchemaChange } from '../statement/schema-changes.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
 import { afterDrop } from './after-drop.ts';
 import { CapturingWriter } from './capture.ts';
@@ -22,7 +22,8 @@ import { type LiteralValues, literalValues } from './plan-cache.ts';
 import type { PlanRunner } from './plan-runner.ts';
 import { keepPlan, knownPlan, type PreparedStatement } from './prepared-statements.ts';
 import type { Answer, Session } from './session.ts';
-import { isIgnore, isPlanned, statementKindOf } from './statement-kinds.ts';
+import { isIgnore, isLong, isPlanned, statementKindOf } from './statement-kinds.ts';
+import type { PlanRequest } from './statement-planner.ts';
 import type { StatementSummary } from './statement-summaries.ts';
 import { requireVariable } from './variables/variable-definition.ts';
 
@@ -116,12 +117,14 @@ export class PlannedStatements {
   runStatement(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
     if (this.#readsPast() || namesTime(statement, source)) return this.#runInPast(statement, source, [], answer);
     const behind = this.#session.transaction.behindSchema;
-    const plan =
-      behind === undefined
-        ? this.#session.plans.plan(statement, source, [])
-        : this.#session.plans.planBehind(statement, source, [], behind);
+    const { plans } = this.#session;
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => this.#runStatementPlan(ready, [], statement, answer);
-    const done = isPromise(plan) ? plan.then(run) : run(plan);
+    const done =
+      behind !== undefined
+        ? chain(plans.planBehind(statement, source, [], behind), run)
+        : this.#mayRest(statement)
+          ? this.#planWithRests(statement, source, plans.request([]), run)
+          : chain(plans.plan(statement, source, []), run);
     return isPromise(done) ? this.#orAgain(done, () => this.runStatement(statement, source, answer)) : done;
   }
 
@@ -155,16 +158,39 @@ export class PlannedStatements {
     if (known !== undefined) return this.#runStatementPlan(known, values, statement, answer, prepared.isStrict);
     const types = parameters.map(({ type }) => type);
     const request = { ...this.#session.plans.request(types), parameterValues: values };
-    const plan =
-      behind === undefined
-        ? this.#session.plans.made(request, () => this.#session.server.planner.plan(statement, source, request))
-        : this.#session.plans.planBehind(statement, source, types, behind);
     const run = (ready: ExecutablePlan): ValueOrPromise<void> => {
       if (behind === undefined && ready.cacheable && request.fitsKey())
         keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
-    return isPromise(plan) ? plan.then(run) : run(plan);
+    const { plans, server } = this.#session;
+    if (behind !== undefined) return chain(plans.planBehind(statement, source, types, behind), run);
+    if (this.#mayRest(statement)) return this.#planWithRests(statement, source, request, run);
+    return chain(
+      plans.made(request, () => server.planner.plan(statement, source, request)),
+      run,
+    );
+  }
+
+  /** Once only: or it might never be through between two changes of the schema. */
+  #mayRest(statement: Statement): boolean {
+    return isLong(statement) && this.#replans === 0 && !isSchemaChange(statement);
+  }
+
+  /** Others are served between the steps of planning. Throws SchemaMoved. */
+  #planWithRests(
+    statement: Statement,
+    source: Buffer,
+    request: PlanRequest,
+    run: (plan: ExecutablePlan) => ValueOrPromise<void>,
+  ): ValueOrPromise<void> {
+    const { plans, server } = this.#session;
+    const { version } = server.planner.schema();
+    const plan = plans.made(request, () => plans.withRests(server.planner.planInSteps(statement, source, request)));
+    return chain(plan, (ready) => {
+      if (server.planner.schema().version !== version) throw new SchemaMoved();
+      return run(ready);
+    });
   }
 
   /** One batch of LOAD DATA, as a statement of the open transaction. `ignore`: what it says, or LOCAL implies. */

@@ -1,6 +1,6 @@
 /** Makes the plans of a session's statements, in its settings and as of the time that its transaction reads. */
 
-import { isPromise, relieveHeap, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, relieveHeap, type Steps, type ValueOrPromise, withRests } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { requireHeap } from '../statement/heap-room.ts';
@@ -47,6 +47,12 @@ export class SessionPlans {
     if (mayEnlargeSchema(statement)) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
     const request = this.request(types);
     return this.made(request, () => this.#session.server.planner.plan(statement, source, request));
+  }
+
+  /** Other sessions are served between the steps. */
+  withRests(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+    const { env, status } = this.#session.server;
+    return withRests(steps, env, () => status.queries);
   }
 
   /** Why a plan cannot be made is told only to those who may do what the statement does. */

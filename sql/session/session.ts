@@ -70,13 +70,7 @@ import { isPlannedEarly } from './early-look.ts';
 import { GtidNext, runUnderGtid } from './gtid-next.ts';
 import type { HeldLocks } from './held-locks.ts';
 import { KeptStatement } from './kept-trees.ts';
-import {
-  LONG_STATEMENT_BYTES,
-  MAX_SHOWN_STATEMENT_CHARACTERS,
-  OWN_CONNECTION,
-  OWN_PLANS_BYTES,
-  TRANSACTION_MEMORY_SHARE,
-} from './limits.ts';
+import { MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION, OWN_PLANS_BYTES, TRANSACTION_MEMORY_SHARE } from './limits.ts';
 import type { LogReader } from './log-reader.ts';
 import { SessionLog } from './logs/session-log.ts';
 import { PlanCache } from './plan-cache.ts';
@@ -95,7 +89,7 @@ import { SessionFunctionsView } from './session-functions.ts';
 import { computedVariables, heldLocksOf } from './session-parts.ts';
 import { SessionPlans } from './session-plans.ts';
 import { SessionState } from './session-state.ts';
-import { isDiagnostics, isPlanned } from './statement-kinds.ts';
+import { isDiagnostics, isLong, isPlanned } from './statement-kinds.ts';
 import { type RunningSession, StatementRun } from './statement-run.ts';
 import type { StatementSummary } from './statement-summaries.ts';
 import { StatementWaits } from './statement-waits.ts';
@@ -609,8 +603,8 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   /** Once it is parsed. */
-  #pauseBehind({ start, end }: Statement): Promise<void> | undefined {
-    return end - start < LONG_STATEMENT_BYTES ? undefined : untilSocketsRead(this.env.timers);
+  #pauseBehind(statement: Statement): Promise<void> | undefined {
+    return isLong(statement) ? untilSocketsRead(this.env.timers) : undefined;
   }
 
   async #runOthers(

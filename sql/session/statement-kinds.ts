@@ -2,6 +2,7 @@
 
 import type { Statement } from '../../parser/index.ts';
 import { isSchemaChange } from '../statement/schema-changes.ts';
+import { LONG_STATEMENT_BYTES } from './limits.ts';
 import type { StatementKind } from './statement-run.ts';
 
 /** Statements that planner and executor run. */
@@ -53,4 +54,9 @@ export function locksRows(node: unknown): boolean {
   if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return false;
   if ('locking' in node && Array.isArray(node.locking) && node.locking.length > 0) return true;
   return Object.values(node).some(locksRows);
+}
+
+/** Others get their turns while it is parsed and planned. */
+export function isLong({ start, end }: Statement): boolean {
+  return end - start >= LONG_STATEMENT_BYTES;
 }

@@ -1,6 +1,6 @@
 /** What the session asks of planner and catalog; `sql/executor` stands behind it. */
 
-import type { Ts, ValueOrPromise } from '../../base/index.ts';
+import type { Steps, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { Collation, Datum, FieldType, SqlMode, TableInfo, TypedValue } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -70,6 +70,8 @@ export interface StatementPlanner {
   followSchema(ts: Ts): Promise<CatalogSnapshot> | undefined;
   /** `source` is the UTF-8 text that the statement's spans refer to. Throws SqlError. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ValueOrPromise<ExecutablePlan>;
+  /** The same, for the schema that there is at this call. */
+  planInSteps(statement: Statement, source: Uint8Array, request: PlanRequest): Steps<ExecutablePlan>;
   /** Like `plan`, with the schema as it was at `ts`; its executions must read there. */
   planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan>;
   /** Like `plan`, for a query at the snapshot of a transaction that is older than the newest schema. Throws 1412. */

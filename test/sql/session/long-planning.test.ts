@@ -1,0 +1,79 @@
+/** Long statements rest between the steps of their planning, and whatever others do meanwhile counts. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Connection } from 'mysql2/promise';
+import { type Env, realEnv } from '../../../base/index.ts';
+import { rowsOf, type SqlServer, startSqlServer } from './sql-server.ts';
+
+const LONG = `/* ${'.'.repeat(70_000)} */`;
+let server: SqlServer;
+let client: Connection;
+let other: Connection;
+/** While there is one, planning seems to take long; the first rest lasts until it is done. */
+let inRest: (() => Promise<unknown>) | undefined;
+let skippedMs = 0;
+
+const env: Env = {
+  ...realEnv,
+  clock: { ...realEnv.clock, monotonicMs: () => realEnv.clock.monotonicMs() + (skippedMs += inRest ? 50 : 0) },
+  timers: {
+    ...realEnv.timers,
+    after(delayMs, callback) {
+      const work = inRest;
+      if (work === undefined || !new Error().stack?.includes('withRests'))
+        return realEnv.timers.after(delayMs, callback);
+      inRest = undefined;
+      void work().then(callback);
+      return { cancel: () => undefined };
+    },
+  },
+};
+
+before(async () => {
+  server = await startSqlServer(undefined, { env });
+  client = await server.connect();
+  await client.query('CREATE DATABASE d');
+  await client.query('USE d');
+  other = await server.connect({ database: 'd' });
+});
+
+after(() => server.close());
+
+async function beside<T>(sql: string, statement: () => Promise<T>): Promise<T> {
+  inRest = () => other.query(sql);
+  const answer = await statement();
+  assert.equal(inRest, undefined, 'the other one was served in a rest');
+  return answer;
+}
+
+test('a query reads what was committed while it was planned', async () => {
+  await client.query('CREATE TABLE a (id INT PRIMARY KEY)');
+  const rows = await beside('INSERT INTO a VALUES (1)', () => rowsOf(client, `SELECT * ${LONG} FROM a`));
+  assert.deepEqual(rows, [{ id: 1 }]);
+});
+
+test('a query is planned again for a schema that has changed in a rest', async () => {
+  await client.query('CREATE TABLE b (id INT PRIMARY KEY)');
+  await client.query('INSERT INTO b VALUES (1)');
+  const query = `SELECT * ${LONG} FROM b WHERE id < ?`;
+  const rows = await beside('ALTER TABLE b ADD v INT DEFAULT 7', () => rowsOf(client, query.replace('?', '2')));
+  assert.deepEqual(rows, [{ id: 1, v: 7 }]);
+  const prepared = await beside('SELECT 1', () => client.prepare(query));
+  const [none] = await beside('TRUNCATE b', () => prepared.execute([2]));
+  assert.deepEqual(none, []);
+});
+
+test('writes keep an index that was added in a rest', async () => {
+  await client.query('CREATE TABLE c (id INT PRIMARY KEY, v INT)');
+  for (const [i, write] of [
+    `INSERT INTO c ${LONG} VALUES (1 + 0, 1), (2, 2)`,
+    `UPDATE c ${LONG} SET v = v + 10`,
+    `DELETE FROM c ${LONG} WHERE v = 11`,
+  ].entries()) {
+    await beside(`CREATE INDEX i${i} ON c (v)`, () => client.query(write));
+    const indexed = await rowsOf(client, `SELECT id, v FROM c FORCE INDEX (i${i}) WHERE v > 0`);
+    assert.deepEqual(indexed, await rowsOf(client, 'SELECT id, v FROM c USE INDEX ()'));
+  }
+  assert.deepEqual(await rowsOf(client, 'SELECT * FROM c'), [{ id: 2, v: 12 }]);
+});
