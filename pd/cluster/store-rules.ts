@@ -53,6 +53,12 @@ export function withStore(
   return next.set(storeId, { ...store, state: known?.state ?? 'up' });
 }
 
+/** Whether the store is known at its address and with its labels: nothing else that it says of itself is relied on. */
+export function isKnownThere(stores: Stores, { storeId, address, labels }: StoreDescriptor): boolean {
+  const known = stores.get(storeId);
+  return known?.address === address && JSON.stringify(known.labels) === JSON.stringify(labels);
+}
+
 /** `state` of a store that is not gone for good. */
 export function withStoreState(stores: Stores, storeId: StoreId, state: StoreDescriptor['state']): Stores {
   const store = stores.get(storeId);

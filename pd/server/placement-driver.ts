@@ -7,6 +7,7 @@
  */
 
 import {
+  DiskError,
   type Env,
   type Key,
   type KeyRange,
@@ -33,7 +34,14 @@ import { infoOfHeartbeat, peerOnStore, type RegionInfo, unheardInfo } from '../c
 import { RegionTree } from '../cluster/region-tree.ts';
 import { checkReplacement } from '../cluster/replacement.ts';
 import { StoreReports } from '../cluster/store-reports.ts';
-import { checkBootstrap, checkRemoval, clusterVersion, withStore, withStoreState } from '../cluster/store-rules.ts';
+import {
+  checkBootstrap,
+  checkRemoval,
+  clusterVersion,
+  isKnownThere,
+  withStore,
+  withStoreState,
+} from '../cluster/store-rules.ts';
 import {
   advanceGcSafePoint,
   advanceTxnSafePoint,
@@ -212,10 +220,17 @@ export class PlacementDriver {
     this.#checkBootstrapped();
     this.#ids.skipTo(store.storeId + 1);
     const started = { ...store, lastHeartbeatMs: 0 };
-    await this.#change((state) => {
+    const change = (state: DurableState): DurableState => {
       const stores = withStore(state.stores, started, (former) => this.#checkReplaced(former, store.storeId));
       return { ...state, stores };
-    });
+    };
+    await durably(() =>
+      this.#keeper.change(change).catch((error: unknown) => {
+        // Or a server that shares its full disk with its driver would not start.
+        if (!(error instanceof DiskError && isKnownThere(this.#state.stores, store))) throw error;
+        this.#logger?.warn({ err: error, storeId: store.storeId }, 'the start of a store is not written down');
+      }),
+    );
     this.#claims.delete(store.storeId);
     this.#reports.expect(store.storeId, this.#nowMs);
   }

@@ -85,6 +85,18 @@ test('a disk that fails makes the driver unavailable and changes nothing', async
   assert.equal((await client.getStore(5 as StoreId))?.address, 'store-5:20160');
 });
 
+test('a store that is known where it is starts again, though the disk is full', async () => {
+  const { world, machine, client } = await bootstrapped(3);
+  await world.settle(client.putStore(aStore(5)));
+  const startsAs = (store: Parameters<typeof client.putStore>[0]) => {
+    machine.disk.failNext('sync', 'ENOSPC');
+    return world.settle(client.putStore(store));
+  };
+  await startsAs(aStore(5, { startedAtMs: 77 }));
+  await assert.rejects(startsAs(aStore(5, { address: 'elsewhere:20160' })), rejectsWith('unavailable'));
+  await assert.rejects(startsAs(aStore(5, { labels: [{ key: 'zone', value: 'b' }] })), rejectsWith('unavailable'));
+});
+
 test('a store joins unless it is too old, nameless, gone for good, or at the address of another', async () => {
   const { world, client } = await bootstrapped(4);
   const joins = (store: Parameters<typeof client.putStore>[0]) => world.settle(client.putStore(store));
