@@ -64,7 +64,7 @@ async function fill(connection: Connection, acknowledged: number[], firstId: num
 
 /** As another program would that shares the disk. */
 async function takeRest(directory: string): Promise<void> {
-  const rest = await open(join(directory, 'rest'), 'w');
+  const rest = await open(join(directory, 'rest'), 'a');
   const chunk = Buffer.alloc(4096);
   for (let isFull = false; !isFull; )
     isFull = await rest.write(chunk).then(
@@ -87,6 +87,31 @@ async function writesReturn(connection: Connection, acknowledged: number[]): Pro
   return false;
 }
 
+/** The disk is full before the store has filled anything that it could give up at a start. */
+async function startWhereOthersTookAll(directory: string): Promise<void> {
+  const dataDirectory = join(directory, 'small');
+  let server = await startServer({ dataDirectory });
+  let connection = await createConnection(server.url);
+  await connection.query('CREATE DATABASE full_disk');
+  await connection.query('CREATE TABLE full_disk.t (id INT PRIMARY KEY, data LONGBLOB)');
+  const isTaken = (await insert(connection, 1)) === undefined;
+  connection.destroy();
+  await server.stop();
+  // One that has nothing to replay leaves nothing behind to be freed.
+  await (await startServer({ dataDirectory })).stop();
+  for (const when of ['once', 'again']) {
+    await takeRest(directory);
+    server = await startServer({ dataDirectory });
+    connection = await createConnection(server.url);
+    const isRead = isTaken && (await damaged(connection, [1])).length === 0;
+    check(`it starts where others have taken every byte, ${when}`, isRead);
+    connection.destroy();
+    await server.kill();
+  }
+  await rm(join(directory, 'rest'));
+  await rm(dataDirectory, { recursive: true });
+}
+
 async function main(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'shoal-full-disk-'));
   if (!mount(directory)) {
@@ -96,6 +121,7 @@ async function main(): Promise<number> {
   }
   const ballast = join(directory, 'ballast');
   try {
+    await startWhereOthersTookAll(directory);
     const { bavail, bsize } = await statfs(directory);
     await writeFile(ballast, Buffer.alloc(Math.floor((bavail * bsize) / 4)));
     const dataDirectory = join(directory, 'data');

@@ -39,6 +39,7 @@ import {
 import type { RegionObserver } from './region-kv.ts';
 import { writeContents } from './snapshot/contents.ts';
 import { type SnapshotPoint, StagingArea } from './snapshot/staging.ts';
+import { isReserve, keepReserve } from './start-reserve.ts';
 import { Store } from './store.ts';
 import { StoreError } from './store-error.ts';
 import { noTransport, type StoreTransport } from './transport.ts';
@@ -168,7 +169,8 @@ async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
  * LevelDB recovers its newest writes into tables, which takes as much space again. Where there is none they are dropped
  * and the start goes on: the raft log has all that was not flushed, and writes it anew.
  */
-async function openLevelBelow({ clock, disk, timers }: Env, options: StoreOptions): Promise<KvEngine> {
+async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine> {
+  const { clock, disk, timers } = env;
   const directory = `${options.directory}/kv`;
   const { blockCacheBytes } = options;
   const onDamage = (problem: string): void => options.logger?.fatal(problem);
@@ -181,14 +183,17 @@ async function openLevelBelow({ clock, disk, timers }: Env, options: StoreOption
       onDamage,
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
     });
-  try {
-    return await open();
-  } catch (error) {
+  const engine = await open().catch(async (error: unknown) => {
     if (!(error instanceof DiskError) || error.code !== 'ENOSPC') throw error;
     options.logger?.warn({ reason: error.message }, 'the disk is full: the engine begins at its last flush');
-    for (const name of await disk.list(directory)) if (name.endsWith('.log')) await disk.remove(`${directory}/${name}`);
+    for (const name of await disk.list(directory))
+      if (name.endsWith('.log') || isReserve(name)) await disk.remove(`${directory}/${name}`);
     return open();
-  }
+  });
+  await keepReserve(env, directory).catch((error: unknown) => {
+    options.logger?.warn({ err: error }, 'no room is kept for a start on a full disk');
+  });
+  return engine;
 }
 
 /** Undefined where no store was made yet. Rejects with StoreError 'format-too-new' or 'corrupt'. */
