@@ -99,20 +99,26 @@ export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<
   const { environment } = context;
   const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
   const place = pushes ? pushDown(context) : keepPlan;
-  const trace = context.environment.trace?.bind(context.environment);
-  function* choose(bound: LogicalPlan): Steps<PhysicalPlan> {
-    yield;
-    trace?.('bound', bound);
-    const unnested = unnestScalars(delaySubqueries(bound), context);
-    trace?.('scalar subqueries to joins', unnested);
-    const optimized = optimize(unnested, trace);
-    yield;
-    const chosen = place(buildPhysical(optimized, build));
-    yield;
-    return chosen;
-  }
+  const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
   const initial: PhysicalInitialSubquery[] = [];
   for (const { slot, mode, plan } of [...context.initialSubqueries])
-    initial.push({ slot, mode, plan: yield* choose(plan) });
-  return { plan: yield* choose(logical), initial, slotCount: context.slotCount };
+    initial.push({ slot, mode, plan: yield* optimizeAndChoose(plan, context, choose) });
+  return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
+}
+
+function* optimizeAndChoose(
+  bound: LogicalPlan,
+  context: BindContext,
+  choose: (optimized: LogicalPlan) => PhysicalPlan,
+): Steps<PhysicalPlan> {
+  const trace = context.environment.trace?.bind(context.environment);
+  yield;
+  trace?.('bound', bound);
+  const unnested = unnestScalars(delaySubqueries(bound), context);
+  trace?.('scalar subqueries to joins', unnested);
+  const optimized = optimize(unnested, trace);
+  yield;
+  const chosen = choose(optimized);
+  yield;
+  return chosen;
 }
