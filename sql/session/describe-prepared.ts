@@ -1,6 +1,6 @@
 /** What PREPARE tells of a statement: the types of its parameters, and its columns. */
 
-import { atOnce, chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import { hasInto } from './commands/select-into.ts';
 import { lookedUpEarly } from './early-look.ts';
@@ -28,10 +28,13 @@ export function describePrepared(
   const unknown = new Array<undefined>(parameterCount).fill(undefined);
   const request = session.plans.request(unknown);
   const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
-  const plan = session.plans.withLog(() => {
-    const steps = session.server.planner.planInSteps(lookedUp, source, { ...request, describeMarker });
-    return isLong(statement) ? session.plans.withRests(steps) : atOnce(steps);
-  });
+  const { planner } = session.server;
+  const describing = { ...request, describeMarker };
+  const plan = session.plans.withLog(() =>
+    isLong(statement)
+      ? session.plans.withRests(planner.planInSteps(lookedUp, source, describing))
+      : planner.plan(lookedUp, source, describing),
+  );
   return chain(plan, (ready) => {
     const { needs } = ready;
     session.access.check(needs);
