@@ -1,10 +1,9 @@
 /** Fetches what other people's programs need, by the ordinary package clients, into a folder outside the repository. */
 
 import { execFile, spawnSync } from 'node:child_process';
-import { existsSync } from 'node:fs';
-import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
+import { condaFolder } from '../support/conda.ts';
 
 const PREPARE_TIMEOUT_MS = 4 * 60 * 1000;
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
@@ -61,23 +60,9 @@ async function shell(command: string, cache: string): Promise<string | undefined
   }
 }
 
-/**
- * Where programs are: on the path, or in a folder of our own, which conda-forge's packages fill once. Throws an Error that says what is
- * missing.
- */
-export function fromConda(
-  packages: readonly string[],
-  programs: readonly string[],
-  cache = process.env['CONDA_CACHE'] ?? join(homedir(), '.cache', 'shoal-conda'),
-): (program: string) => string {
+/** Returns a function that locates programs: on the path if all are there, otherwise in conda-forge's packages. */
+export function fromConda(packages: readonly string[], programs: readonly string[]): (program: string) => string {
   if (programs.every((name) => spawnSync('which', [name]).status === 0)) return (program) => program;
-  const folder = join(cache, packages.join('-'));
-  const find = (program: string): string => join(folder, 'bin', program);
-  if (programs.every((name) => existsSync(find(name)))) return find;
-  const create = ['create', '-y', '-p', folder, '-c', 'conda-forge', ...packages];
-  const { status, error } = spawnSync('micromamba', create, { stdio: ['ignore', 'ignore', 'inherit'] });
-  const wanted = programs.join(', ');
-  if (error !== undefined) throw new Error(`neither ${wanted} nor micromamba, which fetches them, is installed`);
-  if (status !== 0) throw new Error(`micromamba could not fetch ${wanted} from conda-forge`);
-  return find;
+  const folder = condaFolder(packages);
+  return (program) => join(folder, 'bin', program);
 }

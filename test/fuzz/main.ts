@@ -1,6 +1,5 @@
 /**
- * Random statements on Shoal and on real MySQLs, an 8.0 and a newer one, which are started unless addresses are given. Of what
- * the two answer in different ways either is right; the 8.0 needs micromamba, and is left out without.
+ * Runs random statements on Shoal and on MySQL 8.0, which is started unless its address is given.
  *
  *   npm run fuzz -- diff [--minutes 10] [--statements N] [--seed 1] [--round N] [--first] [--oddness 400] [--mysql URL …]
  *   npm run fuzz -- planted [--mysql URL …]      whether it finds faults that are planted into the code
@@ -10,7 +9,7 @@ import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { Shoal } from '../../embedded/index.ts';
-import { type Server, startOwnMySql } from '../ecosystem/clients/mysql-process.ts';
+import { startMySql } from '../support/mysql-server.ts';
 import { openServer } from './answers.ts';
 import { Differ, type Finding } from './diff.ts';
 import { PLANTED } from './planted.ts';
@@ -77,19 +76,8 @@ function missedPlants(mysql: readonly string[]): number {
 }
 
 const OPTIONS = ['--innodb-autoinc-lock-mode=0'];
-const OLDER = join(import.meta.dirname, '..', '..', '..', 'test', 'fuzz', 'mysql-8.0.sh');
 
-async function startServers(): Promise<readonly Server[]> {
-  const newer = await startOwnMySql(OPTIONS);
-  try {
-    return [await startOwnMySql(OPTIONS, OLDER, 'mysql-8.0'), newer];
-  } catch (error) {
-    console.log(`without MySQL 8.0: ${String(error)}`);
-    return [newer];
-  }
-}
-
-const servers = values.mysql === undefined ? await startServers() : [];
+const servers = values.mysql === undefined ? [await startMySql(OPTIONS)] : [];
 const urls = values.mysql ?? servers.map(({ port }) => `mysql://root@127.0.0.1:${port}`);
 const failures = positionals[0] === 'planted' ? missedPlants(urls) : await differences(urls);
 for (const server of servers) await server.stop();

@@ -1,11 +1,11 @@
 /** All consumers: what each needs, and what it gets wrong from any server. Programs are in `programs/`. */
 
 import { join } from 'node:path';
-import { folders } from '../clients/mysql-process.ts';
+import { folders } from '../clients/folders.ts';
 import type { Needs } from '../tools.ts';
 import type { ConsumerKind } from './consumer.ts';
 import { mariadbReplica, replicaOfOwnLog } from './mariadb-replica.ts';
-import { replicaByGtid, replicaByPosition } from './mysql-replica.ts';
+import { newerReplica, replicaByGtid, replicaByPosition } from './mysql-replica.ts';
 import { mysqlbinlog } from './mysqlbinlog.ts';
 import { startProgram } from './program-consumer.ts';
 
@@ -80,6 +80,7 @@ export const consumerKinds: readonly ConsumerKind[] = [
     start: (around) => startProgram({ name: 'flink', command: flink.command }, around),
   },
   replicaByPosition,
+  newerReplica,
   mysqlbinlog,
   mariadbReplica,
   replicaOfOwnLog,

@@ -1,7 +1,7 @@
-/** Real MySQL servers as replicas: one finds its place by GTIDs, the other by file and position. */
+/** Real MySQL servers as replicas: MySQL 8.0 by GTIDs and by file position, and MySQL 9 by GTIDs. */
 
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { startOwnMySql } from '../clients/mysql-process.ts';
+import { type MySqlVersion, startMySql } from '../../support/mysql-server.ts';
 import { type Consumer, type ConsumerKind, FOLLOWED, type Surroundings } from './consumer.ts';
 
 /** Little memory, and no waiting for disks. */
@@ -9,8 +9,8 @@ export const SMALL_SERVER = ['--performance-schema=OFF', '--innodb-buffer-pool-s
 const GTIDS = ['--log-bin=binlog', '--gtid-mode=ON', '--enforce-gtid-consistency=ON'] as const;
 
 /** A server that takes the GTIDs of others. */
-export async function startWithGtids(serverId: number, options: readonly string[] = []) {
-  return startOwnMySql([`--server-id=${serverId}`, ...GTIDS, ...SMALL_SERVER, ...options]);
+export async function startWithGtids(serverId: number, options: readonly string[] = [], version: MySqlVersion = '8.0') {
+  return startMySql([`--server-id=${serverId}`, ...GTIDS, ...SMALL_SERVER, ...options], { version });
 }
 
 export async function connectTo(port: number): Promise<Connection> {
@@ -21,16 +21,21 @@ export async function connectTo(port: number): Promise<Connection> {
 }
 
 /** What the source had before the first table counts as done. */
-export async function skipWhatWas(connection: Connection, gtids: string): Promise<void> {
-  await connection.query('RESET BINARY LOGS AND GTIDS');
+export async function skipWhatWas(connection: Connection, gtids: string, version: MySqlVersion = '8.0'): Promise<void> {
+  await connection.query(version === '8.0' ? 'RESET MASTER' : 'RESET BINARY LOGS AND GTIDS');
   await connection.query('SET GLOBAL gtid_purged = ?', [gtids]);
 }
 
-async function startReplica(surroundings: Surroundings, serverId: number, place: string): Promise<Consumer> {
+async function startReplica(
+  surroundings: Surroundings,
+  serverId: number,
+  place: string,
+  version: MySqlVersion = '8.0',
+): Promise<Consumer> {
   const { host, port, user, password, start } = surroundings.source;
-  const server = await startWithGtids(serverId);
+  const server = await startWithGtids(serverId, [], version);
   const connection = await connectTo(server.port);
-  await skipWhatWas(connection, start.gtids);
+  await skipWhatWas(connection, start.gtids, version);
   await connection.query(
     `CHANGE REPLICATION SOURCE TO SOURCE_HOST = ?, SOURCE_PORT = ?, SOURCE_USER = ?, SOURCE_PASSWORD = ?,
        SOURCE_CONNECT_RETRY = 1, SOURCE_RETRY_COUNT = 60, GET_SOURCE_PUBLIC_KEY = 1, ${place}`,
@@ -66,6 +71,12 @@ export const replicaByGtid: ConsumerKind = {
   name: 'mysql-gtid',
   needs,
   start: (surroundings) => startReplica(surroundings, 3001, AUTO_POSITION),
+};
+
+export const newerReplica: ConsumerKind = {
+  name: 'mysql-9',
+  needs,
+  start: (surroundings) => startReplica(surroundings, 3009, AUTO_POSITION, '9'),
 };
 
 export const replicaByPosition: ConsumerKind = {

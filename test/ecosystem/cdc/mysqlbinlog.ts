@@ -3,7 +3,7 @@
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import type { RowDataPacket } from 'mysql2/promise';
-import { mySqlProgram } from '../clients/mysql-process.ts';
+import { mySqlProgram } from '../../support/mysql-server.ts';
 import { type Consumer, type ConsumerKind, FOLLOWED, type Surroundings } from './consumer.ts';
 import { connectTo, skipWhatWas, startWithGtids } from './mysql-replica.ts';
 
@@ -31,14 +31,12 @@ async function start({ source }: Surroundings): Promise<Consumer> {
     const done = String(row?.['done']).replace(/\s/g, '');
     const from = hasRead ? `--exclude-gtids=${done}` : `--start-position=${source.start.position}`;
     const account = [`--host=${source.host}`, `--port=${source.port}`, `--user=${source.user}`];
-    const [reader, ...readerWords] = mySqlProgram('mysqlbinlog');
-    const [client, ...clientWords] = mySqlProgram('mysql');
     const options = ['--no-defaults', '--read-from-remote-server', '--to-last-log', from, source.start.file];
-    const log = spawn(reader, [...readerWords, ...options, ...account, `--password=${source.password}`], {
+    const log = spawn(mySqlProgram('mysqlbinlog'), [...options, ...account, `--password=${source.password}`], {
       stdio: ['ignore', 'pipe', 'pipe'],
     });
     const into = ['--no-defaults', '--binary-mode', '--host=127.0.0.1', `--port=${server.port}`, '--user=root'];
-    const copy = spawn(client, [...clientWords, ...into], { stdio: ['pipe', 'ignore', 'pipe'] });
+    const copy = spawn(mySqlProgram('mysql'), into, { stdio: ['pipe', 'ignore', 'pipe'] });
     copy.stdin.on('error', () => log.kill());
     log.stdout.pipe(copy.stdin);
     const failures = await Promise.all([failureOf(log), failureOf(copy)]);

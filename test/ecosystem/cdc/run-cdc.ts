@@ -9,7 +9,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { folders, type Server, startOwnMySql } from '../clients/mysql-process.ts';
+import { type MySqlServer, startMySql } from '../../support/mysql-server.ts';
+import { folders } from '../clients/folders.ts';
 import { statementsOf } from '../clients/statements.ts';
 import { prepareAll } from '../tools.ts';
 import { contentsOf, differences } from './compare.ts';
@@ -53,7 +54,7 @@ class Run {
   readonly #source: Source;
   readonly #directory = mkdtempSync(join(tmpdir(), 'shoal-cdc-'));
   readonly #options: Options;
-  #copies: Promise<Server> | undefined;
+  #copies: Promise<MySqlServer> | undefined;
   #marks = 0;
   #rounds = 0;
 
@@ -214,8 +215,8 @@ class Run {
     }
   }
 
-  #copyServer(): Promise<Server> {
-    this.#copies ??= startOwnMySql(SMALL_SERVER);
+  #copyServer(): Promise<MySqlServer> {
+    this.#copies ??= startMySql(SMALL_SERVER);
     return this.#copies;
   }
 }

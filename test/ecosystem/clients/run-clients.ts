@@ -1,7 +1,6 @@
 /**
- * `npm run test:ecosystem -- clients [NAME…]`: drivers do the same work on Shoal and on a real MySQL, and their answers are
- * compared line by line. Needs the network once; CLIENTS_CACHE names the folder that keeps what was fetched. With
- * CLIENTS_MYSQL_PORT a MySQL that runs already is taken.
+ * `npm run test:ecosystem -- clients [NAME…]`: drivers do the same work on Shoal and on MySQL 8.0, and their answers are
+ * compared line by line. Needs the network once; CLIENTS_CACHE names the folder that keeps what was fetched.
  */
 
 import { spawn } from 'node:child_process';
@@ -9,11 +8,12 @@ import { once } from 'node:events';
 import { mkdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import mysql from 'mysql2/promise';
+import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
 import { prepareAll } from '../tools.ts';
 import { compareAnswers, type KnownDifference, readDifferences, type Step, stepsOf } from './answers.ts';
 import { allClients, type Client } from './clients.ts';
-import { folders, startMySql } from './mysql-process.ts';
+import { folders } from './folders.ts';
 
 const RUN_TIMEOUT_MS = 90 * 1000;
 const MAX_SHOWN_LINES = 6;
@@ -93,13 +93,7 @@ export async function runClients(names: readonly string[]): Promise<number> {
   const used = new Set<KnownDifference>();
   const total: Count = { passed: 0, failed: 0 };
   const ready = prepareAll(clients, folders.cache);
-  const peer = await startMySql().catch((error: unknown) => {
-    console.log(`no MySQL to compare with, so no client is run: ${error instanceof Error ? error.message : error}`);
-  });
-  if (peer === undefined) {
-    console.log('0 passed, 0 failed');
-    return 0;
-  }
+  const peer = await startMySql();
   const shoal = await startServer();
   try {
     await Promise.all([setUp(peer.port), setUp(shoal.sqlPort)]);

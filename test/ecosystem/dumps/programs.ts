@@ -2,7 +2,7 @@
 
 import { spawnSync } from 'node:child_process';
 import mysql, { type Connection } from 'mysql2/promise';
-import { mySqlProgram } from '../clients/mysql-process.ts';
+import { mySqlProgram } from '../../support/mysql-server.ts';
 
 const TIMEOUT_MS = 300_000;
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
@@ -22,16 +22,15 @@ export async function connect(name: string, port: number): Promise<Server> {
 }
 
 /** Of the unpacked MySQL, or of the system. */
-function commandOf(program: string): readonly [string, ...string[]] {
-  return /^(mariadb|my(dumper|loader)$)/.test(program) ? [program] : mySqlProgram(program);
+function commandOf(program: string): string {
+  return /^(mariadb|my(dumper|loader)$)/.test(program) ? program : mySqlProgram(program);
 }
 
 /** What it prints. Throws what it says where it fails. */
 export function run(program: string, { port }: Server, args: readonly string[], input?: Buffer): Buffer {
-  const [command, ...first] = commandOf(program);
   const defaults = /^my(dumper|loader)$/.test(program) ? [] : ['--no-defaults'];
   const server = [...defaults, '--host=127.0.0.1', `--port=${port}`, '--user=root'];
-  const { status, stdout, stderr } = spawnSync(command, [...first, ...server, ...args], {
+  const { status, stdout, stderr } = spawnSync(commandOf(program), [...server, ...args], {
     input,
     timeout: TIMEOUT_MS,
     maxBuffer: MAX_OUTPUT_BYTES,

@@ -5,7 +5,7 @@
 
 import { execFile } from 'node:child_process';
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
-import { mySqlProgram } from '../clients/mysql-process.ts';
+import { mySqlProgram } from '../../support/mysql-server.ts';
 
 const WRITERS = 4;
 const ACCOUNTS = 40;
@@ -64,11 +64,11 @@ async function tablesOf(connection: Connection): Promise<string> {
 }
 
 async function run(program: string, port: number, args: readonly string[], input?: Buffer): Promise<Buffer> {
-  const [command, ...first] = mySqlProgram(program);
+  const command = mySqlProgram(program);
   const server = ['--no-defaults', '--host=127.0.0.1', `--port=${port}`, '--user=root'];
   return new Promise((resolve, reject) => {
     const settings = { encoding: 'buffer', timeout: TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES } as const;
-    const child = execFile(command, [...first, ...server, ...args], settings, (error, stdout, stderr) => {
+    const child = execFile(command, [...server, ...args], settings, (error, stdout, stderr) => {
       if (error === null) resolve(stdout);
       else reject(new Error(`${program}: ${stderr.toString('latin1').slice(-600) || error.message}`));
     });
@@ -105,7 +105,7 @@ export async function recover(sourcePort: number, targetPort: number): Promise<v
     isOver = true;
     await writers;
     const expected = await tablesOf(source);
-    const [[status]] = await source.query<RowDataPacket[]>('SHOW BINARY LOG STATUS');
+    const [[status]] = await source.query<RowDataPacket[]>('SHOW MASTER STATUS');
     await source.query('DROP DATABASE kept');
 
     const { file, position } = placeOfDump(dump);

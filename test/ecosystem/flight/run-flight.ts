@@ -8,7 +8,7 @@ import { once } from 'node:events';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { startServer } from '../../support/server-process.ts';
-import { folders } from '../clients/mysql-process.ts';
+import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
 
 const PACKAGES = [

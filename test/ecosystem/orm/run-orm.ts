@@ -10,7 +10,7 @@ import { join } from 'node:path';
 import { promisify } from 'node:util';
 import mysql from 'mysql2/promise';
 import { startServer } from '../../support/server-process.ts';
-import { folders } from '../clients/mysql-process.ts';
+import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
 import { ormPrograms, type Program } from './programs.ts';
 

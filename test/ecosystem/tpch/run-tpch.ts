@@ -11,7 +11,7 @@ import { connect, copyAsColumns, DATABASE, load, readFrom } from '../../../bench
 import { QUERIES, queryAt } from '../../../bench/tpch/queries.ts';
 import { DUCKDB_PACKAGE, openDuckDb, serverSide } from '../../../bench/tpch/sides.ts';
 import { startServer } from '../../support/server-process.ts';
-import { folders } from '../clients/mysql-process.ts';
+import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
 import { compareSeveralNodes } from './several-nodes.ts';
 

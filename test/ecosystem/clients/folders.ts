@@ -1,0 +1,12 @@
+/** Where the ecosystem suites find their sources and keep what they fetch. */
+
+import { homedir } from 'node:os';
+import { join } from 'node:path';
+import type { Folders } from './clients.ts';
+
+const compiled = import.meta.dirname;
+export const folders: Folders = {
+  compiled,
+  sources: join(compiled, '..', '..', '..', '..', 'test', 'ecosystem', 'clients'),
+  cache: process.env['CLIENTS_CACHE'] ?? join(homedir(), '.cache', 'shoal-clients'),
+};
