@@ -11,14 +11,17 @@ const GROUPS = 0.3;
 const MATCHING = 0.5;
 const UNKNOWN_ROWS = 100;
 const JSON_TABLE_ROWS = 2;
+/** Products of estimates are capped here, so that the costs derived from them stay finite. */
+const MAX_ROWS = 1e100;
 
 const known = new WeakMap<LogicalPlan, number>();
 
-/** At least 1, so that factors above stay of use. Plans do not change: each is looked at once. */
+/** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
 export function estimateRows(plan: LogicalPlan): number {
   const before = known.get(plan);
   if (before !== undefined) return before;
-  const rows = estimate(plan);
+  const estimated = estimate(plan);
+  const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : UNKNOWN_ROWS;
   known.set(plan, rows);
   return rows;
 }

@@ -182,6 +182,8 @@ async function samplePlaces(sampling: Sampling, rowBytes: number): Promise<RowSa
 class KeySpace {
   readonly #sampling: Sampling;
   #origin = 0;
+  /** The distance between the keys of two consecutive integers. */
+  #step = 1;
   readonly #looks: Look[] = [];
   readonly #gaps: Gap[] = [];
   /** The last rows. */
@@ -204,6 +206,7 @@ class KeySpace {
     const [first, last] = [head[0], tail.at(-1)];
     if (first === undefined || last === undefined) return;
     this.#origin = commonLength(first.key, last.key);
+    this.#step = 256 ** (this.#origin - first.key.length);
     const start: Look = { from: first.key, to: (head.at(-1) as KvPair).key, rows: head.length };
     const end: Look = { from: (tail[0] as KvPair).key, to: last.key, rows: tail.length };
     this.#looks.push(start, end);
@@ -215,9 +218,13 @@ class KeySpace {
     }
   }
 
-  /** The last of n rows is n − 1 steps away from the first one, and half a step more from a place before it. */
+  /**
+   * The last of n rows is n − 1 steps away from the first one, and half a step more from a place before it. A look may cover no
+   * distance at all, but there is never more than one row per integer.
+   */
   #density({ from, to, rows }: Look, before = 0): number {
-    return Math.max(rows - 1 + before, rows / 2) / Math.max(Number.MIN_VALUE, distance(from, to, this.#origin));
+    const covered = Math.max(this.#step, distance(from, to, this.#origin));
+    return Math.min(Math.max(rows - 1 + before, rows / 2) / covered, 1 / this.#step);
   }
 
   #rowsIn({ from, to, densities: [low, high] }: Gap): number {

@@ -18,6 +18,7 @@ import { StatementValues, type TableState } from './plan-values.ts';
 import { decodeCount, encodeCount, type TableCount } from './table-count.ts';
 import { constantsOnly, type PlanValues, type TableFigures } from './table-figures.ts';
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
+import { validateCollected, validateCount } from './valid-statistics.ts';
 
 /** Of a table that nobody counted. */
 const UNKNOWN_ROWS = 1_000;
@@ -158,8 +159,7 @@ export class StatisticsKeeper {
     if (indexes === undefined || this.#suspects.has(table.id)) return;
     for (const { id, state } of table.indexes.filter(isOrderedIndex)) {
       if (state !== 'public' || indexes[id] !== undefined) continue;
-      this.#suspects.add(table.id);
-      this.#plan(FIRST_ROUND_MS);
+      this.#collectSoon(table.id);
       return;
     }
   }
@@ -180,21 +180,32 @@ export class StatisticsKeeper {
     if (value instanceof Promise) {
       value.then(
         (late) => {
-          this.#keep(identity, late);
+          this.#keep(table, late);
           this.#epoch++;
         },
         () => undefined,
       );
       return undefined;
     }
-    return this.#keep(identity, value);
+    return this.#keep(table, value);
   }
 
-  #keep(identity: number, value: Uint8Array | undefined): CollectedTable | undefined {
-    const table = value === undefined ? undefined : decodeCollected(value);
-    if (table === undefined) this.#collected.delete(identity);
-    else this.#cache.put(identity, table);
-    return table;
+  #keep(table: TableInfo, stored: Uint8Array | undefined): CollectedTable | undefined {
+    const identity = identityOf(table);
+    const decoded = stored === undefined ? undefined : decodeCollected(stored);
+    if (decoded === undefined) {
+      this.#collected.delete(identity);
+      return undefined;
+    }
+    const { value, wasRepaired } = validateCollected(decoded);
+    if (wasRepaired) this.#collectSoon(table.id);
+    this.#cache.put(identity, value);
+    return value;
+  }
+
+  #collectSoon(tableId: number): void {
+    this.#suspects.add(tableId);
+    this.#plan(FIRST_ROUND_MS);
   }
 
   /** What users are shown. */
@@ -243,7 +254,7 @@ export class StatisticsKeeper {
     const known = this.collected(table);
     const identity = identityOf(table);
     if (known !== undefined || !this.#collected.has(identity)) return known;
-    return this.#keep(identity, await this.#options.catalog.storage.getLatest(collectedKey(identity)));
+    return this.#keep(table, await this.#options.catalog.storage.getLatest(collectedKey(identity)));
   }
 
   async #collect(table: TableInfo, rules: CollectingRules): Promise<void> {
@@ -275,7 +286,7 @@ export class StatisticsKeeper {
           sinceMs = env.clock.monotonicMs();
         },
       });
-      const counts = { ...fresh, rows: trueRows(fresh, counted) };
+      const counts = validateCollected({ ...fresh, rows: trueRows(fresh, counted) }).value;
       const collected = withHistograms(counts, await this.#loaded(table), table);
       statistics.recounted(table.id, collected.rows, mark);
       await this.save(table, collected);
@@ -286,8 +297,9 @@ export class StatisticsKeeper {
   }
 
   /** Puts what is known of a table into the KV, its count included. */
-  async save(table: TableInfo, collected: CollectedTable): Promise<void> {
+  async save(table: TableInfo, statistics: CollectedTable): Promise<void> {
     const { env, catalog } = this.#options;
+    const collected = validateCollected(statistics).value;
     const identity = identityOf(table);
     const count: TableCount = {
       table: table.id,
@@ -356,7 +368,8 @@ export class StatisticsKeeper {
         const page = await scanner.next(PAGE);
         if (page.length === 0) return;
         for (const { value } of page) {
-          const count = decodeCount(value);
+          const { value: count, wasRepaired } = validateCount(decodeCount(value));
+          if (wasRepaired) this.#suspects.add(count.table);
           this.#counts.set(count.table, count);
           statistics.load(count.table, count.rows, count.changed);
           if (count.collected <= (this.#collected.get(count.identity)?.collected ?? 0)) continue;
@@ -388,7 +401,7 @@ export class StatisticsKeeper {
         const table = catalog.snapshot().tableById(id);
         if (table === undefined) continue;
         const value = isShared ? await transaction.get(tableCountKey(id)) : undefined;
-        const before = value === undefined ? this.#counts.get(id) : decodeCount(value);
+        const before = value === undefined ? this.#counts.get(id) : validateCount(decodeCount(value)).value;
         const last = this.#collected.get(identityOf(table));
         const count: TableCount = {
           table: id,
@@ -488,7 +501,7 @@ export class StatisticsKeeper {
       const count: TableCount =
         value === undefined
           ? { table: table.id, identity: identityOf(table), changed: 0, collected: 0 }
-          : decodeCount(value);
+          : validateCount(decodeCount(value)).value;
       isMine = (count.claimed ?? 0) < nowSeconds && nowSeconds - count.collected >= RENEWAL_SECONDS;
       if (!isMine) return;
       transaction.put(tableCountKey(table.id), encodeCount({ ...count, claimed: nowSeconds + CLAIM_SECONDS }));

@@ -148,7 +148,9 @@ class Group {
       if (state === undefined) continue;
       for (const { all, join: step, cost } of this.#steps(state.make(), joined)) {
         const total = state.cost + cost;
-        if (total < (states.get(all)?.cost ?? Number.POSITIVE_INFINITY)) states.set(all, stateOf(step, total));
+        // The first order is always kept, so that there is a plan even if no cost is comparable.
+        const known = states.get(all);
+        if (known === undefined || total < known.cost) states.set(all, stateOf(step, total));
       }
     }
     return (states.get(whole) as State).make();

@@ -35,6 +35,7 @@ export interface SampledTable {
 export interface Looking {
   readonly wantedRows: number;
   readonly expectedRows?: number;
+  readonly seed?: number;
 }
 
 /** `row(i)` is row i; its first column is the primary key, whose values are distinct. */
@@ -59,7 +60,7 @@ export async function collectRows(
     reader: readerOver(pairs, (rows) => {
       readRows += rows;
     }),
-    random: new SeededRandom(7),
+    random: new SeededRandom(looking.seed ?? 7),
     nowMicros: 1_000_000,
     ...looking,
     breathe: () => Promise.resolve(),

@@ -1,0 +1,96 @@
+/**
+ * Validation of statistics on their way to and from the KV. Every figure must be a finite number within its range. Earlier versions
+ * could store NaN (which JSON turns into null) or absurd row counts. Such a figure is replaced by a plausible one, so that the rest,
+ * in particular the histograms that users asked for, stays usable until the table is analyzed again.
+ */
+
+import type { CollectedTable } from './collected-table.ts';
+import type { Distribution } from './distribution.ts';
+import type { TableCount } from './table-count.ts';
+
+export interface Validated<T> {
+  readonly value: T;
+  /** True if a figure had to be replaced. */
+  readonly wasRepaired: boolean;
+}
+
+/** No table has more rows, and no row has more bytes. */
+const MAX_AMOUNT = 2 ** 50;
+
+class Validator {
+  wasRepaired = false;
+
+  /** Returns `figure` if it is a number from 0 to `max`, otherwise `fallback`. */
+  amount(figure: unknown, fallback: number, max = MAX_AMOUNT): number {
+    if (typeof figure === 'number' && figure >= 0 && figure <= max) return figure;
+    this.wasRepaired = true;
+    return fallback;
+  }
+
+  rows(figure: unknown, fallback: number): number {
+    return this.amount(Number.isInteger(figure) ? figure : undefined, fallback);
+  }
+
+  share(figure: unknown): number {
+    return this.amount(figure, 0, 1);
+  }
+
+  distribution({ distinct, nullShare, frequent, bounds, spread }: Distribution): Distribution {
+    return {
+      distinct: this.amount(distinct, frequent.length + new Set(bounds).size),
+      nullShare: this.share(nullShare),
+      frequent: frequent.map(({ key, share }) => ({ key, share: this.share(share) })),
+      bounds,
+      spread: spread.map((share) => this.share(share)),
+    };
+  }
+}
+
+export function validateCollected(table: CollectedTable): Validated<CollectedTable> {
+  const check = new Validator();
+  const sampledRows = check.rows(table.sampledRows, 0);
+  const rows = check.rows(table.rows, sampledRows);
+  const columns = [...table.columns].map(
+    ([id, column]) => [id, { ...column, distribution: check.distribution(column.distribution) }] as const,
+  );
+  const indexes = [...table.indexes].map(([id, index]) => {
+    const distinct = index.distinct.map((count) => check.amount(count, rows));
+    return [id, { ...index, distinct, entryBytes: check.amount(index.entryBytes, 0) }] as const;
+  });
+  const value: CollectedTable = {
+    rows,
+    sampledRows,
+    rowBytes: check.amount(table.rowBytes, 0),
+    atSeconds: check.amount(table.atSeconds, 0),
+    columns: new Map(columns),
+    indexes: new Map(indexes),
+  };
+  return { value, wasRepaired: check.wasRepaired };
+}
+
+export function validateCount(count: TableCount): Validated<TableCount> {
+  const check = new Validator();
+  // Gateways add their changes in any order, so a count may be negative for a while.
+  const isValid = (figure: unknown): boolean => Number.isInteger(figure) && Math.abs(figure as number) <= MAX_AMOUNT;
+  const hasValidRows = count.rows === undefined || isValid(count.rows);
+  const hasValidChanges = isValid(count.changed);
+  let { summary } = count;
+  if (summary !== undefined) {
+    const sampledRows = check.rows(summary.sampledRows, 0);
+    const rows = check.rows(summary.rows, sampledRows);
+    const indexes = Object.entries(summary.indexes).map(([id, { distinct, entryBytes }]) => [
+      id,
+      { distinct: distinct.map((one) => check.amount(one, rows)), entryBytes: check.amount(entryBytes, 0) },
+    ]);
+    const rowBytes = check.amount(summary.rowBytes, 0);
+    summary = { ...summary, rows, sampledRows, rowBytes, indexes: Object.fromEntries(indexes) };
+  }
+  const value: TableCount = {
+    ...count,
+    rows: hasValidRows ? count.rows : undefined,
+    changed: hasValidChanges ? count.changed : 0,
+    collected: check.amount(count.collected, 0),
+    summary,
+  };
+  return { value, wasRepaired: check.wasRepaired || !hasValidRows || !hasValidChanges };
+}
