@@ -93,6 +93,7 @@ export {
   type SplitAggregate,
   splitAggregate,
 } from './expression/aggregate/descriptor.ts';
+export { averageOf } from './expression/aggregate/sum.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';
@@ -106,6 +107,7 @@ export {
   isPure,
   type Selection,
 } from './expression/compile.ts';
+export { hasComputedScale, roundedToDeclaredScale } from './expression/computed-scale.ts';
 export { type CompiledConjunction, compileConjunction } from './expression/conjunction.ts';
 export type { ResolveOptions } from './expression/definition.ts';
 export {
@@ -138,7 +140,6 @@ export type {
 } from './expression/expression.ts';
 export { operandsOf } from './expression/expression.ts';
 export { foldConstants } from './expression/fold.ts';
-export { divideDecimals } from './expression/functions/arithmetic.ts';
 export { type ComparisonOperator, compareRows } from './expression/functions/comparison.ts';
 export { MATCH } from './expression/functions/fulltext.ts';
 export { resolveAssignment, resolveUserVariable } from './expression/functions/information.ts';
@@ -172,7 +173,7 @@ export {
   yearType,
 } from './expression/result-types.ts';
 export { takeCodePoints } from './expression/text/code-points.ts';
-export { aggregateTypes, castToAggregated, withAllDigits } from './expression/type-aggregation.ts';
+export { aggregateTypes, castToAggregated, castToResultColumn, withAllDigits } from './expression/type-aggregation.ts';
 export {
   type Frame,
   type FrameBound,
@@ -260,7 +261,14 @@ export {
 } from './types/date-time-parse.ts';
 export { canonicalInt, type Datum } from './types/datum.ts';
 export { Decimal, MAX_DECIMAL_PRECISION, MAX_DECIMAL_SCALE, parseDecimalPrefix } from './types/decimal.ts';
-export { type FieldType, isBitString, type TypeClass, type TypeName } from './types/field-type.ts';
+export {
+  computedScaleOf,
+  declaredType,
+  type FieldType,
+  isBitString,
+  type TypeClass,
+  type TypeName,
+} from './types/field-type.ts';
 export {
   asNullable,
   characterCount,

@@ -10,7 +10,7 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
-import type { FieldType } from '../types/field-type.ts';
+import { declaredType, type FieldType } from '../types/field-type.ts';
 import { Json } from '../types/json.ts';
 import { assignGeometry } from './assign-geometry.ts';
 import { assignJson } from './assign-json.ts';
@@ -36,7 +36,8 @@ export function columnAssigner(
   column: AssignmentTarget,
   options: AssignmentOptions = {},
 ): ColumnAssigner {
-  const ofText = assignment(from, column.type, options);
+  // A quotient is stored with all its computed digits, also in a string column.
+  const ofText = assignment(declaredType(from), column.type, options);
   // A BIT takes any bytes, whether they are a text or not.
   const takesBytes = column.type.name === 'bit' || from.class !== 'string';
   const plain = takesBytes ? ofText : acceptingBytes(from, column.type, ofText);

@@ -10,7 +10,7 @@ export type EvaluationChanges = Partial<
   Pick<EvaluationContext, 'parameters' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
 > & {
   /** Gets the warnings, which then do not reach the other one. */
-  readonly hear?: (errno: number) => void;
+  readonly hear?: (errno: number, level: SqlWarning['level']) => void;
 };
 
 class DerivedEvaluation implements EvaluationContext {
@@ -101,13 +101,13 @@ class DerivedEvaluation implements EvaluationContext {
   warn(warning: SqlWarning): void {
     this.warnings++;
     if (this.#hear === undefined) this.#base.warn(warning);
-    else this.#hear(warning.errno);
+    else this.#hear(warning.errno, warning.level);
   }
 
   warnError(error: SqlError): void {
     this.warnings++;
     if (this.#hear === undefined) this.#base.warnError(error);
-    else this.#hear(error.errno);
+    else this.#hear(error.errno, 'Warning');
   }
 
   checkInterrupted(): void {

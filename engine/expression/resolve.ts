@@ -4,6 +4,7 @@
  */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
+import { deriveComputedScale } from './computed-scale.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Expression } from './expression.ts';
 import { findFunction } from './registry.ts';
@@ -26,5 +27,5 @@ export function resolveFunction(name: string, args: readonly Expression[], optio
     throw sqlErrors.wrongParamcountToNativeFct(name);
   }
   refuseGeometries(name, args);
-  return definition.resolve(args, options);
+  return deriveComputedScale(definition.resolve(args, options));
 }

@@ -7,6 +7,7 @@ import type { FieldType, TypeName } from '../types/field-type.ts';
 import { resolveCast } from './cast/explicit-cast.ts';
 import { castNode, castTo, castToText } from './cast/implicit-cast.ts';
 import { aggregateCollations } from './collation-aggregation.ts';
+import { hasComputedScale, roundedToDeclaredScale } from './computed-scale.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Coercibility, Expression } from './expression.ts';
 import { precisionOf } from './functions/arithmetic-types.ts';
@@ -131,9 +132,16 @@ export function withAllDigits(expression: Expression): Expression {
   return hasBranches && expression.type.class === 'decimal' ? resolveCast(expression, expression.type) : expression;
 }
 
+/** Like `castToAggregated`, for a column of a UNION or VALUES: no value has more digits than the column. */
+export function castToResultColumn(expression: Expression, type: FieldType): Expression {
+  const cast = castToAggregated(expression, type);
+  if (!hasComputedScale(cast)) return cast;
+  return cast.type.scale === type.scale ? roundedToDeclaredScale(cast) : resolveCast(cast, type);
+}
+
 /**
  * Casts an expression to a type made by `aggregateTypes`; values that need no change are left alone. Decimals are padded
- * to the common scale, except in CASE and IF, whose branches keep the digits they have.
+ * to the common scale, except in CASE and IF, whose branches keep the digits they have. Quotients keep their extra digits.
  */
 export function castToAggregated(
   expression: Expression,
@@ -149,6 +157,7 @@ export function castToAggregated(
       return from.class === 'null' ? expression : castToText(expression, type.collation);
     case 'decimal':
       if (options.keepDigits === true || from.class === 'null') return castTo(expression, 'decimal', type.collation);
+      if ((from.computedScale ?? 0) > type.scale) return expression;
       return from.class === 'decimal' && from.scale === type.scale ? expression : resolveCast(expression, type);
     case 'int':
       return from.class === 'int' || from.class === 'null' ? expression : castNode(expression, type);

@@ -64,6 +64,11 @@ export interface FieldType {
   readonly length: number;
   /** Fraction digits of decimals (0–30), reals (31 = unspecified) and temporal values (0–6, microseconds). */
   readonly scale: number;
+  /**
+   * Set for DECIMAL expressions whose values may have more fraction digits than `scale`, such as quotients: the most that they have.
+   * Columns of tables never have it.
+   */
+  readonly computedScale?: number | undefined;
   /** The character set and collation of character strings; binary for everything else. */
   readonly charset: Charset;
   readonly collation: Collation;
@@ -78,4 +83,16 @@ export interface FieldType {
 /** BIT columns read as the bytes of their value. */
 export function isBitString(type: FieldType): boolean {
   return type.name === 'bit' && type.inDigits !== true;
+}
+
+/** Returns the most fraction digits that a value of the type has. */
+export function computedScaleOf(type: FieldType): number {
+  return type.computedScale ?? type.scale;
+}
+
+/** Returns the type without its computed scale. */
+export function declaredType(type: FieldType): FieldType {
+  if (type.computedScale === undefined) return type;
+  const { computedScale: _, ...declared } = type;
+  return declared;
 }

@@ -1,6 +1,6 @@
 /** Columns of tables and views that come out of a query. */
 
-import { type ColumnInfo, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
+import { type ColumnInfo, declaredType, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { OutputColumn } from '../planner/block.ts';
 import { takesNoConstant } from './column-definition.ts';
@@ -19,7 +19,7 @@ export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { orig
 const MAX_COMPUTED_LENGTH = 512;
 
 export function storedType({ origin, column, isExtreme = false }: OutputColumn): FieldType {
-  const { type } = column;
+  const type = declaredType(column.type);
   const isLong = (type.name === 'varchar' || type.name === 'varbinary') && type.length > MAX_COMPUTED_LENGTH;
   if (!isLong || isExtreme || origin !== undefined) return type;
   const stored = type.name === 'varchar' ? fieldTypes.text(type.collation) : fieldTypes.blob();

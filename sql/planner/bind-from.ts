@@ -28,6 +28,7 @@ import {
   noIndexHints,
   type PlanColumn,
 } from './logical-plan.ts';
+import { roundMaterialized } from './materialized-digits.ts';
 import { namedPartitions } from './partition-access.ts';
 import { apply, applyPending, join, keep, oneRow, select } from './plan-builders.ts';
 import { originOf, valueType } from './result-columns.ts';
@@ -264,7 +265,8 @@ function bindDerived(
   const inner = reference.lateral
     ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
     : besides(block, block.ctes);
-  const bound = keptRows(context, reference, context.bindQuery(reference.query, inner));
+  const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
+  const bound = keptRows(context, reference, query);
   for (const uid of inner.correlated) block.correlated.add(uid);
   if (left !== undefined) for (const column of left.scope.columns) block.correlated.delete(column.uid);
   const relation = { alias: reference.alias.name, database: '' };

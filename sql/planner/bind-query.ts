@@ -5,7 +5,7 @@
  */
 
 import { assertNever } from '../../base/index.ts';
-import { aggregateTypes, castToAggregated, type Expression, type SqlError, sqlErrors } from '../../engine/index.ts';
+import { aggregateTypes, castToResultColumn, type Expression, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { isSameUnion } from '../../parser/index.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
@@ -27,6 +27,7 @@ import {
 import { columnOf, isVolatile } from './expressions.ts';
 import { isKeptQuery } from './kept-query.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from './logical-plan.ts';
+import { roundMaterialized } from './materialized-digits.ts';
 import { applyPending, keep, limit, project, sort } from './plan-builders.ts';
 import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
 import { FromScope, type ScopeColumn } from './scope.ts';
@@ -140,7 +141,9 @@ function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): B
     ).type;
     return { uid: context.nextUid(), type, name: `column_${i}` };
   });
-  const converted = rows.map((row) => row.map((value, i) => castToAggregated(value, (columns[i] as PlanColumn).type)));
+  const converted = rows.map((row) =>
+    row.map((value, i) => castToResultColumn(value, (columns[i] as PlanColumn).type)),
+  );
   const plan: LogicalPlan = { kind: 'values', columns, rows: converted };
   return { plan, output: columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
 }
@@ -197,7 +200,7 @@ function combine(
 function convertBranch(context: BindContext, branch: BoundQuery, columns: readonly PlanColumn[]): LogicalPlan {
   const expressions = branch.output.map(({ column }, i) => {
     const target = (columns[i] as PlanColumn).type;
-    return castToAggregated(columnOf(column), target);
+    return castToResultColumn(columnOf(column), target);
   });
   const outputs = columns.map((column): PlanColumn => ({ ...column, uid: context.nextUid() }));
   return project(branch.plan, outputs, expressions);
@@ -214,11 +217,15 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
     const before = context.expansion.namedQueries;
     const bound = recursive
       ? bindRecursive(context, table, block, level)
-      : context.bindQuery(table.query, cteBlock(block, level));
+      : roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, level)));
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
     // It names no table of its own WITH, which may have taken the name of its table by then.
-    const another = (): CteBinding => cteBinding(table, context.bindQuery(table.query, cteBlock(block, block.ctes)));
+    const another = (): CteBinding =>
+      cteBinding(
+        table,
+        roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, block.ctes))),
+      );
     level.tables.set(key, isCheap ? { ...binding, another } : binding);
   }
   return level;

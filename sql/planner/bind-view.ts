@@ -6,6 +6,7 @@ import { readingNeeds } from '../privilege/read-tables.ts';
 import { literalCollation } from '../statement/literal-collation.ts';
 import type { BindContext, ViewSettings } from './bind-context.ts';
 import { type BoundQuery, newBlock } from './block.ts';
+import { roundMaterialized } from './materialized-digits.ts';
 
 /** Option of a view's TableInfo: the database that unqualified names in its text belong to. */
 export const VIEW_DATABASE_OPTION = 'view_database';
@@ -35,7 +36,7 @@ export function bindView(context: BindContext, view: TableInfo, database: string
   try {
     return context.inView({ database, view: view.name, definer: definerOf(view) }, settings, () => {
       context.environment.needs.push(...readingNeeds(statement, settings.currentDatabase));
-      return context.bindQuery(statement, newBlock(undefined, undefined));
+      return roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined)));
     });
   } catch (error) {
     if (isMissingName(error)) throw sqlErrors.viewInvalid(database, view.name);

@@ -1,6 +1,12 @@
 /** Window functions: calls with the same window are evaluated by one WindowPlan. */
 
-import { type Expression, resolveWindowFunction, sqlErrors, withAllDigits } from '../../engine/index.ts';
+import {
+  type Expression,
+  resolveWindowFunction,
+  roundedToDeclaredScale,
+  sqlErrors,
+  withAllDigits,
+} from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { hasWindowCall } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
@@ -26,7 +32,7 @@ export function bindWindowCall(binder: ExpressionBinder, node: ast.WindowFunctio
   if (!isInPlace || node.over === undefined) throw sqlErrors.windowInvalidWindowFuncUse(node.name);
   if (node.kind === 'window-function') refuseUnsupported(node);
   const inner = binder.with({ windows: undefined, aliases: 'none' });
-  const args = inner.with({ fixLiterals: true }).bindAll(node.args).map(withAllDigits);
+  const args = inner.with({ fixLiterals: true }).bindAll(node.args).map(withAllDigits).map(roundedToDeclaredScale);
   const position = args[POSITIONS[node.name] ?? -1];
   if (position !== undefined && !isPosition(position)) throw sqlErrors.wrongArguments(node.name);
   const distinct = node.kind === 'aggregate' && node.distinct;
@@ -97,8 +103,10 @@ function findWindow(
   const keys = [...specification.partitionBy, ...specification.orderBy.map(({ expression }) => expression)];
   if (keys.some(({ kind }) => kind === 'integer')) throw sqlErrors.windowLegacyPosition();
   if (keys.some(hasWindowCall)) throw sqlErrors.windowNestedWindowFuncUse(name);
-  const partitionBy = specification.partitionBy.map((item) => binder.bind(item));
-  const orderBy = specification.orderBy.map((item) => bindSortItem(binder, item));
+  const partitionBy = specification.partitionBy.map((item) => roundedToDeclaredScale(binder.bind(item)));
+  const orderBy = specification.orderBy
+    .map((item) => bindSortItem(binder, item))
+    .map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
   const frame = specification.frame === undefined ? undefined : bindFrame(binder, name, specification.frame, orderBy);
   for (const window of windows.windows) {
     if (

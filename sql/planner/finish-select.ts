@@ -3,7 +3,14 @@
  * evaluated for the rows that are answered and in their order, as MySQL does, unless the order depends on them.
  */
 
-import { coercibilityOf, type Expression, resolveAggregate, sqlErrors, withAllDigits } from '../../engine/index.ts';
+import {
+  coercibilityOf,
+  type Expression,
+  resolveAggregate,
+  roundedToDeclaredScale,
+  sqlErrors,
+  withAllDigits,
+} from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { BindContext } from './bind-context.ts';
 import { bindLimit } from './bind-limit.ts';
@@ -29,7 +36,9 @@ export interface SelectEnd {
 
 export function finishSelect(end: SelectEnd, child: LogicalPlan, stage: BlockExpressions): BoundQuery {
   const own = uidsOf(child.columns);
-  const visible = stage.items.map((item) => outputColumn(end.context, own, item.expression, item.name));
+  const visible = stage.items.map(({ expression, name }) =>
+    outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
+  );
   const output = stage.items.map(
     ({ name, table, origin, isExtreme }, i): OutputColumn => ({
       column: visible[i] as PlanColumn,
@@ -60,8 +69,15 @@ function outputColumn(
   return { uid: context.nextUid(), type: expression.type, name, coercibility: coercibilityOf(expression) };
 }
 
-function valuesOf({ isKept }: SelectEnd, { items }: BlockExpressions): Expression[] {
-  return items.map(({ expression }) => (isKept ? withAllDigits(expression) : expression));
+/** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
+function withKeptDigits({ distinct }: SelectEnd, { windows }: BlockExpressions, expression: Expression): Expression {
+  return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
+}
+
+function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
+  return stage.items.map(({ expression }) =>
+    withKeptDigits(end, stage, end.isKept ? withAllDigits(expression) : expression),
+  );
 }
 
 function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {

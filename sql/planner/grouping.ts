@@ -5,10 +5,12 @@
  */
 
 import {
+  declaredType,
   type Expression,
   type FieldType,
   fieldTypes,
   resolveAggregate,
+  roundedToDeclaredScale,
   sqlErrors,
   withAllDigits,
 } from '../../engine/index.ts';
@@ -19,6 +21,7 @@ import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
 import { columnOf, forEachColumn, rewrite, sameExpression, uidsOf } from './expressions.ts';
 import { determinedColumns } from './functional-dependency.ts';
 import type { AggregateCall, Expand, LogicalPlan, PlanColumn } from './logical-plan.ts';
+import { roundGroupedArguments } from './materialized-digits.ts';
 import { project, sort } from './plan-builders.ts';
 import { mapExpressions, mapMode } from './plan-walk.ts';
 import type { FromScope } from './scope.ts';
@@ -64,12 +67,15 @@ function groupPlainly(request: GroupRequest): Grouping {
   const applies = appliesOver(request.stage.applies, groups);
   const loose = looseColumns(request, groups, applies, rewriteOver);
   checkFullGroupBy(request, loose, applies, rewriteOver);
-  const aggregates = [...request.aggregates, ...anyValues(request, loose)];
+  const aggregates = [
+    ...roundGroupedArguments(child, request.groupBy, request.aggregates),
+    ...anyValues(request, loose),
+  ];
   const plan: LogicalPlan = {
     kind: 'aggregation',
     child,
     columns: [...groups.map((group) => group.output), ...aggregates.map(outputOf)],
-    groupBy: groups.map((group) => withAllDigits(group.expression)),
+    groupBy: groups.map((group) => roundedToDeclaredScale(withAllDigits(group.expression))),
     aggregates,
   };
   return { plan, rewrite: rewriteOver, applies };
@@ -77,9 +83,10 @@ function groupPlainly(request: GroupRequest): Grouping {
 
 /** A grouped column keeps its uid, so that what is true of it below is true above. */
 function groupColumn(context: BindContext, own: ReadonlySet<number>, expression: Expression): PlanColumn {
+  const type = declaredType(expression.type);
   if (expression.kind === 'column' && own.has(expression.index))
-    return { uid: expression.index, type: expression.type, name: expression.name };
-  return { uid: context.nextUid(), type: expression.type, name: 'group' };
+    return { uid: expression.index, type, name: expression.name };
+  return { uid: context.nextUid(), type, name: 'group' };
 }
 
 function outputOf(call: AggregateCall): PlanColumn {
@@ -270,7 +277,7 @@ function groupWithRollup(request: GroupRequest): Grouping {
   const groups = request.groupBy.map(
     (expression): Group => ({
       expression,
-      output: { uid: context.nextUid(), type: ofLevel(expression.type), name: 'group' },
+      output: { uid: context.nextUid(), type: ofLevel(declaredType(expression.type)), name: 'group' },
     }),
   );
   const level: PlanColumn = { uid: context.nextUid(), type: fieldTypes.bigint(), name: 'level' };
@@ -279,7 +286,7 @@ function groupWithRollup(request: GroupRequest): Grouping {
     kind: 'expand',
     child,
     columns: [...child.columns, ...outputs, level],
-    groups: groups.map((group) => group.expression),
+    groups: groups.map((group) => roundedToDeclaredScale(group.expression)),
   };
   const rewriteOver = rewriter(context, groups, level);
   const applies = appliesOver(request.stage.applies, groups);

@@ -13,7 +13,7 @@ export function isKeptQuery(query: ast.QueryExpression, bound: BoundQuery): bool
   return hasSideEffects(bound.plan) && !isMergeable(query);
 }
 
-function isMergeable({ body, limit }: ast.QueryExpression): boolean {
+export function isMergeable({ body, limit }: ast.QueryExpression): boolean {
   if (body.kind !== 'select' || limit !== undefined || body.from.length === 0 || body.distinct) return false;
   if (body.groupBy !== undefined || body.having !== undefined) return false;
   return !containsNode(body.items, (node) => {

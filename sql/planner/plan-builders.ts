@@ -1,6 +1,7 @@
 /** Small constructors of logical nodes that keep `columns` right. */
 
 import type { Expression } from '../../engine/index.ts';
+import { roundedToDeclaredScale } from '../../engine/index.ts';
 import type { PendingApply } from './block.ts';
 import type {
   Apply,
@@ -80,7 +81,8 @@ export function applyPending(plan: LogicalPlan, applies: readonly PendingApply[]
 
 export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPlan {
   if (items.length === 0) return child;
-  const node: Sort = { kind: 'sort', child, columns: child.columns, items };
+  const keys = items.map((item) => ({ ...item, expression: roundedToDeclaredScale(item.expression) }));
+  const node: Sort = { kind: 'sort', child, columns: child.columns, items: keys };
   return node;
 }
 

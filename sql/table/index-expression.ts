@@ -5,6 +5,7 @@ import {
   deriveEvaluation,
   type EvaluationContext,
   type SqlError,
+  type SqlWarning,
   sqlErrors,
   type TableInfo,
 } from '../../engine/index.ts';
@@ -18,17 +19,24 @@ export function indexExpression(table: TableInfo, column: ColumnInfo, value: Row
   const index = table.indexes.find(({ columns }) => columns.some((part) => part.columnOffset === column.offset));
   const name = index?.name ?? '';
   return (row, context, rowNumber) => {
-    const hear = (errno: number): void => report(errno, name, context, rowNumber);
+    const hear = (errno: number, level: SqlWarning['level']): void => report(errno, level, name, context, rowNumber);
     return value(row, deriveEvaluation(context, { ignoreErrors: true, hear }), rowNumber);
   };
 }
 
-function report(errno: number, index: string, context: EvaluationContext, rowNumber: number): void {
+function report(
+  errno: number,
+  level: SqlWarning['level'],
+  index: string,
+  context: EvaluationContext,
+  rowNumber: number,
+): void {
   const isRefused =
     context.sqlMode.strict && !context.ignoreErrors && errno !== JSON_INVALID && errno !== JSON_OUT_OF_RANGE;
   const error = errorFor(errno, index, rowNumber);
-  if (isRefused) throw error;
-  context.warn({ level: 'Warning', errno: error.errno, message: error.message });
+  // A note, such as that a quotient was rounded to the scale of the index, is never an error.
+  if (isRefused && level !== 'Note') throw error;
+  context.warn({ level: level === 'Note' ? level : 'Warning', errno: error.errno, message: error.message });
 }
 
 function errorFor(errno: number, index: string, rowNumber: number): SqlError {

@@ -9,6 +9,7 @@ import type { FieldType } from '../../types/field-type.ts';
 import { fieldTypes, TEXT_BYTES } from '../../types/field-types.ts';
 import { castTo, castToText } from '../cast/implicit-cast.ts';
 import { aggregateCollations } from '../collation-aggregation.ts';
+import { quotientType, roundedToDeclaredScale, withComputedScale } from '../computed-scale.ts';
 import type { ResolveOptions } from '../definition.ts';
 import type { Expression } from '../expression.ts';
 import { numericClassOf, precisionOf } from '../functions/arithmetic-types.ts';
@@ -98,12 +99,13 @@ export function resolveAggregate(
   if (counts === undefined) throw sqlErrors.spDoesNotExist('FUNCTION', name);
   if (args.length < counts[0] || args.length > counts[1]) throw sqlErrors.wrongParamcountToNativeFct(name);
   refuseGeometries(canonical, args);
-  const { args: converted, type } = shapeOf(canonical, args, resolve);
   const minMax = canonical === 'min' || canonical === 'max' || canonical === 'any_value';
+  const distinct = (options.distinct === true || name === 'approx_count_distinct') && !minMax;
+  const { args: converted, type } = shapeOf(canonical, distinct ? args.map(roundedToDeclaredScale) : args, resolve);
   return {
     name: canonical,
     args: converted,
-    distinct: (options.distinct === true || name === 'approx_count_distinct') && !minMax,
+    distinct,
     separator: options.separator ?? ',',
     orderBy: options.orderBy ?? [],
     type,
@@ -182,8 +184,10 @@ function sumShape(name: 'sum' | 'avg', arg: Expression, resolve: ResolveOptions)
   }
   const { integer, scale } = precisionOf(arg.type);
   const converted = castTo(arg, numeric, binaryCollation);
-  if (name === 'avg') return { args: [converted], type: averageType(decimalType(integer + scale, scale), resolve) };
-  return { args: [converted], type: decimalType(Math.min(integer + scale + 22, 65), scale) };
+  const digits = arg.type.computedScale ?? scale;
+  const summed = withComputedScale(decimalType(integer + scale, scale), digits);
+  if (name === 'avg') return { args: [converted], type: averageType(summed, resolve) };
+  return { args: [converted], type: withComputedScale(decimalType(Math.min(integer + scale + 22, 65), scale), digits) };
 }
 
 function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
@@ -192,7 +196,7 @@ function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
   }
   const { integer, scale } = precisionOf(type);
   const increment = resolve.divPrecisionIncrement;
-  return decimalType(Math.min(integer + scale + increment, 65), Math.min(scale + increment, 30));
+  return quotientType(decimalType(Math.min(integer + scale + increment, 65), Math.min(scale + increment, 30)), type, 0);
 }
 
 /** The two halves of an aggregate; undefined for those that need all rows in one place. */

@@ -3,11 +3,11 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
+import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { Batch } from '../../vector/batch.ts';
 import type { CompiledExpression } from '../compile.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
-import { divideDecimals } from '../functions/arithmetic.ts';
 import { type Accumulator, GroupNumbers } from './accumulator.ts';
 
 /** COUNT(*). */
@@ -90,13 +90,14 @@ export class CountMerge implements Accumulator {
 
 /** Exact totals of ints (scale 0) or decimals: coefficients at one scale, as numbers while they are safe. */
 class ExactTotals {
-  readonly scale: number;
+  /** Grows when a value has more digits, as quotients do. */
+  #scale: number;
   /** NaN where the total is no safe integer and stands in `#large`. */
   readonly #totals = new GroupNumbers();
   readonly #large = new Map<number, bigint>();
 
   constructor(scale: number) {
-    this.scale = scale;
+    this.#scale = scale;
   }
 
   reserve(count: number): void {
@@ -126,12 +127,22 @@ class ExactTotals {
     return this.#large.get(group) ?? this.#totals.values[group]!;
   }
 
+  #rescale(scale: number): void {
+    const factor = 10n ** BigInt(scale - this.#scale);
+    for (let group = 0; group < this.#totals.values.length; group++) {
+      const total = this.#total(group);
+      if (total !== 0) this.#addLarge(group, BigInt(total) * (factor - 1n));
+    }
+    this.#scale = scale;
+  }
+
   addDecimal(group: number, value: Decimal): void {
-    this.add(group, value.scale === this.scale ? value.coefficient : value.round(this.scale).coefficient);
+    if (value.scale > this.#scale) this.#rescale(value.scale);
+    this.add(group, value.scale === this.#scale ? value.coefficient : value.round(this.#scale).coefficient);
   }
 
   total(group: number): Decimal {
-    return new Decimal(this.#total(group), this.scale);
+    return new Decimal(this.#total(group), this.#scale);
   }
 }
 
@@ -194,12 +205,14 @@ export class ExactSum implements Accumulator {
     if (count === 0) return null;
     const total = this.#totals.total(group);
     if (total.isOutOfRange) throw sqlErrors.dataOutOfRange('DECIMAL', this.#average ? 'avg()' : 'sum()');
-    return this.#average ? averageOf(total, count, this.#type) : total;
+    return this.#average ? averageOf(total, count, this.#arg.type, this.#type) : total;
   }
 }
 
-function averageOf(total: Decimal, count: number, type: FieldType): Decimal {
-  return divideDecimals(total, Decimal.fromInt(count), type.scale, Math.max(type.scale - total.scale, 0));
+/** Returns the result of AVG. `summed` is the type of its argument. */
+export function averageOf(total: Decimal, count: number, summed: FieldType, type: FieldType): Decimal {
+  const declared = summed.class === 'decimal' ? summed.scale : 0;
+  return divideDecimals(total, Decimal.fromInt(count), type, Math.max(type.scale - declared, 0));
 }
 
 /** SUM and AVG over doubles. */
@@ -245,11 +258,13 @@ export class RealSum implements Accumulator {
 export class AverageMerge implements Accumulator {
   readonly #sum: Accumulator;
   readonly #count: CountMerge;
+  readonly #sumType: FieldType;
   readonly #type: FieldType;
 
   constructor(sum: CompiledExpression, count: CompiledExpression, type: FieldType) {
     this.#sum = sum.type.class === 'real' ? new RealSum(sum, false) : new ExactSum(sum, sum.type, false);
     this.#count = new CountMerge(count);
+    this.#sumType = sum.type;
     this.#type = type;
   }
 
@@ -267,6 +282,6 @@ export class AverageMerge implements Accumulator {
     const count = this.#count.result(group) as number;
     if (count === 0) return null;
     const total = this.#sum.result(group, context);
-    return total instanceof Decimal ? averageOf(total, count, this.#type) : (total as number) / count;
+    return total instanceof Decimal ? averageOf(total, count, this.#sumType, this.#type) : (total as number) / count;
   }
 }

@@ -2,6 +2,7 @@
 
 import { clockText, type DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
+import type { Decimal } from '../../types/decimal.ts';
 import { type FieldType, isBitString } from '../../types/field-type.ts';
 import { doubleCastText, fixedText, floatCastText } from '../../types/number-text.ts';
 import { NOT_FIXED } from '../result-types.ts';
@@ -26,6 +27,8 @@ function plainText(type: FieldType): TextOf {
       return type.name === 'float'
         ? (value) => floatCastText(value as number)
         : (value) => doubleCastText(value as number);
+    case 'decimal':
+      return type.computedScale === undefined ? String : (value) => String((value as Decimal).round(type.scale));
     case 'datetime':
       return type.name === 'date'
         ? (value) => (value as DateTime).toDateString()

@@ -5,11 +5,13 @@
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
-import { Decimal } from '../../types/decimal.ts';
+import type { Decimal } from '../../types/decimal.ts';
+import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
 import { type CompiledNode, kernel2, lift1, lift2, type RowFunction } from '../compiled-node.ts';
+import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
 import type { CallExpression, Expression } from '../expression.ts';
@@ -259,9 +261,10 @@ function decimalNode(
   operate: (x: Decimal, y: Decimal) => Decimal,
 ): CompiledNode {
   const { scale } = call.type;
+  const isRounded = !hasComputedScale(call) && call.args.some(hasComputedScale);
   return lift2({ type: call.type, pure: true }, a, b, (_context, x: Decimal, y: Decimal) => {
     const z = checkedDecimal(call, operate(x, y));
-    return z.scale < scale ? z.round(scale) : z;
+    return z.scale < scale || isRounded ? z.round(scale) : z;
   });
 }
 
@@ -305,41 +308,12 @@ const divide = define('/', (call, a, b) => {
       y === 0 ? divisionByZero(context) : checkedReal(call, x / y),
     );
   }
-  const { scale } = call.type;
-  const increment = scale - precisionOf(call.args[0]!.type).scale;
+  const increment = call.type.scale - precisionOf(call.args[0]!.type).scale;
   return lift2(traits, a, b, (context, x: Decimal, y: Decimal) => {
     if (y.coefficient === 0) return divisionByZero(context);
-    return checkedDecimal(call, divideDecimals(x, y, scale, Math.max(increment, 0)));
+    return checkedDecimal(call, divideDecimals(x, y, call.type, Math.max(increment, 0)));
   });
 });
-
-const WORD = 9;
-const POWERS = Array.from({ length: 16 }, (_, i) => 10 ** i);
-
-function toWords(digits: number): number {
-  return Math.ceil(digits / WORD) * WORD;
-}
-
-/**
- * MySQL divides in words of nine digits, cuts the quotient there, and then rounds it to `scale`; the cut shows when
- * `scale` ends on a word. `y` is not zero.
- */
-export function divideDecimals(x: Decimal, y: Decimal, scale: number, increment: number): Decimal {
-  const left = toWords(x.scale);
-  const right = toWords(y.scale);
-  const extra = Math.max(0, increment - (left - x.scale) - (right - y.scale));
-  const computed = Math.max(toWords(left + right + extra), scale);
-  const shift = computed - x.scale + y.scale;
-  if (typeof x.coefficient === 'number' && typeof y.coefficient === 'number' && shift < 16) {
-    const dividend = x.coefficient * POWERS[shift]!;
-    if (Number.isSafeInteger(dividend)) {
-      const rest = dividend % y.coefficient;
-      return new Decimal((dividend - rest) / y.coefficient + 0, computed).round(scale);
-    }
-  }
-  const quotient = (BigInt(x.coefficient) * 10n ** BigInt(shift)) / BigInt(y.coefficient);
-  return new Decimal(canonicalInt(quotient), computed).round(scale);
-}
 
 const modulo = define('%', (call, a, b) => {
   const traits = { type: call.type, pure: true };

@@ -1,7 +1,7 @@
 /** Binding of window functions: ROW_NUMBER, RANK …, and aggregates with OVER. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
-import type { FieldType } from '../../types/field-type.ts';
+import { declaredType, type FieldType } from '../../types/field-type.ts';
 import {
   type AggregateDescriptor,
   type AggregateOptions,
@@ -48,7 +48,9 @@ export function resolveWindowFunction(
   options: ResolveOptions,
 ): WindowDescriptor {
   if (isAggregateName(name)) {
-    const aggregate = resolveAggregate(name, args, aggregateOptions, options);
+    const resolved = resolveAggregate(name, args, aggregateOptions, options);
+    // MySQL keeps the results of window functions in a temporary table, which rounds an average.
+    const aggregate = { ...resolved, type: declaredType(resolved.type) };
     return { name: aggregate.name, args: aggregate.args, type: aggregate.type, aggregate };
   }
   const counts = ARGUMENT_COUNTS[name];

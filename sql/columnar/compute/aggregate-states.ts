@@ -4,10 +4,11 @@
  */
 
 import {
+  averageOf,
   comparatorOf,
+  computedScaleOf,
   type Datum,
   Decimal,
-  divideDecimals,
   type Expression,
   type FieldType,
   type MemoryTracker,
@@ -122,28 +123,27 @@ export class AggregateStates {
 
   #sum(arg: Expression, type: FieldType, isAverage: boolean): GroupResult {
     const isReal = type.class === 'real';
-    const kept = { scale: 0 };
+    const scale = arg.type.class === 'decimal' ? computedScaleOf(arg.type) : 0;
     const sum = this.#number(isReal ? 'real sum' : 'sum', arg, 0, (row, old) => {
       const term = row.terms.term(arg);
+      if (term.form.kind === 'decimal' && term.form.scale !== scale) throw new Unfit('a sum at another scale');
       if (isReal) writeRealSum(row, old, term);
       else writeSum(row, old, term, row.states.indexOf(old.slice(0, old.indexOf('['))));
     });
-    kept.scale = arg.type.class === 'decimal' ? arg.type.scale : 0;
     // A group has rows; so it has a sum, unless all of them are NULL.
     const isAlways = !isAverage && !this.#isOneGroup && !arg.type.nullable;
     const present = isAlways ? undefined : this.#present(arg);
     return (table) => {
       const counts = present === undefined ? undefined : table.states[present]!;
       if (isReal) return realResult(table.states[sum]!, counts, table.count, isAverage);
-      if (!isAverage && type.scale === kept.scale && table.isWhole(sum)) {
-        return wholeResult(table.states[sum]!, counts, table.count, type.scale);
+      if (!isAverage && table.isWhole(sum)) {
+        return wholeResult(table.states[sum]!, counts, table.count, scale);
       }
       return exactResult(table.count, type, (group) => {
         const count = counts === undefined ? 1 : counts[group]!;
         if (count === 0) return null;
-        const total = new Decimal(canonical(table.total(sum, group)), kept.scale);
-        if (!isAverage) return total;
-        return divideDecimals(total, Decimal.fromInt(count), type.scale, Math.max(type.scale - kept.scale, 0));
+        const total = new Decimal(canonical(table.total(sum, group)), scale);
+        return isAverage ? averageOf(total, count, arg.type, type) : total;
       });
     };
   }
@@ -250,6 +250,7 @@ function exactResult(count: number, type: FieldType, resultOf: (group: number) =
   const results: (Decimal | null)[] = [];
   let [least, greatest, nullable] = [Number.POSITIVE_INFINITY, Number.NEGATIVE_INFINITY, false];
   let isSafe = true;
+  let commonScale: number | undefined;
   for (let group = 0; group < count; group++) {
     const result = resultOf(group);
     results.push(result);
@@ -259,14 +260,19 @@ function exactResult(count: number, type: FieldType, resultOf: (group: number) =
       continue;
     }
     const { coefficient, scale } = result;
-    if (typeof coefficient !== 'number' || scale !== type.scale) isSafe = false;
+    commonScale ??= scale;
+    if (typeof coefficient !== 'number' || scale !== commonScale) isSafe = false;
     else {
       values[group] = coefficient;
       least = Math.min(least, coefficient);
       greatest = Math.max(greatest, coefficient);
     }
   }
-  if (isSafe) return { shape: { form: { kind: 'decimal', scale: type.scale }, nullable, least, greatest }, values };
+  if (isSafe)
+    return {
+      shape: { form: { kind: 'decimal', scale: commonScale ?? computedScaleOf(type) }, nullable, least, greatest },
+      values,
+    };
   const places: Places = { size: count, at: (group) => results[group]! };
   return {
     shape: { form: { kind: 'place', values: places }, nullable: true, least: NO_PLACE, greatest: count },

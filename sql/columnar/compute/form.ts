@@ -24,8 +24,16 @@ export class Unfit extends Error {
   override readonly name = 'Unfit';
 }
 
+/** With more fraction digits than this, the coefficient of an ordinary quotient is not a safe integer. */
+const MAX_COMPUTED_SCALE = 12;
+
 /** The form of computed values of a type; those without numbers are places in a list of their own. */
 export function formOf(type: FieldType, list: () => ValueList): Form {
+  if (type.computedScale !== undefined) {
+    return type.computedScale <= MAX_COMPUTED_SCALE
+      ? { kind: 'decimal', scale: type.computedScale }
+      : { kind: 'place', values: list() };
+  }
   return numberFormOf(type) ?? { kind: 'place', values: list() };
 }
 

@@ -3,6 +3,7 @@
 import {
   type CompiledExpression,
   compileExpression,
+  computedScaleOf,
   countWarnings,
   type Datum,
   deriveEvaluation,
@@ -344,7 +345,7 @@ export class TermWriter {
     const terms = values.map((value) => {
       const term = value.type.class === 'null' ? NULL_TERM : this.#tryTerm(value);
       if (term === undefined || term === NULL_TERM) return term;
-      if (type.class === 'decimal') return this.#rescaled(term, type.scale);
+      if (type.class === 'decimal') return this.#rescaled(term, computedScaleOf(type));
       return term.form.kind === 'place' || type.class !== value.type.class ? undefined : term;
     });
     if (!terms.every((term) => term !== undefined)) return undefined;
@@ -462,7 +463,7 @@ function isLong({ class: typeClass, length }: FieldType): boolean {
 }
 
 /** Those whose DECIMAL always has the digits of its type. Others answer one of their arguments as it is. */
-const ALL_DIGITS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'unary -', 'cast', 'to decimal']);
+const ALL_DIGITS: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'unary -', 'round', 'cast', 'to decimal']);
 
 function mayHaveFewerDigits(expression: Expression): boolean {
   const { class: typeClass, scale } = expression.type;
@@ -602,7 +603,7 @@ function resultForm(type: FieldType, left: Form, right: Form, operator: string):
   if (type.class === 'int') return left.kind === 'int' && right.kind === 'int' ? { kind: 'int' } : undefined;
   if (left.kind !== 'decimal' || right.kind !== 'decimal') return undefined;
   const scale = operator === '*' ? left.scale + right.scale : left.scale;
-  return scale === type.scale ? { kind: 'decimal', scale } : undefined;
+  return scale === computedScaleOf(type) ? { kind: 'decimal', scale } : undefined;
 }
 
 function boundsOf(operator: string, left: Term, right: Term): readonly number[] {

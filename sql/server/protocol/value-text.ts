@@ -1,5 +1,6 @@
 /** MySQL's text of values whose representation in memory is not text already. */
 
+import type { Decimal } from '../../../engine/index.ts';
 import {
   clockText,
   type DateTime,
@@ -20,7 +21,7 @@ export function realText(value: number, type: FieldType): string {
 }
 
 export function decimalText(value: NonNullable<Datum>, type: FieldType): string {
-  const text = String(value);
+  const text = String(type.computedScale === undefined ? value : (value as Decimal).round(type.scale));
   if (!type.zerofill) return text;
   return text.padStart(type.length + (type.scale > 0 ? 1 : 0), '0');
 }

@@ -12,6 +12,7 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
+  MAX_DECIMAL_SCALE,
   storedCollation,
   type TypeClass,
   type TypeName,
@@ -69,6 +70,12 @@ for (const [name, { code, class: typeClass }] of Object.entries(TYPES)) {
   names.set(`${code}${typeClass === 'bytes' ? 'b' : ''}`, name as TypeName);
 }
 
+/**
+ * Shoal's own flag, beyond MySQL's: the value keeps the extra digits of a quotient. Gateways of earlier versions do not set it and get
+ * the rounded values that they expect. Stores that do not know it ignore it.
+ */
+const COMPUTED_SCALE = 1 << 30;
+
 export function typeCode(type: FieldType): number {
   return TYPES[type.name].code;
 }
@@ -79,6 +86,7 @@ export function typeFlags(type: FieldType): number {
   if (type.unsigned) flags |= UNSIGNED;
   if (type.zerofill) flags |= ZEROFILL;
   if (type.class === 'bytes') flags |= BINARY;
+  if (type.computedScale !== undefined) flags |= COMPUTED_SCALE;
   return flags;
 }
 
@@ -129,6 +137,7 @@ export function fieldTypeFromWire(wire: WireType): FieldType {
     nullable: (wire.flags & NOT_NULL) === 0,
     length: wire.length,
     scale: wire.scale,
+    ...((wire.flags & COMPUTED_SCALE) === 0 ? {} : { computedScale: MAX_DECIMAL_SCALE }),
     collation,
     charset: defined(findCharset(collation.charset), `collation ${collation.name} has a character set`),
     elements: wire.elements,

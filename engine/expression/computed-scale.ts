@@ -1,0 +1,75 @@
+/**
+ * Intermediate precision of DECIMAL expressions. A quotient has more fraction digits than its type declares (see
+ * `types/decimal-division.ts`). Arithmetic, comparisons, casts to numbers and assignments use all of them. They are rounded away where
+ * the value becomes text, and where MySQL would write it to a temporary table or a sort key. `FieldType.computedScale` marks the
+ * expressions that may have such digits.
+ */
+
+import { MAX_DECIMAL_SCALE } from '../types/decimal.ts';
+import { quotientScale } from '../types/decimal-division.ts';
+import { computedScaleOf, declaredType, type FieldType } from '../types/field-type.ts';
+import type { CallExpression, Expression } from './expression.ts';
+import { bigintType, withNullable } from './result-types.ts';
+
+/** Functions whose result has the fraction digits of one of their arguments. */
+const PASSING_DIGITS: ReadonlySet<string> = new Set([
+  '+',
+  '-',
+  '%',
+  'unary -',
+  'abs',
+  'if',
+  'case',
+  'ifnull',
+  'coalesce',
+  'nullif',
+  'greatest',
+  'least',
+]);
+
+/** Operators that round their result themselves if their type has no computed scale. Unlike ROUND, they run in the coprocessor. */
+const SELF_ROUNDING: ReadonlySet<string> = new Set(['+', '-', '*', '/']);
+
+export function hasComputedScale({ type }: Pick<Expression, 'type'>): boolean {
+  return type.computedScale !== undefined;
+}
+
+/** Returns `type` for values with up to `digits` fraction digits. */
+export function withComputedScale(type: FieldType, digits: number): FieldType {
+  const computedScale = Math.min(digits, MAX_DECIMAL_SCALE);
+  return computedScale > type.scale ? { ...type, computedScale } : declaredType(type);
+}
+
+/** Returns the type of a quotient whose declared type is `type`. */
+export function quotientType(type: FieldType, dividend: FieldType, divisorScale: number): FieldType {
+  const increment = Math.max(type.scale - dividend.scale, 0);
+  return withComputedScale(type, quotientScale(computedScaleOf(dividend), divisorScale, increment));
+}
+
+/** Derives the computed scale of a call that was just resolved from the types of its arguments. */
+export function deriveComputedScale(expression: Expression): Expression {
+  if (expression.kind !== 'call' || expression.type.class !== 'decimal') return expression;
+  const type = derivedType(expression);
+  return type === expression.type ? expression : { ...expression, type };
+}
+
+function derivedType({ name, args, type }: CallExpression): FieldType {
+  if (name === '/') return quotientType(type, args[0]!.type, computedScaleOf(args[1]!.type));
+  if (!args.some(hasComputedScale)) return type;
+  const scales = args.map((arg) => (arg.type.class === 'decimal' ? computedScaleOf(arg.type) : 0));
+  if (name === '*') return withComputedScale(type, scales[0]! + scales[1]!);
+  if (!PASSING_DIGITS.has(name)) return type;
+  return withComputedScale(
+    type,
+    scales.reduce((most, scale) => Math.max(most, scale)),
+  );
+}
+
+/** Rounds the extra digits of an expression away. Other expressions are returned as they are. */
+export function roundedToDeclaredScale(expression: Expression): Expression {
+  if (!hasComputedScale(expression)) return expression;
+  const type = declaredType(expression.type);
+  if (expression.kind === 'call' && SELF_ROUNDING.has(expression.name)) return { ...expression, type };
+  const digits: Expression = { kind: 'constant', value: type.scale, type: withNullable(bigintType(), false) };
+  return { kind: 'call', name: 'round', args: [expression, digits], type };
+}
