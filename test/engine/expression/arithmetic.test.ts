@@ -49,8 +49,9 @@ test('integers stay exact to 64 bits and overflow with 1690', () => {
   });
 });
 
-test('division adds four digits and answers NULL with a warning for zero', () => {
-  assert.equal(String(evaluate(call('/', int(1), int(3)))), '0.3333');
+test('division declares four more digits, computes nine, and returns NULL with a warning for zero', () => {
+  assert.equal(String(evaluate(call('/', int(1), int(3)))), '0.333333333');
+  assert.equal(call('/', int(1), int(3)).type.scale, 4);
   const context = testContext();
   assert.equal(compileExpression(call('/', int(1), int(0))).evaluateRow([], context), null);
   assert.deepEqual(context.warnings, [{ level: 'Warning', errno: 1365, message: 'Division by 0' }]);
