@@ -79,7 +79,10 @@ async function acceptsConnections(url: string): Promise<boolean> {
   }
 }
 
-/** Starts a new, empty server. `options` are passed to mysqld. The binary log is off unless they include `--log-bin`. */
+/**
+ * Starts a new, empty server. `options` are passed to mysqld. The binary log is off unless they include `--log-bin`. Statements can
+ * read and write files in the temporary directory only.
+ */
 export async function startMySql(options: readonly string[] = [], settings: MySqlSettings = {}): Promise<MySqlServer> {
   const { version = '8.0' } = settings;
   const empty = emptyDataDirectory(version);
@@ -90,7 +93,12 @@ export async function startMySql(options: readonly string[] = [], settings: MySq
   const url = `mysql://root@127.0.0.1:${port}`;
   const files = [`--datadir=${data}`, `--socket=${join(folder, 'socket')}`, `--log-error=${log}`];
   const network = [`--port=${port}`, '--bind-address=127.0.0.1', '--mysqlx=OFF'];
-  const forTests = ['--secure-file-priv=', '--local-infile=ON', '--skip-log-bin', '--innodb-flush-log-at-trx-commit=0'];
+  const forTests = [
+    `--secure-file-priv=${tmpdir()}`,
+    '--local-infile=ON',
+    '--skip-log-bin',
+    '--innodb-flush-log-at-trx-commit=0',
+  ];
   const child = spawn(
     mySqlProgram('mysqld', version),
     ['--no-defaults', ...SERVER_OPTIONS, ...files, ...network, ...forTests, ...options],
