@@ -507,8 +507,11 @@ export class ClientTransaction implements Transaction {
   /** Optimistic: the keys take part in the commit, where a change of theirs is a conflict; nothing is held till then. */
   #lockOptimistically(locking: Locking): ValueOrPromise<LockResult> {
     const { keys, options } = locking;
-    this.#locked ??= new Map();
-    for (const key of keys) this.#locked.set(key, this.startTs);
+    // A commit of new keys does not look at what a key holds, so a lock record would replace an existing value.
+    if (!this.#writesNewKeys) {
+      this.#locked ??= new Map();
+      for (const key of keys) this.#locked.set(key, this.startTs);
+    }
     if (options.returnValues !== true && options.shouldNotExist !== true)
       return { locked: keys, values: locking.values };
     return chain(this.batchGet(keys), (values) => {
