@@ -4,6 +4,7 @@ import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { noteInternalErrors } from './internal-errors.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 /** Below the ports that systems hand out by themselves; a machine that several people use may have others for each. */
@@ -30,6 +31,7 @@ export class PlaygroundProcess {
     this.child = child;
     child.stderr?.on('data', (chunk: Buffer) => {
       this.log += chunk.toString();
+      noteInternalErrors(chunk.toString());
       for (const tell of this.#told.splice(0)) tell();
     });
   }

@@ -5,6 +5,7 @@ import { once } from 'node:events';
 import { createServer } from 'node:net';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
+import { serverLog } from './internal-errors.ts';
 
 export interface RoleLine {
   readonly role?: string;
@@ -69,7 +70,7 @@ export async function startRole(
     ...args,
   ];
   const env = { ...process.env, ...options.environment };
-  const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', 'inherit'], env });
+  const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
   const roles = await readUntilReady(child);
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
   return {
