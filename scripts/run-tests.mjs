@@ -27,7 +27,7 @@ if (files.length === 0) {
 
 const MAX_FILES_PER_PROCESS = 30;
 /** For all tests of a process: one that fails may leave something open, which would keep its process for ever. */
-const LIMIT_MS = 900_000;
+const LIMIT_MS = words.length > 0 || isSlow ? 900_000 : 300_000;
 /** They look at whole processes, or keep a core busy for long. */
 const ALONE = ['cli', 'simulation'];
 

@@ -46,7 +46,7 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
-import { MemoryStorage } from '../../test/sql/support/memory-storage.ts';
+import { openTestStorage } from '../../test/sql/support/test-storage.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 
 const ROUNDS = 7;
@@ -235,7 +235,7 @@ export async function runBinlog(argv: readonly string[]): Promise<number> {
     databases,
     settings,
     temporaryFiles,
-    storage: new MemoryStorage(),
+    storage: await openTestStorage(),
     turns: new Turns(realEnv),
   });
   if (values['transaction-mb'] !== undefined) {

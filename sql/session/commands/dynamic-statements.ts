@@ -37,7 +37,7 @@ const UNPREPARABLE: ReadonlySet<Statement['kind']> = new Set([
 /** Of the commands that Shoal does not have. */
 const UNPREPARABLE_COMMAND = /^(SHUTDOWN|RESTART|IMPORT|LOAD|CREATE SERVER)\b/;
 
-function isPreparable(statement: Statement): boolean {
+export function isPreparable(statement: Statement): boolean {
   if (UNPREPARABLE.has(statement.kind) || isDiagnostics(statement)) return false;
   switch (statement.kind) {
     case 'create-view':

@@ -4,8 +4,8 @@ import { realEnv } from '../../../base/index.ts';
 import { SessionDecoder } from '../../../binlog/index.ts';
 import { openSql } from '../../../sql/index.ts';
 import { helpersOfTests } from '../../sql/support/helpers.ts';
-import { MemoryStorage } from '../../sql/support/memory-storage.ts';
 import { SqlHarness } from '../../sql/support/sql-harness.ts';
+import { openTestStorage } from '../../sql/support/test-storage.ts';
 
 export type Replica = SqlHarness;
 
@@ -13,7 +13,7 @@ export async function openReplica(): Promise<Replica> {
   return SqlHarness.over(
     await openSql({
       env: realEnv,
-      storage: new MemoryStorage(),
+      storage: await openTestStorage(),
       version: '0.1.0',
       systemTimeZone: 'UTC',
       variables: {},

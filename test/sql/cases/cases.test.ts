@@ -3,13 +3,15 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { after, describe, it } from 'node:test';
-import { realOutsideFiles } from '../../../base/index.ts';
+import { Opened, realOutsideFiles } from '../../../base/index.ts';
 import { SqlError, textFunction } from '../../../engine/index.ts';
+import { parse } from '../../../parser/index.ts';
 import { CapturingWriter } from '../../../sql/index.ts';
 import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-harness.ts';
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
 import { type CaseRecord, FILES, okLine, parseCases, rowLines } from './case-file.ts';
+import { type CaseStores, openCaseStores } from './stores.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'cases');
 
@@ -39,26 +41,44 @@ class ResultsWriter extends CapturingWriter {
 
 async function callLines(sql: Cases, text: string): Promise<readonly string[]> {
   const writer = new ResultsWriter();
-  await sql.session.query(Buffer.from(text), writer);
+  await sql.run(text, writer);
   const { affectedRows = 0, lastInsertId = 0, info = '' } = writer.okResult ?? {};
   return [...writer.lines, okLine('call', affectedRows, lastInsertId, info)];
 }
 
-/** Rows that went through files come in another order where none was asked for. */
-const isSpilling = testsSpill || columnsOfTests !== undefined;
-const inAnyOrder = (lines: readonly string[]): readonly string[] => (isSpilling ? [...lines].sort() : lines);
+/** Spilled rows and rows from columnar replicas come in another order, unless the query asks for one. */
+const changesRowOrder = testsSpill || columnsOfTests !== undefined;
 
-/** Somebody whose SQL cases these are: a session, or one that reads columns only. */
-type Cases = Pick<SqlHarness, 'session' | 'query' | 'close'>;
+function hasOrderBy(sql: string): boolean {
+  try {
+    const statement = parse(sql);
+    return statement.kind === 'query' && statement.orderBy.length > 0;
+  } catch (error) {
+    // The statement needs another sql_mode, or is a syntax error on purpose.
+    if (error instanceof SqlError) return true;
+    throw error;
+  }
+}
+
+function comparable(lines: readonly string[], { sql }: CaseRecord): readonly string[] {
+  return changesRowOrder && lines.length > 1 && !hasOrderBy(sql) ? lines.toSorted() : lines;
+}
+
+/** A session that runs the cases of one file. */
+type Cases = Pick<SqlHarness, 'run' | 'query' | 'close'>;
 
 let columnar: Promise<ColumnarHarness> | undefined;
+let stores: Promise<CaseStores> | undefined;
 
-async function open(files: string): Promise<Cases> {
-  if (columnsOfTests === undefined) {
-    return SqlHarness.open(undefined, undefined, { secure_file_priv: `${files}${sep}` }, realOutsideFiles);
+async function open(files: string, opened: Opened): Promise<Cases> {
+  if (columnsOfTests !== undefined) {
+    columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
+    return (await columnar).open();
   }
-  columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
-  return (await columnar).open();
+  stores ??= openCaseStores(process.env['SHOAL_TEST_STORE'] ?? 'memory');
+  const { isShared, empty } = await stores;
+  const variables = { secure_file_priv: `${files}${sep}` };
+  return SqlHarness.open(await empty(opened), undefined, variables, { outsideFiles: realOutsideFiles, isShared });
 }
 
 describe('SQL cases answer as MySQL does', () => {
@@ -67,13 +87,15 @@ describe('SQL cases answer as MySQL does', () => {
   after(async () => {
     rmSync(files, { recursive: true });
     await (await columnar)?.close();
+    await (await stores)?.close();
   });
 
   for (const name of readdirSync(folder).filter((file) => file.endsWith('.test'))) {
     const title = name.replace('.test', '');
     it(title, { skip: reasonToSkip(title) ?? false }, async (context) => {
-      const sql = await open(files);
-      context.after(() => sql.close());
+      const opened = new Opened();
+      context.after(() => opened.close());
+      const sql = opened.add(await open(files, opened), (it) => it.close());
       await sql.query('create database cases');
       await sql.query('use cases');
       const own = join(files, title);
@@ -81,7 +103,7 @@ describe('SQL cases answer as MySQL does', () => {
       for (const record of parseCases(readFileSync(join(folder, name), 'utf8').replaceAll(FILES, own))) {
         const found = await answer(sql, record);
         if (isLeftOut(title, record.sql)) continue;
-        assert.deepEqual(inAnyOrder(found), inAnyOrder(record.expected), record.sql);
+        assert.deepEqual(comparable(found, record), comparable(record.expected, record), record.sql);
       }
     });
   }

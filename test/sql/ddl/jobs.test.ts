@@ -4,11 +4,11 @@ import { realEnv } from '../../../base/index.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
 import { listJobs } from '../../../sql/catalog/job-list.ts';
 import { schemaDiffs } from '../../../sql/catalog/meta-keys.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 test('every schema change leaves a job with what it was understood under', async (t) => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   await sql.query('CREATE DATABASE d');
@@ -44,7 +44,7 @@ test('every schema change leaves a job with what it was understood under', async
 });
 
 test('the definitions of a time are found after what followed', async (t) => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   const seen: { readonly ts: bigint; readonly columns: readonly string[] | undefined }[] = [];
@@ -62,7 +62,7 @@ test('the definitions of a time are found after what followed', async (t) => {
   const columns = [undefined, ['id'], ['id', 'v'], ['id', 'v', 'w'], undefined, ['id', 'v', 'w'], ['id', 'v', 'w']];
   for (const [i, statement] of statements.entries()) {
     await sql.query(statement);
-    seen.push({ ts: storage.currentTs(), columns: i === 7 ? ['id', 'w'] : columns[i] });
+    seen.push({ ts: await storage.currentTs(), columns: i === 7 ? ['id', 'w'] : columns[i] });
   }
   const catalog = await Catalog.open(storage, realEnv);
   t.after(() => catalog.close());
@@ -78,7 +78,7 @@ test('the definitions of a time are found after what followed', async (t) => {
 });
 
 test('the definitions of a large database that was dropped are kept in values of bounded size', async (t) => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   const comment = 'ü'.repeat(1000);
@@ -86,9 +86,12 @@ test('the definitions of a large database that was dropped are kept in values of
   await sql.query('CREATE DATABASE d');
   await sql.query(`CREATE TABLE d.a (${columns})`);
   for (const name of 'bcdefg') await sql.query(`CREATE TABLE d.${name} LIKE d.a`);
-  const before = storage.currentTs();
+  const before = await storage.currentTs();
   await sql.query('DROP DATABASE d');
-  const records = await storage.snapshot(storage.currentTs()).scan(schemaDiffs, {}).next(100);
+  const records = await storage
+    .snapshot(await storage.currentTs())
+    .scan(schemaDiffs, {})
+    .next(100);
   assert.equal(Math.max(...records.map(({ value }) => value.length)), 1 << 20);
   const catalog = await Catalog.open(storage, realEnv);
   t.after(() => catalog.close());

@@ -14,30 +14,40 @@ import {
 import { tableRange } from '../../../engine/index.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
 import { discardedRanges, unfinishedCopies } from '../../../sql/catalog/meta-keys.ts';
-import type { Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import type { Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 /** A store that a process loses: after so many transactions it gets no more, not even to clean up. */
-class MortalStorage extends MemoryStorage {
-  left = Number.POSITIVE_INFINITY;
+interface MortalStorage extends Storage {
+  left: number;
+  count(range: KeyRange): Promise<number>;
+}
 
-  override begin(startTs: Ts, options: TransactionOptions): Transaction {
-    if (this.left-- <= 0) throw new Error('the process is gone');
-    return super.begin(startTs, options);
-  }
-
-  async count(range: KeyRange): Promise<number> {
-    const scanner = this.snapshot(this.currentTs()).scan(range, {});
-    const pairs = await scanner.next(100);
-    scanner.close();
-    return pairs.length;
-  }
+/** Without `ingests` an index is filled by transactions, as it is in a cluster. */
+async function openMortalStorage(ingests = false): Promise<MortalStorage> {
+  const storage = await openTestStorage();
+  const begin = storage.begin.bind(storage);
+  const mortal: MortalStorage = Object.assign(storage, {
+    left: Number.POSITIVE_INFINITY,
+    ingest: ingests ? storage.ingest : undefined,
+    begin: (startTs: Ts, options: TransactionOptions): Transaction => {
+      if (mortal.left-- <= 0) throw new Error('the process is gone');
+      return begin(startTs, options);
+    },
+    count: async (range: KeyRange): Promise<number> => {
+      const scanner = storage.snapshot(await storage.currentTs()).scan(range, {});
+      const pairs = await scanner.next(100);
+      scanner.close();
+      return pairs.length;
+    },
+  });
+  return mortal;
 }
 
 /** A table of some rows, then `statement` in a process that dies after `transactions`. */
-async function killedIn(statement: string, transactions: number, rows = 600): Promise<MortalStorage> {
-  const storage = new MortalStorage();
+async function killedIn(statement: string, transactions: number, rows = 600, ingests = false): Promise<MortalStorage> {
+  const storage = await openMortalStorage(ingests);
   const first = await SqlHarness.open(storage);
   await first.query('CREATE DATABASE d');
   await first.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT)');
@@ -50,7 +60,7 @@ async function killedIn(statement: string, transactions: number, rows = 600): Pr
 }
 
 test('an index that an earlier version left unfilled is gone, and can be added', async (t) => {
-  const storage = new MortalStorage();
+  const storage = await openMortalStorage();
   const first = await SqlHarness.open(storage);
   await first.query('CREATE DATABASE d');
   await first.query('CREATE TABLE d.t (id INT PRIMARY KEY, v INT, INDEX by_v (v))');
@@ -89,7 +99,7 @@ async function leaked(storage: MortalStorage): Promise<readonly string[]> {
   const catalog = await Catalog.open(storage, realEnv);
   const tables = [...(catalog.snapshot().database('d')?.tables.values() ?? [])];
   const known = tables.map(({ id }) => tableRange(id));
-  const reader = storage.snapshot(storage.currentTs());
+  const reader = storage.snapshot(await storage.currentTs());
   for (const { value } of await reader.scan(discardedRanges, {}).next(1000)) {
     const { start, end } = JSON.parse(Buffer.from(value).toString()) as { start: string; end: string };
     known.push({ start: keyFromBytes(Buffer.from(start, 'hex')), end: keyFromBytes(Buffer.from(end, 'hex')) });
@@ -101,14 +111,17 @@ async function leaked(storage: MortalStorage): Promise<readonly string[]> {
   return rows.filter(({ key }) => !isKnown(key)).map(({ key }) => keyToBytes(key).toString('hex'));
 }
 
-for (const { change, query } of [
-  { change: 'ADD INDEX by_v (v)', query: 'SELECT COUNT(*), SUM(v) FROM d.t FORCE INDEX (by_v) WHERE v >= 0' },
+const BY_INDEX = 'SELECT COUNT(*), SUM(v) FROM d.t FORCE INDEX (by_v) WHERE v >= 0';
+
+for (const { change, query, ingests = false } of [
+  { change: 'ADD INDEX by_v (v)', query: BY_INDEX },
+  { change: 'ADD KEY by_v (v)', query: BY_INDEX, ingests: true },
   { change: 'MODIFY v VARCHAR(10)', query: 'SELECT COUNT(*), SUM(v) FROM d.t' },
   { change: 'DROP PRIMARY KEY, ADD PRIMARY KEY (v, id)', query: 'SELECT COUNT(*), SUM(v) FROM d.t WHERE v >= 0' },
 ]) {
   test(`a large table is changed on after the process died: ${change}`, async () => {
-    for (const transactions of [2, 6, 9]) {
-      const storage = await killedIn(`ALTER TABLE d.t ${change}`, transactions, 3000);
+    for (const transactions of ingests ? [2, 3] : [2, 6, 9]) {
+      const storage = await killedIn(`ALTER TABLE d.t ${change}`, transactions, 3000, ingests);
       const sql = await SqlHarness.open(storage);
       for (;;) {
         const { rows } = await sql.query("SELECT COUNT(*) FROM information_schema.DDL_JOBS WHERE STATE = 'running'");

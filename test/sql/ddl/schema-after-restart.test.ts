@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 const STATEMENTS = [
   `CREATE TABLE d.defaults (
@@ -19,7 +19,7 @@ const STATEMENTS = [
 ];
 
 test('a schema reads the same after a restart', async () => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const texts: string[] = [];
   for (const isFirst of [true, false]) {
     const sql = await SqlHarness.open(storage);

@@ -1,16 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KeyRange, Ts } from '../../../base/index.ts';
-import type {
-  Reader,
-  Scanner,
-  ScanOptions,
-  Snapshot,
-  Transaction,
-  TransactionOptions,
-} from '../../../tikv-lite/index.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import type { KeyRange } from '../../../base/index.ts';
+import type { Reader, Scanner, ScanOptions, Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 const PAGE = 3;
 
@@ -24,18 +17,16 @@ function withShortPages<T extends Reader>(reader: T): T {
   return reader;
 }
 
-class ShortPages extends MemoryStorage {
-  override snapshot(ts: Ts): Snapshot {
-    return withShortPages(super.snapshot(ts));
-  }
-
-  override begin(startTs: Ts, options: TransactionOptions): Transaction {
-    return withShortPages(super.begin(startTs, options));
-  }
+async function openWithShortPages(): Promise<Storage> {
+  const storage: Storage = await openTestStorage();
+  const [snapshot, begin] = [storage.snapshot.bind(storage), storage.begin.bind(storage)];
+  storage.snapshot = (ts, reads) => withShortPages(snapshot(ts, reads));
+  storage.begin = (startTs, options) => withShortPages(begin(startTs, options));
+  return storage;
 }
 
 test('an index over many regions has an entry for every row', async () => {
-  const sql = await SqlHarness.open(new ShortPages());
+  const sql = await SqlHarness.open(await openWithShortPages());
   await sql.query('CREATE DATABASE d');
   await sql.query('USE d');
   await sql.query('CREATE TABLE t (id INT PRIMARY KEY, v INT)');

@@ -4,10 +4,11 @@ import { realEnv } from '../../../base/index.ts';
 import { identityOf, type TableInfo } from '../../../engine/index.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
 import { decodeTable, encodeTable } from '../../../sql/catalog/meta-json.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
-async function tableOf(storage: MemoryStorage, name: string): Promise<TableInfo> {
+async function tableOf(storage: Storage, name: string): Promise<TableInfo> {
   const catalog = await Catalog.open(storage, realEnv);
   const table = catalog.snapshot().table('d', name);
   await catalog.close();
@@ -16,7 +17,7 @@ async function tableOf(storage: MemoryStorage, name: string): Promise<TableInfo>
 }
 
 test('a table stays the same one when its rows move to another range', async (t) => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   await sql.query('CREATE DATABASE d');
@@ -37,7 +38,7 @@ test('a table stays the same one when its rows move to another range', async (t)
 });
 
 test('a table that never moved is stored as it always was', async (t) => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   t.after(() => sql.close());
   await sql.query('CREATE DATABASE d');

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 const rows = Array.from({ length: 9000 }, (_, id) => ({ g: Math.floor(id / 4500), id, k: (id * 7919) % 1000 }));
 
 test('groups that are sorted in turns keep the order of equals', async () => {
-  const sql = await SqlHarness.open(new MemoryStorage());
+  const sql = await SqlHarness.open();
   try {
     for (const text of [
       'CREATE DATABASE d',

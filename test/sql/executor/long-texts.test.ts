@@ -3,13 +3,12 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { hostMatches } from '../../../sql/privilege/host-pattern.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;
 
 before(async () => {
-  sql = await SqlHarness.open(new MemoryStorage());
+  sql = await SqlHarness.open();
   for (const text of ['CREATE DATABASE d', 'USE d']) await sql.query(text);
 });
 

@@ -1,12 +1,11 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;
 
 before(async () => {
-  sql = await SqlHarness.open(new MemoryStorage());
+  sql = await SqlHarness.open();
   await sql.query('CREATE DATABASE d');
   await sql.query('USE d');
 });

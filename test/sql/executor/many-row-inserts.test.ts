@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { realEnv } from '../../../base/index.ts';
+import { realEnv, untilNextTurn } from '../../../base/index.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -98,8 +98,10 @@ test('somebody who has locked a key is waited for', async () => {
     await other.query('BEGIN');
     await other.query('INSERT INTO w VALUES (7)');
     const inserted = outcome(() => sql.query(`INSERT INTO w VALUES ${ids}`));
-    const early = await Promise.race([inserted, new Promise((resolve) => setTimeout(resolve, 50, 'waits'))]);
-    assert.equal(early, 'waits');
+    let isOver = false;
+    void inserted.then(() => (isOver = true));
+    while (!isOver && store.storage.state.waiting === 0) await untilNextTurn(realEnv.timers);
+    assert.equal(isOver, false);
     await other.query(end);
     const late = String(await inserted);
     assert.equal(late.includes("Duplicate entry '7' for key 'w.PRIMARY'"), end === 'COMMIT', late);

@@ -9,7 +9,7 @@ const ROWS = 150;
 const STATEMENTS = Number(process.env['STATEMENTS'] ?? 100);
 
 let sql: SqlHarness;
-const seed = Number(process.env['SEED'] ?? Math.floor(Math.random() * 1e9));
+const seed = Number(process.env['SEED'] ?? 1);
 const random = new SeededRandom(seed);
 
 function pick<T>(items: readonly T[]): T {

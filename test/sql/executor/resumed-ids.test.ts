@@ -2,12 +2,12 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 /** Runs the statements, loses the server, and answers the id of the next row of `t`. */
 async function nextId(...statements: readonly string[]): Promise<number | bigint> {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const lost = await SqlHarness.open(storage);
   for (const statement of ['CREATE DATABASE d', 'USE d', ...statements]) await lost.query(statement);
   const sql = await SqlHarness.open(storage);
@@ -45,7 +45,7 @@ test('ids that statements gave count like others', async () => {
 });
 
 test('thousands of them, as dumps bring them, cost few transactions', async () => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   for (const statement of ['CREATE DATABASE d', 'USE d', TABLE]) await sql.query(statement);
   const begin = storage.begin.bind(storage);

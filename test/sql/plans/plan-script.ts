@@ -12,15 +12,16 @@ import { Catalog } from '../../../sql/catalog/catalog.ts';
 import type { PlanEnvironment } from '../../../sql/planner/bind-context.ts';
 import { prepareQuery } from '../../../sql/planner/prepare-query.ts';
 import { GuessedFigures } from '../../../sql/statistics/guessed-figures.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 import { logicalLines, physicalLines } from './plan-text.ts';
 
 const DATABASE = 'db';
 
 /** The script with the plans that there are now. */
 export async function runPlanScript(text: string): Promise<string> {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const sql = await SqlHarness.open(storage);
   const rows = new Map<string, number>();
   try {
@@ -63,7 +64,7 @@ export async function runPlanScript(text: string): Promise<string> {
 
 async function planLines(
   sql: SqlHarness,
-  storage: MemoryStorage,
+  storage: Storage,
   rows: ReadonlyMap<string, number>,
   query: string,
 ): Promise<readonly string[]> {

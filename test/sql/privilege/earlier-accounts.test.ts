@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
 import { changeKeys } from '../../../sql/catalog/change-keys.ts';
 import { startSqlServer } from '../session/sql-server.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 /** As the first version wrote them; `app` was made by CREATE USER and GRANT, `guest` by CREATE USER alone. */
 const RECORDS: Readonly<Record<string, string>> = {
@@ -18,7 +18,7 @@ const RECORDS: Readonly<Record<string, string>> = {
 };
 
 test('accounts of earlier versions', async () => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   await changeKeys(
     storage,
     Object.entries(RECORDS).map(([name, text]) => ({ key: keyOf(`mshoal:account:${name}`), value: Buffer.from(text) })),

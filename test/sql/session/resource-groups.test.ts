@@ -89,16 +89,13 @@ test('who has taken more than its units waits for them, and KILL reaches it', as
     'CREATE RESOURCE GROUP slow RU_PER_SEC = 10; CREATE USER slow RESOURCE GROUP slow; GRANT ALL ON d.* TO slow',
   );
   const slow = await server.connect({ user: 'slow', database: 'd' });
-  // The storage of these tests counts 100 bytes for each.
-  const rows = Array.from({ length: 250 }, (_, i) => `(${i + 4}, REPEAT('d', 2000))`);
+  // About 200 units, which the group earns in 20 seconds.
+  const rows = Array.from({ length: 100 }, (_, i) => `(${i + 4}, REPEAT('d', 2000))`);
   await slow.query(`REPLACE INTO t VALUES ${rows.join()}`);
-  const startedMs = performance.now();
-  await slow.query('SELECT 1');
-  assert.ok(performance.now() - startedMs > 250, 'it had to wait');
-  await slow.query("REPLACE INTO t SELECT id + 1000, REPEAT('e', 2000) FROM t");
   const waiting = slow.query('SELECT 2');
-  await root.query(`KILL QUERY ${slow.threadId}`);
-  await assert.rejects(waiting, { errno: 1317 });
+  const throttled = "SELECT 1 FROM information_schema.processlist WHERE state = 'Waiting for its resource group'";
+  while ((await rowsOf(root, throttled)).length === 0);
+  await Promise.all([assert.rejects(waiting, { errno: 1317 }), root.query(`KILL QUERY ${slow.threadId}`)]);
   await root.query('ALTER RESOURCE GROUP slow BURSTABLE');
   await slow.query('SELECT 3');
   await root.query('DROP USER slow; DROP RESOURCE GROUP slow');

@@ -1,12 +1,13 @@
 /** A whole server in process: wire protocol, sessions, planner, a store in memory. */
 
+import assert from 'node:assert/strict';
 import mysql, { type Connection, type ConnectionOptions } from 'mysql2/promise';
 import { realEnv } from '../../../base/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../../sql/open-sql.ts';
 import { MySqlServer } from '../../../sql/server/mysql-server.ts';
 import type { SessionLayerOptions } from '../../../sql/session/session-factory.ts';
 import { helpersOfTests } from '../support/helpers.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 export interface SqlServer {
   readonly sql: SqlLayer;
@@ -22,13 +23,13 @@ export async function startSqlServer(
 ): Promise<SqlServer> {
   const sql = await openSql({
     env: realEnv,
-    storage: new MemoryStorage(),
     version: '0.1.0',
     systemTimeZone: 'UTC',
     variables: {},
     memory,
     helpers: helpersOfTests,
     ...options,
+    storage: options.storage ?? (await openTestStorage()),
   });
   const internalErrors: unknown[] = [];
   const server = new MySqlServer(realEnv, sql.sessions, {
@@ -54,6 +55,7 @@ export async function startSqlServer(
       for (const connection of open) connection.destroy();
       await server.close();
       await sql.close();
+      assert.deepEqual(internalErrors, [], 'the server raised internal errors');
     },
   };
 }

@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { type Env, realEnv } from '../../../base/index.ts';
 import { tableCounts } from '../../../sql/catalog/meta-keys.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
-import { MemoryStorage } from '../support/memory-storage.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
+import { openTestStorage } from '../support/test-storage.ts';
 
 /** Waits are a hundredth as long. */
 const hurried: Env = {
@@ -48,7 +48,7 @@ async function filled(storage: Storage): Promise<SqlHarness> {
 }
 
 test('statistics come by themselves, and follow the table', async () => {
-  const sql = await filled(new MemoryStorage());
+  const sql = await filled(await openTestStorage());
   await until(() => isCollected(sql, 't', 200));
   await sql.query('DELETE FROM t WHERE id > 150');
   assert.deepEqual(await rowsOf(sql), ['t 150']);
@@ -62,7 +62,7 @@ test('statistics come by themselves, and follow the table', async () => {
 });
 
 test('counts are there after a restart', async () => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   await (await filled(storage)).close();
   const sql = await SqlHarness.open(storage, hurried);
   assert.deepEqual(await rowsOf(sql), ['t 200']);
@@ -70,7 +70,7 @@ test('counts are there after a restart', async () => {
 });
 
 test('tables of a store without counts are counted soon', async () => {
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   await (await filled(storage)).close();
   await storage.destroyRange(tableCounts);
   const sql = await SqlHarness.open(storage, hurried);
@@ -94,7 +94,7 @@ test('a table that is being filled is read once it is full', async () => {
       },
     },
   };
-  const sql = await SqlHarness.open(new MemoryStorage(), watched);
+  const sql = await SqlHarness.open(undefined, watched);
   for (const statement of ['CREATE DATABASE db', 'USE db', 'CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY)'])
     await sql.query(statement);
   const rows = `VALUES ${Array(20).fill('()').join()}`;
@@ -111,19 +111,20 @@ test('a table that is being filled is read once it is full', async () => {
 test('a table that changes while it is read is read by nobody else meanwhile', async () => {
   let reading = 0;
   let most = 0;
-  const storage = new MemoryStorage();
+  const storage = await openTestStorage();
   const { snapshot } = storage;
   storage.snapshot = (ts) => {
     const made = snapshot.call(storage, ts);
+    const holdMade = made.hold.bind(made);
     const hold = (): (() => void) => {
       most = Math.max(most, ++reading);
-      const release = made.hold();
+      const release = holdMade();
       return () => {
         reading--;
         release();
       };
     };
-    return Object.assign(Object.create(made), { hold });
+    return Object.assign(made, { hold });
   };
   let passedMs = 0;
   let changes = 0;
@@ -166,7 +167,7 @@ test('a machine that is busy with others delays no collection, nor a close', { t
         delayMs > 200_000 ? { cancel: () => undefined } : hurried.timers.after(delayMs, callback),
     },
   };
-  const sql = await SqlHarness.open(new MemoryStorage(), busy);
+  const sql = await SqlHarness.open(undefined, busy);
   for (const statement of ['CREATE DATABASE db', 'USE db', 'CREATE TABLE t (id INT PRIMARY KEY, k INT, KEY (k))'])
     await sql.query(statement);
   await sql.query(`INSERT INTO t ${NUMBERS}`);

@@ -21,6 +21,7 @@ const MEGABYTES = 512;
 
 export interface ColumnarSession {
   readonly session: Session;
+  readonly run: SqlHarness['run'];
   query(sql: string): Promise<SqlResult>;
   close(): Promise<void>;
 }
@@ -61,6 +62,7 @@ export async function openColumnarHarness(mode: ColumnsMode): Promise<ColumnarHa
       await readFrom('tiflash');
       return {
         session: own.session,
+        run: (sql, writer) => own.run(sql, writer),
         query: async (sql) => {
           try {
             const result = await own.query(sql);

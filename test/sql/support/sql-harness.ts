@@ -1,11 +1,13 @@
 /** A SQL session in process over a store in memory: text in, rows as MySQL's text out. */
 
-import { type Env, type OutsideFiles, realEnv } from '../../../base/index.ts';
-import { type Datum, textFunction } from '../../../engine/index.ts';
-import { CapturingWriter, openSql, type Session, type SqlLayer } from '../../../sql/index.ts';
+import { type Env, realEnv } from '../../../base/index.ts';
+import { type Datum, SqlError, textFunction } from '../../../engine/index.ts';
+import { parse } from '../../../parser/index.ts';
+import { CapturingWriter, openSql, type Session, type SqlLayer, type SqlOptions } from '../../../sql/index.ts';
+import { isPreparable } from '../../../sql/session/commands/dynamic-statements.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { helpersOfTests } from './helpers.ts';
-import { MemoryStorage } from './memory-storage.ts';
+import { openTestStorage } from './test-storage.ts';
 
 export interface SqlResult {
   readonly columns: readonly string[];
@@ -20,6 +22,7 @@ export interface SqlResult {
 /** Operators hold next to nothing in memory. */
 export const SPILLING_VARIABLES = { sort_buffer_size: 1, join_buffer_size: 1, tmp_table_size: 1 };
 export const testsSpill = process.env['SHOAL_TEST_SPILL'] === '1';
+const testsPrepare = process.env['SHOAL_TEST_PREPARED'] === '1';
 const variablesOfTests = testsSpill ? SPILLING_VARIABLES : {};
 
 export class SqlHarness {
@@ -33,19 +36,19 @@ export class SqlHarness {
 
   /** `variables`: of this server, such as `log_bin` where somebody follows the storage. */
   static async open(
-    storage: Storage = new MemoryStorage(),
+    storage?: Storage,
     env: Env = realEnv,
     variables: Readonly<Record<string, Datum>> = {},
-    outsideFiles?: OutsideFiles,
+    more: Pick<SqlOptions, 'outsideFiles' | 'isShared'> = {},
   ): Promise<SqlHarness> {
     const layer = await openSql({
       env,
-      storage,
+      storage: storage ?? (await openTestStorage()),
       version: '0.1.0',
       systemTimeZone: 'UTC',
       variables: { ...variablesOfTests, ...variables },
       helpers: helpersOfTests,
-      outsideFiles,
+      ...more,
     });
     return new SqlHarness(openSession(layer, 1), layer);
   }
@@ -61,9 +64,22 @@ export class SqlHarness {
     await this.#layer.close();
   }
 
+  /** With `SHOAL_TEST_PREPARED=1`, whatever can be prepared runs as a prepared statement. */
+  async run(sql: string, writer: CapturingWriter): Promise<void> {
+    const { session } = this;
+    const text = Buffer.from(sql, 'utf8');
+    if (!testsPrepare || !canPrepare(text)) return session.query(text, writer);
+    const { statementId } = await session.prepare(text);
+    try {
+      await session.execute(statementId, [], writer);
+    } finally {
+      session.closeStatement(statementId);
+    }
+  }
+
   async query(sql: string): Promise<SqlResult> {
     const writer = new CapturingWriter();
-    await this.session.query(Buffer.from(sql, 'utf8'), writer);
+    await this.run(sql, writer);
     const texts = writer.resultColumns.map((column) => textFunction(column.type));
     return {
       columns: writer.resultColumns.map((column) => column.name),
@@ -73,6 +89,15 @@ export class SqlHarness {
       lastInsertId: writer.okResult?.lastInsertId ?? 0,
       info: writer.okResult?.info ?? '',
     };
+  }
+}
+
+function canPrepare(text: Buffer): boolean {
+  try {
+    return isPreparable(parse(text));
+  } catch (error) {
+    if (error instanceof SqlError) return false;
+    throw error;
   }
 }
 

@@ -1,0 +1,80 @@
+/** The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb` or `cluster`. */
+
+import { mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createLogger, MIN_KEY, Opened, pause, realEnv, type TableId } from '../../../base/index.ts';
+import { recordPrefix } from '../../../engine/index.ts';
+import { GrpcPdClient } from '../../../pd/server/index.ts';
+import {
+  type ClusterView,
+  clusterViewOf,
+  openClusterStorage,
+  openLoneStore,
+  openStorage,
+  type Storage,
+  untilServed,
+} from '../../../tikv-lite/index.ts';
+import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
+import { startCluster } from '../../support/cluster-process.ts';
+import { openTestStorage } from '../support/test-storage.ts';
+
+export interface CaseStores {
+  /** Other gateways could use the same storage, so schema changes take the steps that they take in a cluster. */
+  readonly isShared: boolean;
+  /** Returns an empty storage. What the caller has to close after its file is added to `opened`. */
+  empty(opened: Opened): Promise<Storage>;
+  close(): Promise<void>;
+}
+
+const { clock, timers, random } = realEnv;
+const REPLICAS = 3;
+/** The rows of these tables begin a region, so that rows, indexes and the catalog are in different regions. */
+const SPLIT_TABLES = Array.from({ length: 12 }, (_, i) => (2 * i + 1) as TableId);
+const REPLICATION_TIMEOUT_MS = 120_000;
+
+/** Without the range cache, so that reads reach LevelDB. */
+async function openLevelDb(opened: Opened): Promise<Storage> {
+  const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
+  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0 };
+  const { node, pd } = opened.add(await openLoneStore(realEnv, options), (it) => it.close());
+  return opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
+}
+
+async function untilReplicated(cluster: ClusterView): Promise<void> {
+  const deadlineMs = clock.monotonicMs() + REPLICATION_TIMEOUT_MS;
+  while ((await cluster.regions({ start: MIN_KEY })).some(({ region }) => region.peers.length < REPLICAS)) {
+    if (clock.monotonicMs() > deadlineMs) throw new Error('the regions did not get three replicas');
+    await pause(timers, 100);
+  }
+}
+
+/** A PD and three stores in processes of their own. The gateway is the test's process. */
+async function openCluster(): Promise<CaseStores> {
+  const opened = new Opened();
+  const logger = createLogger({ level: 'error' });
+  const processes = opened.add(await startCluster({ stores: REPLICAS, gateways: 0 }), (it) => it.stop());
+  const endpoints = [`${processes.pd.host}:${processes.pd.port}`];
+  const pd = opened.add(await GrpcPdClient.connect({ endpoints, clock, timers, logger }), (it) => it.close());
+  const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, logger }), (it) => it.close());
+  const storage = opened.add(openClusterStorage({ pd, stores, clock, timers, random }), (it) => it.close());
+  await untilServed({ storage, timers, logger });
+  const cluster = clusterViewOf(pd);
+  await untilReplicated(cluster);
+  await cluster.scatter((await cluster.split(SPLIT_TABLES.map(recordPrefix))).regionIds);
+  return {
+    isShared: true,
+    empty: async (ofFile) => {
+      await storage.destroyRange({ start: MIN_KEY });
+      return ofFile.add(openClusterStorage({ pd, stores, clock, timers, random }), (it) => it.close());
+    },
+    close: () => opened.close(),
+  };
+}
+
+export async function openCaseStores(kind: string): Promise<CaseStores> {
+  if (kind === 'cluster') return openCluster();
+  if (kind !== 'memory' && kind !== 'leveldb')
+    throw new Error(`SHOAL_TEST_STORE is memory, leveldb or cluster: ${kind}`);
+  return { isShared: false, empty: kind === 'memory' ? openTestStorage : openLevelDb, close: async () => undefined };
+}
