@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { composeTs, earlierTs, LOGICALS_PER_MS, logicalOf, NO_TS, physicalMsOf } from '../../base/index.ts';
+import { fc } from '../support/fast-check.ts';
 
 const physical = fc.nat(2 ** 45);
 const logical = fc.nat(LOGICALS_PER_MS - 1);

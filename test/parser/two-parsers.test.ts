@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import test from 'node:test';
-import fc from 'fast-check';
 import { tokenize } from '../../parser/lexer.ts';
 import { parseWithNodeSqlParser } from '../../parser/nsp/adapter.ts';
 import { parse } from '../../parser/parse.ts';
 import { sourceOf } from '../../parser/source.ts';
+import { fc } from '../support/fast-check.ts';
 import { bare, mode, mysqlStatements } from './support.ts';
 
 const PLAIN = mode({});

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { ByteReader, ByteWriter } from '../../../base/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const written = (write: (writer: ByteWriter) => void): string => {
   const writer = new ByteWriter();

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { partOf, readBinary, readUtf8, writeBinary, writeUtf8 } from '../../../base/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 test("texts and views are those of Buffer's own methods, up to the last byte of a view", () => {
   fc.assert(

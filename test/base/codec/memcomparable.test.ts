@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import {
   decodeBytes,
   decodeDouble,
@@ -16,6 +15,7 @@ import {
   invertBytes,
   skipBytes,
 } from '../../../base/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const hex = (text: string): string => Buffer.from(text, 'latin1').toString('hex');
 const binary = (length: number) =>

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { allCollations, type Collation, defaultCollation, findCollation } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 function collation(name: string): Collation {
   return findCollation(name) ?? assert.fail(`${name} is unknown`);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { allCollations, type Collation, findCollation } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const character = fc.constantFrom(...'aAbBzZ09-_ éÉßøæΩω你한', '\0', '\u00a0', '\t', 'K', '😀');
 const text = fc.array(character, { maxLength: 14 }).map((characters) => characters.join(''));

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { IndexId, Key, TableId } from '../../../base/index.ts';
 import {
   DateTime,
@@ -20,6 +19,7 @@ import {
   recordKey,
   tableIdOfKey,
 } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { column, index, plusTwo, table, utc } from './fixtures.ts';
 
 const hex = (text: string): string => Buffer.from(text, 'latin1').toString('hex');

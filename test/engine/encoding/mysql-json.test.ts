@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { encodeMysqlJson, mysqlJsonSize } from '../../../engine/encoding/json-mysql-binary.ts';
 import { decodeMysqlJson } from '../../../engine/encoding/json-mysql-reader.ts';
 import { Json, type JsonNode, jsonObject } from '../../../engine/types/json.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const EDGES = [0x7fffn, 0x8000n, 0x7fff_ffffn, 0x8000_0000n, 0xffff_ffffn, 0x1_0000_0000n];
 

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { ColumnId } from '../../../base/index.ts';
 import {
   canonicalInt,
@@ -15,6 +14,7 @@ import {
   RowDecoder,
   RowEncoder,
 } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { column, index, plusTwo, table, utc } from './fixtures.ts';
 
 test('golden row', () => {

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import {
   type Batch,
   bigintType,
@@ -17,6 +16,7 @@ import {
   SqlError,
   stringType,
 } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { resolveOptions } from './bind-sql.ts';
 import { testContext } from './context.ts';
 

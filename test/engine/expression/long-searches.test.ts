@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { likeMatcher } from '../../../engine/expression/functions/like.ts';
 import { indexOfText, splitText } from '../../../engine/expression/text/find-characters.ts';
 import { ANY_CHARACTER, ANY_SEQUENCE, type Element, ParallelMatch } from '../../../engine/expression/text/wildcards.ts';
 import { binaryCollation } from '../../../engine/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 test('all ways at once find what a regular expression finds', () => {
   const part = fc.tuple(fc.constantFrom('a', 'a', 'B', '_', '%'), fc.constantFrom(1, 2, 15, 31, 32), fc.nat(9));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { fieldTypes, findCollation } from '../../../engine/index.ts';
 import { KeyDictionary } from '../../../engine/operator/key-dictionary.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const anyText = fc.option(
   fc.string({ unit: fc.constantFrom('a', 'A', 'á', 's', 'ß', ' ', '\0', '😀'), maxLength: 8 }),

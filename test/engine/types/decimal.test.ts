@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { Decimal } from '../../../engine/index.ts';
 import { parseDecimalPrefix } from '../../../engine/types/decimal.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const dec = (text: string): Decimal => {
   const value = Decimal.parse(text);

@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key, RegionId, StoreId } from '../../../base/index.ts';
 import { infoOfHeartbeat } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
 import type { Region } from '../../../pd/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { aHeartbeat, aPeer, aRegion, type RegionShape } from '../support/fixtures.ts';
 
 const info = (shape: RegionShape, term = 6) => infoOfHeartbeat(aHeartbeat(aRegion(shape), { term }));

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { composeTs, DiskError, physicalMsOf, SimulatedWorld, type Ts } from '../../../base/index.ts';
 import { LocalOracle, SAVE_AHEAD_MS, TimestampState } from '../../../pd/index.ts';
+import { fc } from '../../support/fast-check.ts';
 
 test('strictly increasing under any clock, across restarts at the durable bound', () => {
   const step = fc.oneof(

@@ -1,6 +1,5 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import {
   asConfChangeV2,
   type ConfChange,
@@ -12,6 +11,7 @@ import {
   encodeConfChange,
   parseConfChanges,
 } from '../../../raft/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { bytes, handleReady, makePeer, type Peer } from './harness.ts';
 
 const single = fc.record<ConfChangeSingle>(

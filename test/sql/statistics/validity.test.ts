@@ -2,7 +2,6 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { defined, realEnv } from '../../../base/index.ts';
 import { fieldTypes, identityOf } from '../../../engine/index.ts';
 import { collectedKey, tableCountKey } from '../../../sql/catalog/meta-keys.ts';
@@ -11,6 +10,7 @@ import { openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { ColumnFigures, TableFigures } from '../../../sql/statistics/table-figures.ts';
 import { validateCollected } from '../../../sql/statistics/valid-statistics.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { collectRows } from './sampled-table.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import { KeyBlock } from '../../../tikv-lite/client/key-block.ts';
+import { fc } from '../../support/fast-check.ts';
 
 function sorted(keys: readonly string[]): string[] {
   const block = new KeyBlock();

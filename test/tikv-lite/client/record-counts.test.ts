@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key, TableId } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey, recordRange, tablePrefix, tableRange } from '../../../engine/index.ts';
 import type { Reader } from '../../../tikv-lite/client/storage.ts';
+import { fc } from '../../support/fast-check.ts';
 import { bytes, type Cluster, openCluster } from './cluster.ts';
 
 const [TABLE, OTHER] = [7, 8] as [TableId, TableId];

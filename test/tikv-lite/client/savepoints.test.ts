@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import { Membuffer } from '../../../tikv-lite/client/membuffer.ts';
 import type { Checkpoint } from '../../../tikv-lite/client/storage.ts';
+import { fc } from '../../support/fast-check.ts';
 import { bytes, key, openCluster, read, text, write } from './cluster.ts';
 
 test('rolling back to a mark undoes the writes after it and keeps the others', async () => {

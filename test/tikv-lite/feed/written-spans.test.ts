@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Key, MIN_KEY, NO_TS, type RegionId, type TableId, type Ts } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
 import { decodeKeptWrites, encodeKeptWrites } from '../../../tikv-lite/feed/kept-writes.ts';
 import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
 import { rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
 import { versionRun } from '../../../tikv-lite/mvcc/runs.ts';
+import { fc } from '../../support/fast-check.ts';
 import { LoneHost } from './lone-host.ts';
 
 const REGION = 2 as RegionId;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Key, type KeyRange, type KvPair, keyOf, SeededRandom } from '../../../base/index.ts';
 import { CachedEngine, type KvEngine, MemoryEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { engineConformance, modelScan, put, readable, remove } from './engine-conformance.ts';
 
 const everything: KeyRange = { start: '' as Key };

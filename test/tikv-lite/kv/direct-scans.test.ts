@@ -1,9 +1,9 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Disk, DiskError, type Key, type KvPair, realEnv } from '../../../base/index.ts';
 import { type LevelEngine, openLevelEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
+import { fc } from '../../support/fast-check.ts';
 import { temporaryDirectory } from './temporary-directory.ts';
 
 const { timers, disk } = realEnv;

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
-import fc from 'fast-check';
 import { bytesOfPairs, type Key, type KeyRange, type KvPair, keyOf } from '../../../base/index.ts';
 import type { KvEngine, WriteOperation } from '../../../tikv-lite/index.ts';
 import { type PairRun, RunWriter } from '../../../tikv-lite/kv/pair-run.ts';
+import { fc } from '../../support/fast-check.ts';
 
 export interface EngineUnderTest {
   readonly engine: KvEngine;

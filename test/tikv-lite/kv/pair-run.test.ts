@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Key, NO_TS } from '../../../base/index.ts';
 import { CachedEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
 import type { PairRun } from '../../../tikv-lite/kv/pair-run.ts';
 import { Stretches } from '../../../tikv-lite/kv/stretches.ts';
 import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
+import { fc } from '../../support/fast-check.ts';
 import { put, readable, remove, runOfPairs } from './engine-conformance.ts';
 
 const everything = { start: '' as Key };

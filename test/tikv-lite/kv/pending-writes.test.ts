@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { TOMBSTONE } from '../../../tikv-lite/kv/merge-scan.ts';
 import { PendingWrites } from '../../../tikv-lite/kv/pending-writes.ts';
+import { fc } from '../../support/fast-check.ts';
 import { runOfPairs } from './engine-conformance.ts';
 
 const KEYS = 1500;

@@ -1,13 +1,13 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Key, type KeyRange, type KvPair, realEnv, type Ts } from '../../../base/index.ts';
 import { openLevelEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
 import { dataKey, escapeKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { encodeVersion, historyKeyOf, statusOnly } from '../../../tikv-lite/mvcc/version.ts';
+import { fc } from '../../support/fast-check.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
 const anyVersion = fc.record({

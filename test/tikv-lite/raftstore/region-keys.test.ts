@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key } from '../../../base/index.ts';
 import { regionKeyOf, userKeyAtOrAfter } from '../../../tikv-lite/raftstore/region-keys.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const unit = fc.constantFrom('\0', '\x01', 'a', '\xf6', '\xf7', '\xf9', '\xfe', '\xff');
 const key = (maxLength: number) => fc.string({ unit, maxLength }).map((text) => text as Key);

@@ -1,7 +1,6 @@
 /** Raft messages and snapshots between two stores over real connections. */
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
-import fc from 'fast-check';
 import { keyFromBytes, type PeerId, type RegionId, realEnv, type StoreId } from '../../../base/index.ts';
 import { encodeMessage, GrpcServer, raft_serverpb, tikvpb } from '../../../base/rpc/index.ts';
 import type { PeerDescriptor, StoreDescriptor } from '../../../pd/index.ts';
@@ -15,6 +14,7 @@ import {
   regionMessageToProto,
 } from '../../../tikv-lite/server/index.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
+import { fc } from '../../support/fast-check.ts';
 
 const US = 1 as StoreId;
 const THEM = 2 as StoreId;

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import { type Key, keyOf, type Ts } from '../../../base/index.ts';
 import type { Lock } from '../../../tikv-lite/mvcc/lock.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
+import { fc } from '../../support/fast-check.ts';
 
 function guardOf(startTs: number, primary: Key): Lock {
   return {

@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import fc from 'fast-check';
 import type { Key, RegionId } from '../../../../base/index.ts';
 import { type RegionAdmin, SplitChecker, type SplitLimits } from '../../../../tikv-lite/index.ts';
 import { LoadSampler } from '../../../../tikv-lite/raftstore/load-sampler.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { between } from '../../../../tikv-lite/raftstore/split-keys.ts';
+import { fc } from '../../../support/fast-check.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 
 const LIMITS: SplitLimits = {
