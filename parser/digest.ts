@@ -8,6 +8,7 @@ import { tokenize } from './lexer.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
+import { unquotedPasswordAt } from './unquoted-password.ts';
 
 /** Of a longer text only the beginning is read: what follows is rows of an INSERT. */
 const MAX_READ_BYTES = 16_384;
@@ -80,7 +81,11 @@ class Digest {
 
   pieces(): string[] {
     const { types } = this.#tokens;
-    for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) this.#take(at, types[at]!);
+    const unquoted = unquotedPasswordAt(this.#tokens);
+    for (let at = 0; at < types.length && types[at] !== TOKEN.end; at++) {
+      if (at === unquoted) return [...this.#pieces, VALUE];
+      this.#take(at, types[at]!);
+    }
     return this.#pieces;
   }
 

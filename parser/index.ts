@@ -22,7 +22,7 @@ export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export { plainQuery, plainSelect, queryOf } from './plain-query.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';
-export { textForLogs } from './secret-text.ts';
+export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
 export { type ScriptStatement, splitScript } from './split-script.ts';
 export type { ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';

@@ -7,6 +7,8 @@ import { tokenize } from './lexer.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
+import { unquotedPasswordAt } from './unquoted-password.ts';
+import { withoutSecrets } from './url-secrets.ts';
 
 const NAMES_SECRET = /PASSWORD|PASSWD|IDENTIFIED|CRYPT|SECRET|CREDENTIAL|ACCESS.?KEY|TOKEN/i;
 const SECRET = '<secret>';
@@ -40,10 +42,22 @@ export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE
   return statements.join('; ');
 }
 
+/** Whether a text may hold a password or an encryption key. Other words that `textForLogs` reacts to are common in applications. */
+export function namesPassword(text: string): boolean {
+  return /PASSWORD|IDENTIFIED|CRYPT/i.test(text);
+}
+
+/** Returns a statement's text as the process list shows it. */
+export function textForLists(text: string, mode: ParserMode): string {
+  return namesPassword(text) ? textForLogs(text, mode) : withoutSecrets(text);
+}
+
 function withoutValues(tokens: TokenList): string {
   const pieces: string[] = [];
+  const unquoted = unquotedPasswordAt(tokens);
   for (let at = 0; at < tokens.types.length && tokens.types[at] !== TOKEN.end; at++) {
     if (at > 0 && tokens.starts[at]! > tokens.ends[at - 1]!) pieces.push(' ');
+    if (at === unquoted) return pieces.join('') + SECRET;
     pieces.push(isHidden(tokens, at) ? SECRET : textOf(tokens, at));
   }
   return pieces.join('');
@@ -56,8 +70,6 @@ function textOf({ source, starts, ends }: TokenList, at: number): string {
 function isHidden(tokens: TokenList, at: number): boolean {
   const type = tokens.types[at]!;
   const before = tokens.symbols[at - 1] ?? '';
-  // A password without its quotes is a mistake, and a password.
-  if (before === 'BY' && tokens.symbols.includes('IDENTIFIED')) return tokens.symbols[at] !== 'RANDOM';
   if (type === TOKEN.quotedIdentifier) return textOf(tokens, at).startsWith('"');
   if (type === TOKEN.userVariable) return at > 0 && isHidden(tokens, at - 1);
   if (!VALUES.has(type)) return false;

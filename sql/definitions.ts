@@ -123,11 +123,19 @@ function usesOwnTables(node: unknown, { temporary, definition }: DefinitionRun):
   return kind === 'create-table' && visit((node as CreateTable).as);
 }
 
-/** Rows of a new table may come from temporary ones, but for one that hides the new table itself. */
-function viewFor({ database, info }: FilledTable, { catalog, temporary }: DefinitionRun): SessionView | undefined {
-  if (temporary === undefined || temporary.has(database, info.name)) return undefined;
+/**
+ * The query of a new table reads the temporary tables that its privileges were checked for. If one of them hides the new table
+ * itself, the rows are inserted under a name that no table can have.
+ */
+function viewFor(
+  { database, info: { name } }: FilledTable,
+  { catalog, temporary }: DefinitionRun,
+): SessionView | undefined {
+  if (temporary === undefined) return undefined;
   const storage = new RoutedStorage(catalog.storage, temporary.storage);
-  return { storage, over: (schema) => temporary.over(schema) };
+  if (!temporary.has(database, name)) return { storage, over: (schema) => temporary.over(schema) };
+  const alias = `${name} `;
+  return { storage, targetName: alias, over: (schema) => temporary.overWithAlias(schema, { database, name, alias }) };
 }
 
 /** With the schema as it is by now, and as the session sees it. */

@@ -36,7 +36,7 @@ import { type PreparedPlan, type PreparedQuery, prepareInSteps, prepareQuery } f
 import { readEngines } from './planner/read-engines.ts';
 import { originOf } from './planner/result-columns.ts';
 import { rowBinder } from './planner/table-expression.ts';
-import { statementNeeds } from './privilege/statement-needs.ts';
+import { requiredPrivileges } from './privilege/required-privileges.ts';
 import type { CreateText, OlderTransaction, PlanRequest, StatementPlanner } from './session/statement-planner.ts';
 import type { ReplayedRows } from './statement/event-decoder.ts';
 import type { Need } from './statement/needs.ts';
@@ -161,13 +161,7 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   needsOf(statement: Statement, database: string | null, catalog = this.schema()): readonly Need[] {
-    return statementNeeds(statement, database).flatMap((need): readonly Need[] => {
-      if (need.kind === 'routine') {
-        return [{ ...need, definer: catalog.program(need.type, need.database, need.name)?.definer }];
-      }
-      const table = need.kind === 'table' ? catalog.table(need.database, need.table) : undefined;
-      return table === undefined || !isTemporaryTable(table) ? [need] : [];
-    });
+    return requiredPrivileges(statement, database, catalog);
   }
 
   /** Throws 1235 for statements that are the session's own. `source` is the UTF-8 text that spans refer to. */

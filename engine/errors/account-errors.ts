@@ -34,4 +34,15 @@ export const accountErrors = {
       `Access denied for user '${user}'@'${host}'. Account is blocked for ${days} day(s) (${remaining} day(s) remaining) due to ${attempts} consecutive failed logins.`,
     ),
   invalidUserAttribute: () => error(3982, 'The user attribute must be a valid JSON object'),
+  mandatorySystemRole: (role: string) =>
+    error(3880, `Cannot set mandatory_roles: AuthId ${role} has 'SYSTEM_USER' privilege.`),
+  referencedAsDefiner: (account: string, object: string) =>
+    error(4005, `User ${account} is referenced as a definer account in ${object}.`),
+  accountIsDefiner: (operation: string, account: string, object: string) =>
+    error(4006, `Operation ${operation} failed for ${account} as it is referenced as a definer account in ${object}.`),
+  roleLoop: (account: string, role: string) =>
+    error(
+      4027,
+      `User account ${account} is directly or indirectly granted to the role ${role}. The GRANT would create a loop`,
+    ),
 } as const;

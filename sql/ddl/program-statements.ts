@@ -83,6 +83,7 @@ export async function createProgram(context: DefinitionContext, node: ast.Create
   const made: Omit<ProgramInfo, 'id'> = {
     ...common,
     definer,
+    creator: statement.evaluation.session.currentUser(),
     body: definition.bodyText ?? '',
     comment: commentOf(definition),
     sqlMode: variable('sql_mode'),

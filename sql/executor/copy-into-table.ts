@@ -19,6 +19,8 @@ const TRANSACTION_BYTES = 1 << 30;
 /** What a session sees beside the cluster's tables: its temporary ones. */
 export interface SessionView {
   readonly storage: Storage;
+  /** The name of the new table in that schema, where it is not its own. */
+  readonly targetName?: string;
   over(schema: CatalogSnapshot): CatalogSnapshot;
 }
 
@@ -45,7 +47,8 @@ export async function copyIntoTable(
   const { database, info, isHidden = false, tell } = table;
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
-  const plan = atOnce(InsertPlan.of(atOnce(bindInsert(insertNode(table, columns, select), environment)), catalog));
+  const insert = insertNode(table, columns, select, origin.view?.targetName);
+  const plan = atOnce(InsertPlan.of(atOnce(bindInsert(insert, environment)), catalog));
   // The binlog has the rows where the table appears; what they were in between is to be known until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
   const ts = await catalog.storage.currentTs();
@@ -83,6 +86,7 @@ function insertNode(
   table: { readonly database: string; readonly info: TableInfo },
   columns: readonly string[],
   { query, duplicates }: CreateTableSelect,
+  name = table.info.name,
 ): ast.Insert {
   const { start, end } = query;
   const identifier = (name: string): ast.Identifier => ({ name, quoted: true });
@@ -92,7 +96,7 @@ function insertNode(
     replace: duplicates === 'replace',
     ignore: duplicates === 'ignore',
     priority: undefined,
-    table: { schema: identifier(table.database), name: identifier(table.info.name) },
+    table: { schema: identifier(table.database), name: identifier(name) },
     partitions: [],
     columns: columns.map((name) => ({
       kind: 'column',

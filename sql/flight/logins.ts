@@ -1,9 +1,12 @@
-/** Who is calling: passwords are checked once, after that a token stands for them. */
+/**
+ * Who is calling. A password is hashed once, and after that a token stands for it. Calls may come over any connection, so each one
+ * checks that the account would still be let in.
+ */
 
 import { createHash } from 'node:crypto';
 import { type CallHeaders, RpcError } from '../../base/rpc/index.ts';
 import { SqlError } from '../../engine/index.ts';
-import { checkPlainPassword } from '../server/auth/plain-password.ts';
+import { type Admission, checkPlainPassword, isStillAdmitted } from '../server/auth/plain-password.ts';
 import { FlightLogin, type LoginContext } from './flight-login.ts';
 import { LOGIN_IDLE_MS, MAX_LOGINS } from './limits.ts';
 
@@ -23,11 +26,16 @@ function hostOf(peer: string): string {
     .replace(/^::ffff:/, '');
 }
 
+interface AdmittedLogin {
+  readonly login: FlightLogin;
+  readonly admission: Admission;
+}
+
 export class Logins {
   readonly #context: LoginContext;
   readonly #isEncrypted: boolean;
   /** By token; the one used last stands last. */
-  readonly #logins = new Map<string, FlightLogin>();
+  readonly #logins = new Map<string, AdmittedLogin>();
 
   constructor(context: LoginContext, isEncrypted: boolean) {
     this.#context = context;
@@ -43,7 +51,7 @@ export class Logins {
     return `${BEARER}${token}`;
   }
 
-  async #add(token: string, header: string, host: string): Promise<FlightLogin> {
+  async #add(token: string, header: string, host: string): Promise<AdmittedLogin> {
     const [, user = '', password = ''] =
       /^([^:]*):?(.*)$/s.exec(Buffer.from(header.slice(BASIC.length), 'base64').toString('utf8')) ?? [];
     const identity = {
@@ -55,17 +63,19 @@ export class Logins {
       capabilities: 0,
     };
     const { sessions } = this.#context;
+    let admission: Admission;
     try {
-      await checkPlainPassword(sessions, { user, password, host, tls: this.#isEncrypted });
+      admission = await checkPlainPassword(sessions, { user, password, host, tls: this.#isEncrypted });
     } catch (error) {
       if (error instanceof SqlError) sessions.refused?.({ ...identity, connectionId: 0, database: undefined }, error);
       throw error;
     }
-    const login = new FlightLogin(this.#context, identity);
-    this.#logins.set(token, login);
+    // Two calls with the same password may have come at once.
+    const admitted = this.#logins.get(token) ?? { login: new FlightLogin(this.#context, identity), admission };
+    this.#logins.set(token, admitted);
     const [oldest] = this.#logins;
     if (this.#logins.size > MAX_LOGINS && oldest !== undefined) await this.#forget(oldest[0]);
-    return login;
+    return admitted;
   }
 
   /** Throws RpcError and SqlError 1045. */
@@ -80,23 +90,26 @@ export class Logins {
     const token = isToken
       ? header.slice(BEARER.length)
       : createHash('sha256').update(`${host} ${header}`).digest('hex');
-    const login = this.#logins.get(token) ?? (isToken ? undefined : await this.#add(token, header, host));
-    if (login === undefined) throw new RpcError('unauthenticated', 'the login is over; log in again');
-    login.usedMs = this.#context.clock.monotonicMs();
+    const known = this.#logins.get(token);
+    if (known !== undefined && !(await isStillAdmitted(this.#context.sessions, known.admission)))
+      await this.#forget(token);
+    const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#add(token, header, host));
+    if (admitted === undefined) throw new RpcError('unauthenticated', 'the login is over; log in again');
+    admitted.login.usedMs = this.#context.clock.monotonicMs();
     this.#logins.delete(token);
-    this.#logins.set(token, login);
-    return login;
+    this.#logins.set(token, admitted);
+    return admitted.login;
   }
 
   async #forget(token: string): Promise<void> {
-    const login = this.#logins.get(token);
+    const admitted = this.#logins.get(token);
     this.#logins.delete(token);
-    await login?.close();
+    await admitted?.login.close();
   }
 
   tidy(): void {
     const nowMs = this.#context.clock.monotonicMs();
-    for (const [token, login] of this.#logins) {
+    for (const [token, { login }] of this.#logins) {
       login.tidy(nowMs);
       if (nowMs - login.usedMs > LOGIN_IDLE_MS) void this.#forget(token);
     }

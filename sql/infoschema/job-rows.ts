@@ -6,13 +6,24 @@ import { listJobs } from '../catalog/job-list.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const MICROS = 1000;
+/** The text of these jobs is the body of a stored program. */
+const PROGRAM_JOB = / (procedure|function|trigger|event)$/;
 
 async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
   const { access, evaluation } = context.statement;
   const jobs = await listJobs(context.server.storage);
-  const mayKnow = ({ database, table }: DdlJob): boolean =>
-    access.holdsGlobally('PROCESS', 'SUPER') ||
-    (table === '' ? access.seesDatabase(database) : access.seesTable(database, table));
+  const seesAll = access.holdsGlobally('PROCESS', 'SUPER');
+  const mayKnow = ({ database, table, type }: DdlJob): boolean => {
+    if (seesAll) return true;
+    if (PROGRAM_JOB.test(type)) return false;
+    return table === '' ? access.seesDatabase(database) : access.seesTable(database, table);
+  };
+  /** The text defines the table or view, so it takes the privileges of SHOW CREATE TABLE or SHOW CREATE VIEW. */
+  const mayRead = ({ database, table, type }: DdlJob): boolean => {
+    if (seesAll) return true;
+    const held = access.tablePrivileges(database, table);
+    return type === 'create view' ? held.has('SHOW VIEW') : held.size > 0;
+  };
   const time = (ms: number): DateTime | null => {
     if (ms === 0) return null;
     const offset = evaluation.timeZone.offsetSecondsAt(ms * MICROS) * MICROS;
@@ -31,7 +42,7 @@ async function ddlJobs(context: VirtualContext): Promise<VirtualRow[]> {
     START_TIME: time(job.startMs),
     END_TIME: time(job.endMs),
     STATE: job.state,
-    QUERY: job.query,
+    QUERY: mayRead(job) ? job.query : null,
   }));
 }
 

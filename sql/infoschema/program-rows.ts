@@ -4,7 +4,9 @@ import { DateTime, type FieldType, identityOf, type TimeZone } from '../../engin
 import { returnsText } from '../ddl/program-text.ts';
 import { declaredType } from '../planner/bind-stored-call.ts';
 import { parsedProgram } from '../planner/parsed-program.ts';
+import { readsRoutine, seesRoutine } from '../privilege/program-needs.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
+import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, numericPrecision } from './column-text.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
@@ -23,11 +25,18 @@ function* programs(context: VirtualContext, ...kinds: readonly ProgramKind[]): G
   const { access } = statement;
   for (const name of [...catalog.databases.keys(), ...catalog.virtualSchemas.keys()].sort()) {
     const { programs: all } = catalog.databases.get(name) ?? catalog.virtualSchemas.get(name) ?? {};
-    const own = [...(all?.values() ?? [])].filter(({ kind }) => kinds.includes(kind));
-    if (own.length === 0 || !access.seesDatabase(name)) continue;
+    const own = [...(all?.values() ?? [])].filter(
+      (program) => kinds.includes(program.kind) && mayKnow(access, program),
+    );
     own.sort((left, right) => compare(left.name.toLowerCase(), right.name.toLowerCase()));
     yield* own;
   }
+}
+
+/** A trigger also takes the TRIGGER privilege on its table, which `triggers` checks. */
+function mayKnow(access: StatementAccess, program: ProgramInfo): boolean {
+  if (program.kind === 'trigger') return access.seesDatabase(program.database);
+  return program.kind === 'event' ? access.holdsInDatabase(program.database, 'EVENT') : seesRoutine(access, program);
 }
 
 function compare(left: string, right: string): number {
@@ -73,7 +82,6 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
   const { access, evaluation } = context.statement;
   for (const program of programs(context, 'function', 'procedure')) {
     const { kind, name, database, definer, body, comment, createdAt, alteredAt, routine } = program;
-    const isOwn = definer === access.account || access.holdsGlobally('SELECT', 'SHOW_ROUTINE');
     yield {
       SPECIFIC_NAME: name,
       ROUTINE_CATALOG: CATALOG,
@@ -82,7 +90,7 @@ function* routines(context: VirtualContext): Generator<VirtualRow> {
       ROUTINE_TYPE: kind.toUpperCase(),
       ...typeColumns(returnedType(program)),
       ROUTINE_BODY: 'SQL',
-      ROUTINE_DEFINITION: isOwn ? body : null,
+      ROUTINE_DEFINITION: readsRoutine(access, program) ? body : null,
       EXTERNAL_LANGUAGE: 'SQL',
       PARAMETER_STYLE: 'SQL',
       IS_DETERMINISTIC: routine?.isDeterministic === true ? 'YES' : 'NO',

@@ -65,9 +65,13 @@ async function regionPeers(cluster: ClusterView): Promise<VirtualRow[]> {
   );
 }
 
-function allParts({ catalog }: VirtualContext): readonly Part[] {
+/** Returns the parts of the tables that the account may see. With PROCESS it sees all of them. */
+function allParts({ catalog, statement: { access } }: VirtualContext): readonly Part[] {
+  const seesAll = access.holdsGlobally('PROCESS');
   return [...catalog.databases].flatMap(([database, { tables }]) =>
-    [...tables.values()].filter(({ view }) => view === undefined).flatMap((table) => partsOf(database, table)),
+    [...tables.values()]
+      .filter(({ view, name }) => view === undefined && (seesAll || access.seesTable(database, name)))
+      .flatMap((table) => partsOf(database, table)),
   );
 }
 

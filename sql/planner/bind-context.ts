@@ -164,6 +164,33 @@ export class BindContext {
     }
   }
 
+  /**
+   * The statement uses this table. The needs of its text normally include the table. If they resolved the name differently,
+   * SELECT is required here, so that no table is used unchecked.
+   */
+  needsTable(guarded: GuardedTable | undefined): void {
+    if (guarded === undefined) return;
+    const { needs } = this.#environment;
+    const { database, table } = guarded;
+    if (needs.some((need) => need.kind === 'table' && need.table === table && need.database === database)) return;
+    needs.push({ kind: 'table', database, table, privileges: ['SELECT'] });
+  }
+
+  /** FOR UPDATE blocks writers, so it takes a privilege that could block them anyway. */
+  needsLock(guarded: GuardedTable | undefined): void {
+    if (guarded === undefined) return;
+    const anyOf = {
+      privileges: ['UPDATE', 'DELETE'],
+      anyOfFor: 'SELECT with locking clause',
+      orInDatabase: 'LOCK TABLES',
+    };
+    this.#environment.needs.push({ kind: 'table', ...guarded, ...anyOf });
+  }
+
+  needsDelete(guarded: GuardedTable | undefined): void {
+    if (guarded !== undefined) this.#environment.needs.push({ kind: 'table', ...guarded, privileges: ['DELETE'] });
+  }
+
   /** A column is used: its values, or only its name in `*`. */
   needsColumn(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
     const { relation, name } = column;

@@ -126,6 +126,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   const virtual = catalog.virtualTable(database, name);
   if (virtual !== undefined) {
     const relation = { alias, database: database.toLowerCase(), guarded: { database, table: name } };
+    context.needsTable(relation.guarded);
     const { columns, offsets, scope } = tableColumns(context, virtual.info, relation, false);
     return { plan: { kind: 'virtual-source', columns, offsets, database, alias, table: virtual }, scope };
   }
@@ -137,11 +138,13 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   refuseMerged(table);
   if (table.view === undefined) context.mention(table, alias);
   const relation = { alias, database, guarded: guardOf(database, table) };
+  const lock = rowLock(alias, block.locking);
+  context.needsTable(relation.guarded);
+  if (lock?.kind === 'update') context.needsLock(relation.guarded);
   const bound =
     table.view === undefined
       ? bindStoredTable(context, table, relation, reference)
       : bindView(context, table, relation);
-  const lock = rowLock(alias, block.locking);
   return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, new Set(), lock) };
 }
 

@@ -14,6 +14,7 @@ import {
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { KEYWORD_FUNCTIONS } from '../../parser/index.ts';
+import { routineNeed } from '../privilege/program-needs.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
@@ -45,8 +46,7 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
   if (database === null) throw sqlErrors.noDb();
   const name = `${database}.${node.name}`;
   const program = catalog.program('function', database, node.name);
-  const definer = program?.definer;
-  needs.push({ kind: 'routine', type: 'function', database, name: node.name, privilege: 'EXECUTE', definer });
+  needs.push(routineNeed({ type: 'function', database, name: node.name }, 'EXECUTE', program));
   if (program === undefined) {
     const isKeyword = KEYWORD_FUNCTIONS.has(node.name.toUpperCase());
     throw isKeyword ? sqlErrors.funcInexistentNameCollision(name) : sqlErrors.spDoesNotExist('FUNCTION', name);

@@ -103,7 +103,7 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
   const from = bindFrom(context, block, tables);
   context.mergedViews = undefined;
   block.scope = from.scope;
-  for (const target of node.targets ?? []) targetRelation(from.scope, target);
+  for (const target of node.targets ?? []) context.needsDelete(targetRelation(from.scope, target).guarded);
   const written = tablesOf(from.plan, from.scope);
   const applies: PendingApply[] = [];
   const options: ExpressionBinderOptions = { context, block, clause: 'where clause', applies };

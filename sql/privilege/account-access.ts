@@ -9,10 +9,10 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import type { Need } from '../statement/needs.ts';
+import type { Need, RoutineName } from '../statement/needs.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
-import { checkNeed, type Holder } from './check-need.ts';
+import { checkNeed, type Holder, holdsOnRoutine } from './check-need.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { COLUMN_PRIVILEGES } from './privilege-names.ts';
 import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
@@ -143,6 +143,15 @@ export class AccountAccess implements SessionAccess, Holder {
     return anyOf.some((name) => global.has(name));
   }
 
+  holdsInDatabase(database: string, privilege: string): boolean {
+    return this.#newest().global.has(privilege) || this.inDatabase(database).has(privilege);
+  }
+
+  holdsOnRoutine(routine: RoutineName, privilege: string): boolean {
+    this.#newest();
+    return holdsOnRoutine(this, routine, privilege);
+  }
+
   seesDatabase(database: string): boolean {
     if (isVisibleToAll(database)) return true;
     const rights = this.#newest();
@@ -187,6 +196,8 @@ export const fullAccess: SessionAccess = {
   roleText: () => 'NONE',
   check: () => undefined,
   holdsGlobally: () => true,
+  holdsInDatabase: () => true,
+  holdsOnRoutine: () => true,
   seesDatabase: () => true,
   seesTable: () => true,
   tablePrivileges: () => EVERYTHING_ON_TABLE,

@@ -11,7 +11,7 @@ import type {
   UserSpecification,
 } from '../../parser/index.ts';
 import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../statement/needs.ts';
-import { allPrivilegesAt } from './grants.ts';
+import { allPrivilegesAt, levelOf } from './grants.ts';
 import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege, withGrantOption } from './privilege-names.ts';
 
 type AccountKind =
@@ -53,16 +53,35 @@ function changing(
 
 function dropRoleNeeds({ roles }: RoleStatement): readonly AccountNeed[] {
   const anyOf = ['CREATE USER', 'DROP ROLE'];
-  return roles.map((role) => ({ kind: 'account', account: keyOf(role), anyOf, mayBeOwn: false }));
+  return roles.map((role) => ({
+    kind: 'account',
+    account: keyOf(role),
+    anyOf,
+    mayBeOwn: false,
+    ifUnlocked: 'CREATE USER',
+  }));
+}
+
+/** Only system users change the password, privileges or roles of a system user. */
+function systemUserNeeds(names: readonly AccountName[]): readonly Need[] {
+  return names.flatMap((name): readonly Need[] => {
+    const account = keyOf(name);
+    return account === undefined ? NO_NEEDS : [{ kind: 'system-user', account }];
+  });
+}
+
+function roleNeeds(roles: readonly AccountName[], accounts: readonly AccountName[]): readonly Need[] {
+  return [{ kind: 'role-admin', roles: roles.map(keyOf) }, ...systemUserNeeds(accounts)];
 }
 
 const PROXY: readonly Need[] = [{ kind: 'proxy' }];
 
-/** New credentials are all that an account may give itself. */
-function changesOnlyCredentials({ options, defaultRoles }: Extract<Statement, { kind: 'alter-user' }>): boolean {
-  const { require, resources, password, locked, comment, attribute } = options;
-  const settings = [require, locked, comment, attribute, defaultRoles];
-  return resources.length === 0 && password.length === 0 && settings.every((setting) => setting === undefined);
+/** Without a privilege, an account may change its password and its default roles. Any option is for administrators. */
+function isSelfService({ users, options, defaultRoles }: Extract<Statement, { kind: 'alter-user' }>): boolean {
+  const isUnset = (option: unknown): boolean => option === undefined || (Array.isArray(option) && option.length === 0);
+  const changesPassword = ({ plugin, password, randomPassword, discardOld }: UserSpecification): boolean =>
+    plugin === undefined && (password !== undefined || randomPassword || discardOld);
+  return Object.values(options).every(isUnset) && (defaultRoles !== undefined || users.every(changesPassword));
 }
 
 /** Two passwords at a time are not for everybody, not even their own. */
@@ -85,7 +104,7 @@ export const accountNeeds: { readonly [K in AccountKind]: NeedsOf<K> } = {
     return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];
   },
   'alter-user': (statement) => [
-    ...changing(accountsOf(statement.users), 'UPDATE', changesOnlyCredentials(statement)),
+    ...changing(accountsOf(statement.users), 'UPDATE', isSelfService(statement)),
     ...secondPasswordNeeds(statement.users),
   ],
   'drop-user': ({ accounts }) => changing(accounts, 'DELETE'),
@@ -102,32 +121,31 @@ export const accountNeeds: { readonly [K in AccountKind]: NeedsOf<K> } = {
     if (key === undefined) return second;
     return [
       { kind: 'self', account: key, otherwise: { kind: 'database', database: 'mysql', privileges: ['UPDATE'] } },
+      { kind: 'system-user', account: key },
       ...second,
     ];
   },
   'set-role': () => NO_NEEDS,
   'set-default-role': ({ accounts }) => changing(accounts, 'UPDATE', true),
-  grant: grantNeeds,
+  grant: (statement, database) => [...grantNeeds(statement, database), ...systemUserNeeds(accountsOf(statement.to))],
   revoke: (statement, database) => {
     if (statement.on === undefined) return changing(statement.from, 'UPDATE');
-    return grantNeeds({ ...statement, on: statement.on, grantOption: false }, database);
+    return [...grantNeeds({ ...statement, on: statement.on }, database), ...systemUserNeeds(statement.from)];
   },
-  'grant-roles': ({ roles }) => [{ kind: 'role-admin', roles: roles.map(keyOf) }],
-  'revoke-roles': ({ roles }) => [{ kind: 'role-admin', roles: roles.map(keyOf) }],
+  'grant-roles': ({ roles, to }) => roleNeeds(roles, to),
+  'revoke-roles': ({ roles, from }) => roleNeeds(roles, from),
   'grant-proxy': () => PROXY,
   'revoke-proxy': () => PROXY,
 };
 
 type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
   readonly on: PrivilegeLevel;
-  readonly grantOption: boolean;
 };
 
 /** Nobody gives away what he does not hold himself WITH GRANT OPTION. */
 function grantNeeds({ privileges, on }: Granting, database: string | null): readonly Need[] {
-  const schema = on.schema ?? database;
-  if (schema === null) return NO_NEEDS;
-  const level = { schema, object: on.name };
+  const level = levelOf(on, database);
+  const { schema } = level;
   const names = new Set<string>([GRANT_OPTION]);
   for (const { name } of privileges) {
     if (name === ALL || name === 'ALL') for (const each of allPrivilegesAt(level)) names.add(each);
@@ -150,10 +168,11 @@ function grantNeeds({ privileges, on }: Granting, database: string | null): read
         : []),
     ];
   }
-  if (on.name === '*') return [{ kind: 'database', database: schema, privileges: [...names] }];
   if (on.object === 'function' || on.object === 'procedure') {
-    return [{ kind: 'database', database: schema, privileges: [...names] }];
+    const routine = { type: on.object, database: schema, name: on.name };
+    return [...names].reverse().map((privilege) => ({ kind: 'routine', ...routine, privilege }));
   }
+  if (on.name === '*') return [{ kind: 'database', database: schema, privileges: [...names], isPattern: true }];
   return tableGrantNeeds({ database: schema, table: on.name }, [...names], privileges);
 }
 

@@ -19,6 +19,8 @@ export interface AccountCredentials {
   /** That of the password before, where it was retained. */
   readonly secondAuthenticationString?: Uint8Array | undefined;
   readonly certificate?: RequiredCertificate | undefined;
+  /** Changes when the account's privileges on *.* do, which open sessions do not notice. */
+  readonly globalGrants?: string;
   /** Clients that cannot deal with that are refused. */
   readonly isExpired?: boolean;
   /** Is told of every password that a client gave. Throws SqlError 3955. */
@@ -289,5 +291,6 @@ export function credentialsOf(account: Account): AccountCredentials {
     secondAuthenticationString:
       account.secondAuthentication === undefined ? undefined : Buffer.from(account.secondAuthentication, 'latin1'),
     certificate: account.certificate,
+    globalGrants: JSON.stringify(account.grants.filter(({ schema }) => schema === '*')),
   };
 }

@@ -12,6 +12,7 @@ import type {
   Need,
   PresenceNeed,
   RoleAdminNeed,
+  RoutineName,
   RoutineNeed,
   TableNeed,
   ViewNeed,
@@ -21,7 +22,7 @@ import { globalPrivileges, type Privileges } from './granted.ts';
 import { routineObject } from './grants.ts';
 import { commandText, GRANT_OPTION, isDynamicPrivilege } from './privilege-names.ts';
 import { Rights } from './rights.ts';
-import { withInherited } from './roles.ts';
+import { isSystemRole, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
 
 /** Whose rights are looked at: those of a session, or of the definer of a view. */
@@ -82,6 +83,9 @@ function checkAboutAccounts(
     case 'account':
       checkAccount(need, holder, store);
       break;
+    case 'system-user':
+      checkSystemUser(need.account, holder, store);
+      break;
     case 'definer':
       checkDefiner(need, holder, store);
       break;
@@ -131,8 +135,8 @@ function accessDenied({ user, host, clientHost }: Holder, store: AccountStore): 
   return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
 }
 
-function checkDatabase({ database, privileges }: DatabaseNeed, holder: Holder): void {
-  const inDatabase = holder.inDatabase(database);
+function checkDatabase({ database, privileges, isPattern }: DatabaseNeed, holder: Holder): void {
+  const inDatabase = isPattern === true ? holder.rights.onPattern(database) : holder.inDatabase(database);
   const holds = (name: string): boolean => inDatabase.has(name) || holder.rights.global.has(name);
   if (isInformationSchema(database) || !privileges.every(holds)) {
     throw sqlErrors.dbAccessDenied(holder.user, holder.host, database);
@@ -163,6 +167,7 @@ function checkTable(need: TableNeed, holder: Holder): void {
   if (missing.length === 0 || (anyOfFor !== undefined && missing.length < privileges.length)) return;
   const { orInDatabase } = need;
   if (orInDatabase !== undefined && (rights.global.has(orInDatabase) || where.inDatabase.has(orInDatabase))) return;
+  if (need.hidesTable === true) throw sqlErrors.specificAccessDenied(commandText(missing));
   const shown = need.isNamedInFull === true ? `${database}.${table}` : table;
   throw sqlErrors.tableAccessDenied(anyOfFor ?? commandText(missing), user, clientHost, shown);
 }
@@ -185,12 +190,20 @@ function checkColumns({ database, table, privilege, columns, isWildcard }: Colum
   }
 }
 
-/** Who has made a routine may run and change it. */
-function checkRoutine({ database, name, privilege, type, definer }: RoutineNeed, holder: Holder): void {
-  if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return;
-  if (definer !== undefined && definer === accountName(holder.user, holder.host)) return;
-  if (holder.rights.onTable(database, routineObject(type, name))?.privileges.has(privilege) === true) return;
-  throw sqlErrors.procAccessDenied(privilege.toLowerCase(), holder.user, holder.host, `${database}.${name}`);
+export function holdsOnRoutine(holder: Holder, { type, database, name }: RoutineName, privilege: string): boolean {
+  if (holder.rights.global.has(privilege) || holder.inDatabase(database).has(privilege)) return true;
+  return holder.rights.onTable(database, routineObject(type, name))?.privileges.has(privilege) === true;
+}
+
+function checkRoutine(need: RoutineNeed, holder: Holder): void {
+  const { database, name, privilege, exempt } = need;
+  if (holdsOnRoutine(holder, need, privilege) || exempt === accountName(holder.user, holder.host)) return;
+  throw sqlErrors.procAccessDenied(
+    commandText([privilege]).toLowerCase(),
+    holder.user,
+    holder.host,
+    `${database}.${name}`,
+  );
 }
 
 /* ------------------------------------------------------------------ accounts */
@@ -203,13 +216,16 @@ function checkSystemUser(account: string | undefined, { rights }: Holder, store:
 }
 
 function checkAccount(
-  { account, anyOf, orOnSystem, mayBeOwn }: AccountNeed,
+  { account, anyOf, orOnSystem, mayBeOwn, ifUnlocked }: AccountNeed,
   holder: Holder,
   store: AccountStore,
 ): void {
   const isOwn = account === undefined || account === accountName(holder.user, holder.host);
   if (isOwn && mayBeOwn) return;
   checkGlobal({ kind: 'global', anyOf, orOnSystem }, holder);
+  if (ifUnlocked !== undefined && (account === undefined || store.named(account)?.locked === false)) {
+    checkGlobal({ kind: 'global', anyOf: [ifUnlocked] }, holder);
+  }
   if (!isOwn) checkSystemUser(account, holder, store);
 }
 
@@ -220,11 +236,16 @@ function checkDefiner({ account }: DefinerNeed, holder: Holder, store: AccountSt
 }
 
 function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Holder, store: AccountStore): void {
-  if (holder.rights.global.has('ROLE_ADMIN') || holder.rights.global.has('SUPER')) return;
+  const { global } = holder.rights;
   const own = store.get(holder.user, holder.host)?.roles ?? [];
   const administers = (role: string | undefined): boolean =>
     own.some((granted) => granted.role === role && granted.adminOption);
-  if (!roles.every(administers)) throw sqlErrors.specificAccessDenied('WITH ADMIN, ROLE_ADMIN, SUPER');
+  if (!global.has('ROLE_ADMIN') && !global.has('SUPER') && !roles.every(administers)) {
+    throw sqlErrors.specificAccessDenied('WITH ADMIN, ROLE_ADMIN, SUPER');
+  }
+  if (!global.has('SYSTEM_USER') && roles.some((role) => role !== undefined && isSystemRole(store, role))) {
+    throw sqlErrors.specificAccessDenied('SYSTEM_USER');
+  }
 }
 
 /* ------------------------------------------------------------------ views */

@@ -1,14 +1,26 @@
 /** Statements that change the schema. */
 
 import type {
+  AccountName,
+  AlterProgram,
+  AlterTable,
   AlterTableAction,
   ColumnDefinition,
+  CreateProgram,
   DefinitionStatement,
   TableConstraint,
   TableName,
 } from '../../parser/index.ts';
 import { type Need, NO_NEEDS } from '../statement/needs.ts';
-import { eachTable, readingNeeds, tableAt, tablesRead } from './read-tables.ts';
+import {
+  databaseAt,
+  eachTable,
+  eachVisibleTable,
+  readingNeeds,
+  tableAt,
+  tablesRead,
+  unlessTemporary,
+} from './read-tables.ts';
 
 type DefinitionKind = DefinitionStatement['kind'];
 type NeedsOf<K extends DefinitionKind> = (
@@ -16,15 +28,19 @@ type NeedsOf<K extends DefinitionKind> = (
   database: string | null,
 ) => readonly Need[];
 
-function onDatabase(database: string | null | undefined, ...privileges: readonly string[]): readonly Need[] {
-  return database === null || database === undefined ? NO_NEEDS : [{ kind: 'database', database, privileges }];
+function onDatabase(database: string, ...privileges: readonly string[]): readonly Need[] {
+  return [{ kind: 'database', database, privileges }];
 }
 
-/** Foreign keys need REFERENCES on their parents. */
+function definerNeeds(definer: AccountName | undefined): readonly Need[] {
+  return definer?.kind === 'account' ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }] : NO_NEEDS;
+}
+
+/** Foreign keys need REFERENCES on their parents. `database` is the child table's, where unqualified parents are looked up. */
 function references(
   columns: readonly ColumnDefinition[],
   constraints: readonly TableConstraint[],
-  database: string | null,
+  database: string,
 ): readonly Need[] {
   const inColumns = columns.flatMap(({ options }) => options.filter((option) => option.kind === 'references'));
   const keys = [...inColumns, ...constraints.filter((constraint) => constraint.kind === 'foreign-key')];
@@ -35,95 +51,113 @@ function references(
   ).map((need) => ({ ...need, isNamedInFull: true }));
 }
 
-function moving(from: TableName, to: TableName, database: string | null): readonly Need[] {
-  return [...eachTable([from], database, 'DROP', 'ALTER'), ...eachTable([to], database, 'INSERT', 'CREATE')];
+/** `source` is what the statement needs on the old name. */
+function moving(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
+  return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
 }
+
+const EXCHANGING = ['INSERT', 'CREATE', 'DROP', 'ALTER'];
 
 /** Actions that need more than ALTER on the table. */
 function actionNeeds(table: TableName, action: AlterTableAction, database: string | null): readonly Need[] {
   switch (action.kind) {
     case 'rename-table':
-      return moving(table, action.to, database);
+      return moving(eachVisibleTable([table], database, 'DROP', 'ALTER'), action.to, database);
     case 'drop-partition':
-      return eachTable([table], database, 'DROP', 'ALTER');
+      return eachVisibleTable([table], database, 'DROP', 'ALTER');
     case 'truncate-partition':
-      return eachTable([table], database, 'DROP');
+      return eachVisibleTable([table], database, 'DROP');
     case 'exchange-partition':
-      return eachTable([table, action.table], database, 'INSERT', 'CREATE', 'DROP', 'ALTER');
-    case 'add-constraint':
-      return references([], [action.constraint], database);
-    case 'add-column':
-    case 'modify-column':
-    case 'change-column':
-      return references([action.column], [], database);
+      return [
+        ...eachVisibleTable([table], database, ...EXCHANGING),
+        ...eachTable([action.table], database, ...EXCHANGING),
+      ];
     default:
       return NO_NEEDS;
   }
 }
 
-/** Whose table a trigger is on only the trigger tells: whoever drops it looks. */
-function onProgram(
-  { type, name }: { readonly type: 'procedure' | 'function' | 'trigger' | 'event'; readonly name: TableName },
-  database: string | null,
-  verb: 'CREATE' | 'ALTER',
-): readonly Need[] {
-  const place = tableAt(name, database);
-  if (type === 'trigger' || place === undefined) return NO_NEEDS;
-  if (type === 'event') return onDatabase(place.database, 'EVENT');
-  if (verb === 'CREATE') return onDatabase(place.database, 'CREATE ROUTINE');
-  return [{ kind: 'routine', type, database: place.database, name: place.table, privilege: 'ALTER ROUTINE' }];
+/** A table that is renamed by the same statement may find its parents in either database. */
+function addedReferences({ table, actions }: AlterTable, database: string | null): readonly Need[] {
+  const names = [table, ...actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to] : []))];
+  const homes = new Set(names.map(({ schema }) => databaseAt(schema, database)));
+  const columns = actions.flatMap((action) =>
+    action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
+      ? [action.column]
+      : [],
+  );
+  const constraints = actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
+  return [...homes].flatMap((home) => references(columns, constraints, home));
+}
+
+function onEvent({ schema }: TableName, database: string | null): readonly Need[] {
+  return onDatabase(databaseAt(schema, database), 'EVENT');
+}
+
+/** The table of a trigger is looked up in the trigger's database, not in the current one. */
+function createProgramNeeds({ name, definition, definer }: CreateProgram, database: string | null): readonly Need[] {
+  const home = databaseAt(name.schema, database);
+  const own =
+    definition.kind === 'trigger'
+      ? eachTable([definition.table], home, 'TRIGGER')
+      : onDatabase(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
+  return [...own, ...definerNeeds(definer)];
+}
+
+/** What an existing routine needs depends on the catalog: see `catalogNeeds`. */
+function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
+  if (!('kind' in changes)) return NO_NEEDS;
+  const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
+  return [...names.flatMap((each) => onEvent(each, database)), ...definerNeeds(definer)];
 }
 
 export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
   'create-database': ({ name }) => onDatabase(name.name, 'CREATE'),
-  'alter-database': ({ name }, database) => onDatabase(name?.name ?? database, 'ALTER'),
+  'alter-database': ({ name }, database) => onDatabase(databaseAt(name, database), 'ALTER'),
   'drop-database': ({ name }) => onDatabase(name.name, 'DROP'),
   'create-table': ({ temporary, table, columns, constraints, as }, database) => {
     const own = temporary
-      ? onDatabase(tableAt(table, database)?.database, 'CREATE TEMPORARY TABLES')
+      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
       : eachTable([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
-    return [...own, ...references(columns, constraints, database), ...readingNeeds(as, database)];
+    const parents = references(columns, constraints, tableAt(table, database).database);
+    return [...own, ...parents, ...readingNeeds(as, database)];
   },
   'create-table-like': ({ temporary, table, like }, database) => {
     const own = temporary
-      ? onDatabase(tableAt(table, database)?.database, 'CREATE TEMPORARY TABLES')
+      ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
       : eachTable([table], database, 'CREATE');
-    return [...own, ...eachTable([like], database, 'SELECT')];
+    return [...own, ...eachVisibleTable([like], database, 'SELECT')];
   },
-  'alter-table': ({ table, actions }, database) => {
-    const more = actions.flatMap((action) => actionNeeds(table, action, database));
+  'alter-table': (statement, database) => {
+    const { table, actions } = statement;
+    const more = [
+      ...actions.flatMap((action) => actionNeeds(table, action, database)),
+      ...addedReferences(statement, database),
+    ];
     const isOnlyTruncation = actions.length > 0 && actions.every(({ kind }) => kind === 'truncate-partition');
     return isOnlyTruncation ? more : [...moreThanAlter(more, table, database), ...more];
   },
-  'drop-table': ({ temporary, tables }, database) => (temporary ? NO_NEEDS : eachTable(tables, database, 'DROP')),
-  'rename-table': ({ renames }, database) => renames.flatMap(({ from, to }) => moving(from, to, database)),
-  'truncate-table': ({ table }, database) => eachTable([table], database, 'DROP'),
-  'create-index': ({ table }, database) => eachTable([table], database, 'INDEX'),
-  'drop-index': ({ table }, database) => eachTable([table], database, 'INDEX'),
+  'drop-table': ({ temporary, tables }, database) =>
+    temporary ? NO_NEEDS : eachVisibleTable(tables, database, 'DROP'),
+  'rename-table': ({ renames }, database) =>
+    renames.flatMap(({ from, to }) => moving(eachTable([from], database, 'DROP', 'ALTER'), to, database)),
+  'truncate-table': ({ table }, database) => eachVisibleTable([table], database, 'DROP'),
+  'create-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
+  'drop-index': ({ table }, database) => eachVisibleTable([table], database, 'INDEX'),
   'create-view': ({ mode, view, definer, query }, database) => {
     const looks = { kind: 'table', privileges: ['SELECT', 'INSERT', 'UPDATE', 'DELETE'], anyOfFor: 'ANY' } as const;
     return [
       ...eachTable([view], database, 'CREATE VIEW'),
       ...(mode === 'create' ? NO_NEEDS : eachTable([view], database, 'DROP')),
-      ...tablesRead(query, database).map((table) => ({ ...looks, ...table })),
-      ...(definer?.kind === 'account'
-        ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` } as const]
-        : []),
+      ...tablesRead(query, database).map((table) => unlessTemporary({ ...looks, ...table })),
+      ...definerNeeds(definer),
     ];
   },
   'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),
-  'create-program': (statement, database) => {
-    const { definition, definer } = statement;
-    return [
-      ...onProgram(statement, database, 'CREATE'),
-      ...(definition.kind === 'trigger' ? eachTable([definition.table], database, 'TRIGGER') : []),
-      ...(definer?.kind === 'account'
-        ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` } as const]
-        : []),
-    ];
-  },
-  'alter-program': (statement, database) => onProgram(statement, database, 'ALTER'),
-  'drop-program': (statement, database) => onProgram(statement, database, 'ALTER'),
+  'create-program': createProgramNeeds,
+  'alter-program': alterProgramNeeds,
+  /** For routines and triggers see `catalogNeeds`. */
+  'drop-program': ({ type, name }, database) => (type === 'event' ? onEvent(name, database) : NO_NEEDS),
   sequence: ({ action, names }, database) =>
     eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
 };
@@ -131,5 +165,5 @@ export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
 /** ALTER, unless what the actions need names it with others. */
 function moreThanAlter(more: readonly Need[], table: TableName, database: string | null): readonly Need[] {
   const named = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
-  return named ? NO_NEEDS : eachTable([table], database, 'ALTER');
+  return named ? NO_NEEDS : eachVisibleTable([table], database, 'ALTER');
 }

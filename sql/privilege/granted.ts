@@ -33,25 +33,38 @@ export function globalPrivileges(accounts: readonly Account[]): Privileges {
 export function databaseMatches(pattern: string, database: string): boolean {
   if (pattern === database) return true;
   if (!/[%_\\]/.test(pattern)) return false;
-  return wildcardMatch(pattern, 0, database, 0);
+  return wildcardMatch(symbolsOf(pattern), [...database]);
 }
 
-function wildcardMatch(pattern: string, from: number, text: string, at: number): boolean {
-  let p = from;
-  let t = at;
+/** Whether `pattern` matches every database that the pattern `other` matches. */
+export function patternCovers(pattern: string, other: string): boolean {
+  return wildcardMatch(symbolsOf(pattern), symbolsOf(other));
+}
+
+const ANY_CHARACTER = 'any character';
+const ANY_STRING = 'any string';
+
+/** Splits a pattern into literal characters and the two wildcards. */
+function symbolsOf(pattern: string): readonly string[] {
+  return (pattern.match(/\\.|./gsu) ?? []).map((symbol) => {
+    if (symbol === '%') return ANY_STRING;
+    return symbol === '_' ? ANY_CHARACTER : symbol.replace(/^\\(?=.)/su, '');
+  });
+}
+
+function wildcardMatch(pattern: readonly string[], text: readonly string[]): boolean {
+  let p = 0;
+  let t = 0;
   // The last `%` met, and how much of the text it has taken so far.
   let star = -1;
   let taken = 0;
   while (t < text.length) {
-    const character = pattern[p];
-    if (character === '%') {
+    const symbol = pattern[p];
+    if (symbol === ANY_STRING) {
       star = p++;
       taken = t;
-      continue;
-    }
-    const isEscaped = character === '\\' && p + 1 < pattern.length;
-    if (isEscaped ? pattern[p + 1] === text[t] : character === '_' || character === text[t]) {
-      p += isEscaped ? 2 : 1;
+    } else if (symbol === text[t] || (symbol === ANY_CHARACTER && text[t] !== ANY_STRING)) {
+      p++;
       t++;
     } else if (star >= 0) {
       p = star + 1;
@@ -60,7 +73,7 @@ function wildcardMatch(pattern: string, from: number, text: string, at: number):
       return false;
     }
   }
-  while (pattern[p] === '%') p++;
+  while (pattern[p] === ANY_STRING) p++;
   return p === pattern.length;
 }
 
@@ -70,12 +83,16 @@ function specificity(pattern: string): number {
   return at < 0 ? Number.MAX_SAFE_INTEGER : at;
 }
 
-export function databasePrivileges(accounts: readonly Account[], database: string): Privileges {
+export function databasePrivileges(
+  accounts: readonly Account[],
+  database: string,
+  matches = databaseMatches,
+): Privileges {
   const found = new Set<string>();
   for (const { grants } of accounts) {
     let best: Grant | undefined;
     for (const grant of grants) {
-      if (grant.schema === '*' || grant.object !== '*' || !databaseMatches(grant.schema, database)) continue;
+      if (grant.schema === '*' || grant.object !== '*' || !matches(grant.schema, database)) continue;
       if (best === undefined || specificity(grant.schema) > specificity(best.schema)) best = grant;
     }
     if (best !== undefined) for (const name of privilegesOf(best)) found.add(name);

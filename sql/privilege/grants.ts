@@ -134,8 +134,10 @@ export function removeGrant(
   const held = existing.privileges.includes(ALL) ? allPrivilegesAt(level) : existing.privileges;
   const columns: Record<string, readonly string[]> = { ...existing.columns };
   for (const { name, columns: taken } of privileges) {
-    if (taken.length === 0) continue;
-    const left = (columns[name] ?? []).filter((column) => !taken.some((other) => other.name === column));
+    // Revoking a privilege on the table revokes it on all columns, too. Column names are not case-sensitive.
+    const isTaken = (column: string): boolean =>
+      taken.length === 0 || taken.some((other) => other.name.toLowerCase() === column.toLowerCase());
+    const left = (columns[name] ?? []).filter((column) => !isTaken(column));
     if (left.length > 0) columns[name] = left;
     else delete columns[name];
   }

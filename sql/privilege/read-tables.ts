@@ -1,15 +1,17 @@
 /** The tables that a query or another piece of a syntax tree reads: MySQL asks for SELECT on them before it looks at anything else. */
 
+import { sqlErrors } from '../../engine/index.ts';
 import {
   type BaseTable,
+  type Identifier,
   isLeafKind,
   type QueryExpression,
   type TableName,
   type TableQuery,
 } from '../../parser/index.ts';
-import type { GuardedTable, Need, TableNeed } from '../statement/needs.ts';
+import type { GuardedTable, TableNeed } from '../statement/needs.ts';
 
-/** Names of common table expressions in sight. */
+/** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
 type Scope = ReadonlySet<string>;
 
 const NOTHING: Scope = new Set();
@@ -18,10 +20,16 @@ function isNode(value: unknown): value is Readonly<Record<string, unknown>> {
   return typeof value === 'object' && value !== null && !(value instanceof Uint8Array);
 }
 
-/** The table a name stands for; undefined without a database, which is an error of its own. */
-export function tableAt({ schema, name }: TableName, database: string | null): GuardedTable | undefined {
-  const found = schema?.name ?? database;
-  return found === null ? undefined : { database: found, table: name.name };
+/** Returns the database that a statement means. Throws 1046 if there is none, so that no check is skipped for lack of a name. */
+export function databaseAt(given: Identifier | undefined, current: string | null): string {
+  const database = given?.name ?? current;
+  if (database === null) throw sqlErrors.noDb();
+  return database;
+}
+
+/** Returns the table that a name stands for. Throws 1046. */
+export function tableAt({ schema, name }: TableName, database: string | null): GuardedTable {
+  return { database: databaseAt(schema, database), table: name.name };
 }
 
 export interface NamedTable extends GuardedTable {
@@ -38,10 +46,10 @@ export function tablesNamed(node: unknown, database: string | null): readonly Na
   const found: NamedTable[] = [];
   const add = (reference: BaseTable | TableQuery, scope: Scope): void => {
     const { table: name } = reference;
-    if (name.schema === undefined && scope.has(name.name.name.toLowerCase())) return;
+    if (name.schema === undefined && scope.has(name.name.name)) return;
     const table = tableAt(name, database);
     const alias = reference.kind === 'table' ? reference.alias?.name : undefined;
-    if (table !== undefined) found.push({ ...table, alias });
+    found.push({ ...table, alias });
   };
   const visit = (value: unknown, scope: Scope): void => {
     if (Array.isArray(value)) {
@@ -70,24 +78,37 @@ function visitWith(
   if (node.with === undefined) return outer;
   const scope = new Set(outer);
   for (const { name, query } of node.with.tables) {
-    const known = name.name.toLowerCase();
-    if (node.with.recursive) scope.add(known);
+    if (node.with.recursive) scope.add(name.name);
     visit(query, new Set(scope));
-    scope.add(known);
+    scope.add(name.name);
   }
   return scope;
 }
 
-export function readingNeeds(node: unknown, database: string | null): readonly Need[] {
-  return tablesRead(node, database).map((table) => ({ kind: 'table', ...table, privileges: ['SELECT'] }));
+export function readingNeeds(node: unknown, database: string | null): readonly TableNeed[] {
+  return tablesRead(node, database).map((table) =>
+    unlessTemporary({ kind: 'table', ...table, privileges: ['SELECT'] }),
+  );
 }
 
-/** All of the privileges on each of the tables. */
+/** All of the privileges on each of the permanent tables of these names. */
 export function eachTable(
   tables: readonly TableName[],
   database: string | null,
   ...privileges: readonly string[]
 ): readonly TableNeed[] {
-  const places = tables.map((name) => tableAt(name, database)).filter((place) => place !== undefined);
-  return places.map((place) => ({ kind: 'table', ...place, privileges }));
+  return tables.map((name) => ({ kind: 'table', ...tableAt(name, database), privileges }));
+}
+
+/** Like `eachTable`, for statements in which a temporary table hides the permanent table of its name. */
+export function eachVisibleTable(
+  tables: readonly TableName[],
+  database: string | null,
+  ...privileges: readonly string[]
+): readonly TableNeed[] {
+  return eachTable(tables, database, ...privileges).map(unlessTemporary);
+}
+
+export function unlessTemporary(need: TableNeed): TableNeed {
+  return { ...need, waivedByTemporary: need.table };
 }

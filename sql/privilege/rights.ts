@@ -5,11 +5,13 @@
 
 import type { Account } from './account-store.ts';
 import {
+  databaseMatches,
   databasePrivileges,
   globalPrivileges,
   hasTableGrants,
   NO_PRIVILEGES,
   type Privileges,
+  patternCovers,
   type TableGrants,
   tableGrants,
 } from './granted.ts';
@@ -59,13 +61,22 @@ export class Rights {
   onDatabase(database: string): Privileges {
     let found = this.#databases.get(database);
     if (found === undefined) {
-      const own = this.#of.own.map((account) => databasePrivileges([account], database));
-      const roles = databasePrivileges(this.#of.roles, database);
-      found = new Set([...(own.find(({ size }) => size > 0) ?? NO_PRIVILEGES), ...roles]);
+      found = this.#granted(database, databaseMatches);
       if (this.#databases.size >= MAX_REMEMBERED) this.#databases.clear();
       this.#databases.set(database, found);
     }
     return found;
+  }
+
+  /** Granted on every database that a pattern of GRANT matches. */
+  onPattern(pattern: string): Privileges {
+    return this.#granted(pattern, patternCovers);
+  }
+
+  #granted(name: string, matches: typeof databaseMatches): Privileges {
+    const own = this.#of.own.map((account) => databasePrivileges([account], name, matches));
+    const roles = databasePrivileges(this.#of.roles, name, matches);
+    return new Set([...(own.find(({ size }) => size > 0) ?? NO_PRIVILEGES), ...roles]);
   }
 
   /** Granted on the table itself and on its columns. */

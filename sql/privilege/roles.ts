@@ -1,6 +1,7 @@
 /** Roles: who has which, which of them a login activates, and what roles inherit of each other. */
 
 import type { Account, AccountStore } from './account-store.ts';
+import { globalPrivileges } from './granted.ts';
 
 /** The server's variables about roles, as they are now. */
 export interface RoleSettings {
@@ -35,12 +36,11 @@ export function grantedRoles(account: Account | undefined, settings: RoleSetting
   return mandatory === '' ? own : [...new Set([...own, ...parseRoleList(mandatory)])];
 }
 
-/** Mandatory roles and the account's default ones, or all. */
+/** The account's default roles, or all with activate_all_roles_on_login. A mandatory role is not active by itself. */
 export function rolesAtLogin(account: Account, settings: RoleSettings): readonly string[] {
   const granted = grantedRoles(account, settings);
   if (settings.activatesAll()) return granted;
-  const chosen = new Set([...account.defaultRoles, ...parseRoleList(settings.mandatoryRoles())]);
-  return granted.filter((role) => chosen.has(role));
+  return granted.filter((role) => account.defaultRoles.includes(role));
 }
 
 /** The accounts of these roles and of the roles granted to them. */
@@ -54,6 +54,11 @@ export function withInherited(store: AccountStore, roles: readonly string[]): re
     for (const { role } of account.roles) pending.push(role);
   }
   return [...reached.values()];
+}
+
+/** Whether the role holds SYSTEM_USER, itself or through another role. */
+export function isSystemRole(store: AccountStore, role: string): boolean {
+  return globalPrivileges(withInherited(store, [role])).has('SYSTEM_USER');
 }
 
 /** CURRENT_ROLE(). */

@@ -12,7 +12,7 @@ import type {
   WithClause,
 } from '../../parser/index.ts';
 import type { Need, TableNeed } from '../statement/needs.ts';
-import { eachTable, readingNeeds } from './read-tables.ts';
+import { eachVisibleTable, readingNeeds } from './read-tables.ts';
 
 type NeedsOf<T> = (statement: T, database: string | null) => readonly Need[];
 
@@ -21,8 +21,7 @@ const FILE: Need = { kind: 'global', anyOf: ['FILE'] };
 /** The tables that a join names itself, neither those inside of derived tables nor common table expressions. */
 function joined(references: readonly TableReference[], ctes: WithClause | undefined): readonly BaseTable[] {
   const isCte = ({ schema, name }: TableName): boolean =>
-    schema === undefined &&
-    ctes?.tables.some((cte) => cte.name.name.toLowerCase() === name.name.toLowerCase()) === true;
+    schema === undefined && ctes?.tables.some((cte) => cte.name.name === name.name) === true;
   return references.flatMap((reference): readonly BaseTable[] => {
     if (reference.kind === 'table') return isCte(reference.table) ? [] : [reference];
     return reference.kind === 'join' ? joined([reference.left, reference.right], ctes) : [];
@@ -33,21 +32,10 @@ function namesOf(tables: readonly BaseTable[]): readonly TableName[] {
   return tables.map(({ table }) => table);
 }
 
-/** FOR UPDATE is about the tables of FROM, not about those of subqueries. */
+/** The planner adds what FOR UPDATE needs, for each table that it locks. */
 export const queryNeeds: NeedsOf<QueryExpression> = (query, database) => {
-  const needs: Need[] = [...readingNeeds(query, database)];
-  if (query.into !== undefined && query.into.kind !== 'variables') needs.unshift(FILE);
-  for (const { strength, tables } of query.locking) {
-    if (strength !== 'update') continue;
-    const names = new Set(tables.map(({ name }) => name.name));
-    const isLocked = ({ table, alias }: BaseTable): boolean =>
-      names.size === 0 || names.has(alias?.name ?? table.name.name);
-    const locked = joined(query.body.kind === 'select' ? query.body.from : [], query.with).filter(isLocked);
-    for (const place of eachTable(namesOf(locked), database, 'UPDATE', 'DELETE')) {
-      needs.push({ ...place, anyOfFor: 'SELECT with locking clause', orInDatabase: 'LOCK TABLES' });
-    }
-  }
-  return needs;
+  const needs = readingNeeds(query, database);
+  return query.into === undefined || query.into.kind === 'variables' ? needs : [FILE, ...needs];
 };
 
 export const insertNeeds: NeedsOf<Insert> = (statement, database) => {
@@ -55,14 +43,14 @@ export const insertNeeds: NeedsOf<Insert> = (statement, database) => {
   if (statement.onDuplicateKeyUpdate.length > 0) privileges.push('UPDATE');
   if (statement.replace) privileges.push('DELETE');
   return [
-    ...eachTable([statement.table], database, ...privileges),
+    ...eachVisibleTable([statement.table], database, ...privileges),
     ...readingNeeds([statement.source, statement.onDuplicateKeyUpdate], database),
   ];
 };
 
 export const loadNeeds: NeedsOf<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
-  const needs = [...eachTable([table], database, ...privileges), ...readingNeeds(assignments, database)];
+  const needs = [...eachVisibleTable([table], database, ...privileges), ...readingNeeds(assignments, database)];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 
@@ -72,8 +60,8 @@ export const updateNeeds: NeedsOf<Update> = ({ with: ctes, tables, where, assign
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
   const names = namesOf(named);
   const targets: readonly TableNeed[] = isSingle
-    ? eachTable(names, database, 'UPDATE')
-    : eachTable(names, database, 'SELECT', 'UPDATE').map((need) => ({ ...need, anyOfFor: 'SELECT' }));
+    ? eachVisibleTable(names, database, 'UPDATE')
+    : eachVisibleTable(names, database, 'SELECT', 'UPDATE').map((need) => ({ ...need, anyOfFor: 'SELECT' }));
   const own = new Set(named);
   const others = tables.map((reference) => withoutTables(reference, own));
   return [...targets, ...readingNeeds({ with: ctes, from: others, where, assignments, orderBy }, database)];
@@ -86,16 +74,11 @@ function withoutTables(reference: TableReference, known: ReadonlySet<BaseTable>)
   return [withoutTables(reference.left, known), withoutTables(reference.right, known), reference.on];
 }
 
+/** The planner adds DELETE on the targets of a multiple-table DELETE, which may be aliases. */
 export const deleteNeeds: NeedsOf<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
-  const rest = { with: ctes, where, orderBy };
-  if (targets === undefined) {
-    return [...eachTable(namesOf(joined(from, ctes)), database, 'DELETE'), ...readingNeeds(rest, database)];
-  }
-  const names = new Map(joined(from, ctes).map(({ table, alias }) => [alias?.name ?? table.name.name, table]));
-  const written = targets.map((target) => names.get(target.name.name) ?? target);
+  if (targets !== undefined) return readingNeeds({ with: ctes, from, where }, database);
   return [
-    ...readingNeeds({ with: ctes, from }, database),
-    ...eachTable(written, database, 'DELETE'),
-    ...readingNeeds(rest, database),
+    ...eachVisibleTable(namesOf(joined(from, ctes)), database, 'DELETE'),
+    ...readingNeeds({ with: ctes, where, orderBy }, database),
   ];
 };

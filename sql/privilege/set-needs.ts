@@ -18,6 +18,13 @@ const PERSIST_ONLY: GlobalNeed = {
   isAllOf: true,
 };
 
+/** Mandatory roles are granted to every account. */
+const MANDATORY_ROLES: GlobalNeed = {
+  kind: 'global',
+  anyOf: ['SUPER', 'ROLE_ADMIN'],
+  named: 'SYSTEM_VARIABLES_ADMIN or SUPER privileges, as well as the ROLE_ADMIN',
+};
+
 /** Session variables that change what others get: the binary log, replication, the server's memory. */
 const GUARDED: ReadonlyMap<string, Need> = new Map(
   Object.entries({
@@ -49,10 +56,12 @@ export function setNeeds({ assignments }: Pick<SetStatement, 'assignments'>): re
   const needs: Need[] = [];
   for (const assignment of assignments) {
     if (assignment.kind !== 'system-variable') continue;
-    const { scope, name } = assignment;
+    const { scope } = assignment;
+    const name = assignment.name.toLowerCase();
     if (scope === 'persist_only') needs.push(PERSIST_ONLY);
     else if (scope === 'global' || scope === 'persist') needs.push(VARIABLES);
     else needs.push(...(GUARDED.has(name) ? [GUARDED.get(name) as Need] : NO_NEEDS));
+    if (name === 'mandatory_roles') needs.push(MANDATORY_ROLES);
   }
   return needs;
 }

@@ -3,7 +3,7 @@
 import type { AccountName, ShowStatement, ShowTarget } from '../../parser/index.ts';
 import { type Need, NO_NEEDS, type TableNeed } from '../statement/needs.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
-import { eachTable } from './read-tables.ts';
+import { databaseAt, eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
 
 const PROCESS: readonly Need[] = [{ kind: 'global', anyOf: ['PROCESS'] }];
 const BACKUP: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMIN'] }];
@@ -15,8 +15,12 @@ export function seeingNeed(database: string, table: string): TableNeed {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
 }
 
-function inDatabase(given: string | null | undefined, isLookedUp: boolean): readonly Need[] {
-  return given === null || given === undefined ? NO_NEEDS : [{ kind: 'presence', database: given, isLookedUp }];
+function inDatabase(database: string, isLookedUp: boolean): readonly Need[] {
+  return [{ kind: 'presence', database, isLookedUp }];
+}
+
+function eventsOf(database: string): readonly Need[] {
+  return [{ kind: 'database', database, privileges: ['EVENT'] }];
 }
 
 /** Others' accounts are read from the system tables. */
@@ -29,13 +33,15 @@ export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: strin
   switch (what.kind) {
     case 'columns':
     case 'index':
-      return eachTable([what.table], database).map((place) => seeingNeed(place.database, place.table));
+      return eachTable([what.table], database).map((place) => unlessTemporary(seeingNeed(place.database, place.table)));
     case 'create table':
-      return eachTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
+      return eachVisibleTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
         ...need,
         anyOfFor: 'SHOW',
         isOnWhole: true,
       }));
+    case 'create sequence':
+      return eachTable([what.table], database, 'SELECT');
     case 'create view':
       return [...eachTable([what.table], database, 'SELECT'), ...eachTable([what.table], database, 'SHOW VIEW')];
     case 'table regions':
@@ -46,11 +52,15 @@ export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: strin
     case 'tables':
     case 'table status':
     case 'triggers':
-      return inDatabase(what.database?.name ?? database, true);
-    case 'events': {
-      const name = what.database?.name ?? database;
-      return name === null ? NO_NEEDS : [{ kind: 'database', database: name, privileges: ['EVENT'] }];
-    }
+      return inDatabase(databaseAt(what.database, database), true);
+    case 'events':
+      return eventsOf(databaseAt(what.database, database));
+    case 'create event':
+      return eventsOf(databaseAt(what.name.schema, database));
+    case 'placement of database':
+      return inDatabase(what.database.name, false);
+    case 'placement of table':
+      return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     default:
       return showServerNeeds(what);
   }

@@ -1,13 +1,15 @@
 /**
  * What each kind of statement needs to be allowed to do, as far as its text tells: the privileges that MySQL 8.0 asks for
- * before it looks at anything else, in its order. Binding adds the columns, and what views do.
+ * before it looks at anything else, in its order. `required-privileges.ts` adds what depends on the catalog, and binding adds
+ * the columns and what views do.
  */
 
 import type { Statement, TableName } from '../../parser/index.ts';
 import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/needs.ts';
 import { accountNeeds } from './account-needs.ts';
 import { definitionNeeds } from './definition-needs.ts';
-import { eachTable, tableAt } from './read-tables.ts';
+import { reloadsTls } from './other-statements.ts';
+import { eachTable, eachVisibleTable } from './read-tables.ts';
 import { deleteNeeds, insertNeeds, loadNeeds, queryNeeds, updateNeeds } from './row-needs.ts';
 import { setNeeds, VARIABLES } from './set-needs.ts';
 import { showNeeds } from './show-needs.ts';
@@ -53,14 +55,10 @@ function flushNeeds({ targets, tables, lock }: Of<'flush'>, database: string | n
 }
 
 function lockNeeds(tables: readonly TableName[], database: string | null): readonly Need[] {
-  return tables.flatMap((name): readonly Need[] => {
-    const place = tableAt(name, database);
-    if (place === undefined) return NO_NEEDS;
-    return [
-      { kind: 'database', database: place.database, privileges: ['LOCK TABLES'] },
-      { kind: 'table', ...place, privileges: ['SELECT'] },
-    ];
-  });
+  return eachVisibleTable(tables, database, 'SELECT').flatMap((need): readonly Need[] => [
+    { kind: 'database', database: need.database, privileges: ['LOCK TABLES'], waivedByTemporary: need.table },
+    need,
+  ]);
 }
 
 /** One entry per kind: a statement without one does not compile. */
@@ -74,22 +72,25 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   explain: ({ target }, database) =>
     target.kind === 'statement' ? statementNeeds(target.statement, database) : NO_NEEDS,
   batch: ({ statement }, database) => statementNeeds(statement, database),
-  handler: ({ table, action }, database) => (action === 'open' ? eachTable([table], database, 'SELECT') : NO_NEEDS),
+  handler: ({ table, action }, database) =>
+    action === 'open' ? eachVisibleTable([table], database, 'SELECT') : NO_NEEDS,
   // The schema
   ...definitionNeeds,
   // Accounts
   ...accountNeeds,
   // Maintenance
   'table-maintenance': ({ tables, operation }, database) => {
-    if (operation === 'checksum') return eachTable(tables, database, 'SELECT');
-    if (operation === 'assign_to_keycache' || operation === 'preload_keys') return eachTable(tables, database, 'INDEX');
-    if (operation !== 'check') return eachTable(tables, database, 'SELECT', 'INSERT');
-    return eachTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
+    if (operation === 'checksum') return eachVisibleTable(tables, database, 'SELECT');
+    if (operation === 'assign_to_keycache' || operation === 'preload_keys')
+      return eachVisibleTable(tables, database, 'INDEX');
+    if (operation !== 'check') return eachVisibleTable(tables, database, 'SELECT', 'INSERT');
+    return eachVisibleTable(tables, database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
   },
-  'analyze-table': ({ tables }, database) => eachTable(tables, database, 'SELECT', 'INSERT'),
+  'analyze-table': ({ tables }, database) => eachVisibleTable(tables, database, 'SELECT', 'INSERT'),
   flush: flushNeeds,
   reset: ({ target }) => (target.startsWith('persist') ? [VARIABLES] : [{ kind: 'global', anyOf: ['RELOAD'] }]),
   'purge-binary-logs': globally('SUPER', 'BINLOG_ADMIN'),
+  /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
   binlog: globally('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
   replication: globally('SUPER', 'REPLICATION_SLAVE_ADMIN'),
   /** What RESTORE brings are accounts, too. */
@@ -99,7 +100,8 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   'set-resource-group': () => [RESOURCE_GROUP],
   'resource-group': globally('RESOURCE_GROUP_ADMIN'),
   'query-watch': globally('RESOURCE_GROUP_ADMIN'),
-  other: anybody,
+  /** The rest are refused as not supported. */
+  other: (statement) => (reloadsTls(statement) ? [{ kind: 'global', anyOf: ['CONNECTION_ADMIN'] }] : NO_NEEDS),
   // Locks
   'lock-tables': ({ tables }, database) =>
     lockNeeds(
@@ -125,11 +127,8 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   use: anybody,
   /** Its expressions are planned, as those of SET and KILL are. */
   do: anybody,
-  call: ({ procedure }, database) => {
-    const place = tableAt(procedure, database);
-    if (place === undefined) return NO_NEEDS;
-    return [{ kind: 'routine', type: 'procedure', database: place.database, name: place.table, privilege: 'EXECUTE' }];
-  },
+  /** See `catalogNeeds`. The arguments are planned. */
+  call: anybody,
   prepare: anybody,
   execute: anybody,
   deallocate: anybody,

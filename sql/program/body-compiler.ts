@@ -111,7 +111,12 @@ export class BodyCompiler {
 
   /** `next`: where a CONTINUE handler goes on; the following step by default. */
   emit(step: Step, kind: StepKind, next?: Target): number {
-    const at = this.#steps.push(step) - 1;
+    const needs = this.context.rows?.takeNeeds() ?? [];
+    const checked: Step = (run) => {
+      run.host.checkPrivileges(needs);
+      return step(run);
+    };
+    const at = this.#steps.push(needs.length === 0 ? step : checked) - 1;
     this.#scopes.push(this.#handlers);
     this.#kinds.push(kind);
     this.#next.push(next ?? { at: at + 1 });

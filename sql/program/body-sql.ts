@@ -137,7 +137,7 @@ function compileRowAssignment(
   const word = row.name.toUpperCase() === 'OLD' ? 'OLD' : 'NEW';
   if (rows === undefined) throw sqlErrors.unknownSystemVariable(column.name);
   if (word === 'OLD') throw sqlErrors.trgCantChangeRow('OLD', '');
-  const { variable } = rows.column(word, column);
+  const variable = rows.assigned(column);
   if (rows.time === 'AFTER') throw sqlErrors.trgCantChangeRow('NEW', 'after ');
   compiler.setVariable(variable, strictly(compiler, value));
 }
@@ -212,10 +212,14 @@ function compileCall(compiler: BodyCompiler, { procedure, args }: ast.CallStatem
     const variable = node.kind === 'column' ? variableOf(compiler.names, node) : undefined;
     const mayStore = variable !== undefined && compiler.mayAssign(variable);
     const assign = variable === undefined ? undefined : assignerTo(variable);
+    const { rows } = compiler.context;
+    const storeNeeds =
+      variable !== undefined && rows?.rowOf(variable) !== undefined ? rows.needsOn(variable, 'UPDATE') : [];
     return (run: Activation): CallArgument => {
       const value = (): ValueOrPromise<TypedValue> => expression.evaluate(run);
       if (mayStore && variable !== undefined && assign !== undefined) {
         const store = ({ type, value: back }: TypedValue): void => {
+          run.host.checkPrivileges(storeNeeds);
           run.values[variable.slot] = assign(type)(run.host.evaluation, back, 1);
         };
         return { value, store };

@@ -5,7 +5,9 @@ import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../en
 import type { CreateProgram, RoutineParameter, Statement } from '../../parser/index.ts';
 import { declaredType } from '../planner/bind-stored-call.ts';
 import { parsedProgram } from '../planner/parsed-program.ts';
+import { definerNeeds } from '../privilege/program-needs.ts';
 import { requireHeap } from '../statement/heap-room.ts';
+import type { Need } from '../statement/needs.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { TriggeredRow } from '../statement/statement-context.ts';
 import { Activation, type Code } from './activation.ts';
@@ -22,6 +24,8 @@ interface Parameter {
 
 export interface CompiledProgram {
   readonly info: ProgramInfo;
+  /** What the definer must hold when the program starts. */
+  readonly definerNeeds: readonly Need[];
   readonly code: Code;
   readonly parameters: readonly Parameter[];
   /** Columns of NEW and OLD that a trigger names. */
@@ -40,14 +44,15 @@ export function compileDefinition(
   info: CompiledInfo,
   table: TableInfo | undefined,
   checkVariable?: (name: string) => void,
-): Omit<CompiledProgram, 'info'> {
+): Omit<CompiledProgram, 'info' | 'definerNeeds'> {
   if (definition.kind === 'loadable' || definition.body === undefined) {
     throw sqlErrors.notSupportedYet('a function of a shared library');
   }
   const typeOf: BodyContext['typeOf'] = (name, type) => declaredType(name, type, info);
   const declared = definition.kind === 'routine' ? definition.returns : undefined;
   const returns = declared && { name: `${info.name}()`, type: typeOf(info.name, declared) };
-  const rows = table === undefined || info.trigger === undefined ? undefined : new TriggerRows(table, info.trigger);
+  const rows =
+    table === undefined || info.trigger === undefined ? undefined : new TriggerRows(info.database, table, info.trigger);
   const compiler = new BodyCompiler({ type: info.kind, source, typeOf, returns, rows, checkVariable });
   const given = definition.kind === 'routine' ? definition.parameters : [];
   const parameters = given.map(({ mode, name, type }, i): Parameter => {
@@ -76,36 +81,55 @@ export function compiledProgram(host: Host, info: ProgramInfo, table?: TableInfo
   if (known !== undefined && known.table === table) return known.program;
   requireHeap(host, info.body.length * BYTES_PER_CHARACTER);
   const { statement, source } = parsedProgram(info);
-  const program = { info, ...compileDefinition(statement, source, info, table) };
+  const program = {
+    info,
+    definerNeeds: definerNeeds(info, table?.name),
+    ...compileDefinition(statement, source, info, table),
+  };
   compiled.set(info, { program, table });
   return program;
 }
 
-/** Throws 1318 and 1414. OUT and INOUT arguments get their values when it has ended well. */
-export async function runProcedure(
-  program: CompiledProgram,
-  host: ProgramHost,
+/** Evaluates the arguments of CALL; those of OUT parameters stay undefined. Throws 1318 and 1414. */
+export async function argumentValues(
+  { parameters }: CompiledProgram,
   name: string,
   args: readonly CallArgument[],
-): Promise<void> {
-  const { parameters, code } = program;
+): Promise<readonly (TypedValue | undefined)[]> {
   if (args.length !== parameters.length) {
     throw sqlErrors.spWrongNoOfArgs('PROCEDURE', name, parameters.length, args.length);
   }
-  const run = new Activation(code, host);
-  for (const [i, { mode, variable, assign }] of parameters.entries()) {
+  const values: (TypedValue | undefined)[] = [];
+  for (const [i, { mode }] of parameters.entries()) {
     const argument = args[i] as CallArgument;
     if (mode !== 'in' && argument.store === undefined) throw sqlErrors.spNotVarArg(i + 1, name);
-    if (mode === 'out') continue;
-    const { type, value } = await argument.value();
-    run.values[variable.slot] = assign(type)(host.evaluation, value, 1);
+    values.push(mode === 'out' ? undefined : await argument.value());
+  }
+  return values;
+}
+
+/** The final value of an OUT or INOUT parameter. */
+export interface ParameterResult {
+  readonly index: number;
+  readonly name: string;
+  readonly value: TypedValue;
+}
+
+/** `values` come from `argumentValues`. */
+export async function runProcedure(
+  { parameters, code }: CompiledProgram,
+  host: ProgramHost,
+  values: readonly (TypedValue | undefined)[],
+): Promise<readonly ParameterResult[]> {
+  const run = new Activation(code, host);
+  for (const [i, { variable, assign }] of parameters.entries()) {
+    const given = values[i];
+    if (given !== undefined) run.values[variable.slot] = assign(given.type)(host.evaluation, given.value, 1);
   }
   await run.run();
-  for (const [i, { mode, variable }] of parameters.entries()) {
-    if (mode === 'in') continue;
-    const { type, slot, name: parameter } = variable;
-    args[i]?.store?.({ type, value: run.values[slot] ?? null }, parameter);
-  }
+  return parameters.flatMap(({ mode, variable: { type, slot, name } }, index) =>
+    mode === 'in' ? [] : [{ index, name, value: { type, value: run.values[slot] ?? null } }],
+  );
 }
 
 /** Throws 1321. */

@@ -5,6 +5,7 @@ import type { Datum, EvaluationContext, HeldRows, SqlWarning, TypedValue } from 
 import type { SetAssignment, Statement, TableName } from '../../parser/index.ts';
 import type { PlanEnvironment } from '../planner/bind-context.ts';
 import type { Diagnostics } from '../statement/diagnostics.ts';
+import type { Need } from '../statement/needs.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { Condition } from './conditions.ts';
 
@@ -42,6 +43,8 @@ export interface ProgramHost {
   /** The diagnostics area of the statement under way. */
   diagnostics: Diagnostics;
   environment(): PlanEnvironment;
+  /** Throws MySQL's error for the first need that the account of the running program does not meet. */
+  checkPrivileges(needs: readonly Need[]): void;
   /** Another statement of the body begins: what the one before said is forgotten, and the time is a new one. */
   beginStatement(): void;
   /** Throws what no handler may take: 1317, and 3024. A promise when it is the turn of others. */

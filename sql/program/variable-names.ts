@@ -5,6 +5,7 @@
 
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { ColumnReference, Expression, Identifier, ParameterMarker } from '../../parser/index.ts';
+import { type Need, needColumn } from '../statement/needs.ts';
 import type { TriggerInfo } from '../statement/program-info.ts';
 import type { HandledCondition } from './conditions.ts';
 
@@ -86,14 +87,18 @@ export interface RowVariable {
 export class TriggerRows {
   readonly used = new Map<string, RowVariable>();
   readonly time: TriggerInfo['time'];
+  readonly #database: string;
   readonly #table: TableInfo;
   readonly #event: TriggerInfo['event'];
+  /** The column privileges for what was named since the last call of `takeNeeds`. */
+  #needs: Need[] = [];
   /** Makes room for a variable of the body. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
     throw new Error('the rows belong to no body yet');
   };
 
-  constructor(table: TableInfo, { time, event }: Pick<TriggerInfo, 'time' | 'event'>) {
+  constructor(database: string, table: TableInfo, { time, event }: Pick<TriggerInfo, 'time' | 'event'>) {
+    this.#database = database;
     this.#table = table;
     this.time = time;
     this.#event = event;
@@ -108,7 +113,31 @@ export class TriggerRows {
   /** Undefined where the name is not one of NEW or OLD. Throws 1054 and 1363. */
   find(reference: Pick<ColumnReference, 'schema' | 'table' | 'name'>): RowVariable | undefined {
     const word = reference.schema === undefined ? reference.table?.name.toUpperCase() : undefined;
-    return word === 'NEW' || word === 'OLD' ? this.column(word, reference.name) : undefined;
+    if (word !== 'NEW' && word !== 'OLD') return undefined;
+    const found = this.column(word, reference.name);
+    this.#needs.push(...this.needsOn(found.variable, 'SELECT'));
+    return found;
+  }
+
+  /** Returns the column of NEW that a SET assigns to. Throws 1054 and 1363. */
+  assigned(name: Identifier): Variable {
+    const { variable } = this.column('NEW', name);
+    this.#needs.push(...this.needsOn(variable, 'UPDATE'));
+    return variable;
+  }
+
+  /** Returns the privilege that the definer needs to read or assign a column of NEW or OLD. */
+  needsOn({ name }: Variable, privilege: 'SELECT' | 'UPDATE'): readonly Need[] {
+    const needs: Need[] = [];
+    needColumn(needs, privilege, { database: this.#database, table: this.#table.name }, name);
+    return needs;
+  }
+
+  /** Returns the needs of the step that is being compiled, and starts those of the next one. */
+  takeNeeds(): readonly Need[] {
+    const needs = this.#needs;
+    this.#needs = [];
+    return needs;
   }
 
   column(word: 'NEW' | 'OLD', { name }: Identifier): RowVariable {

@@ -10,7 +10,7 @@ import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts'
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { nestingTooDeep } from '../../parser/index.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
-import { admit } from './auth/admission.ts';
+import { admit, checkTransport } from './auth/admission.ts';
 import type { AuthenticationExchange, Authenticator } from './auth/authenticator.ts';
 import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
@@ -36,6 +36,7 @@ import type {
   SessionStateChange,
   SqlSession,
 } from './session-port.ts';
+import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import type { TlsContext, Transport, TransportListener } from './transport.ts';
 import { CompressedStream } from './wire/compressed-stream.ts';
 import { Capability, Command, Status } from './wire/constants.ts';
@@ -51,9 +52,9 @@ export interface ConnectionHost {
   readonly sessions: SessionFactory;
   readonly authenticator: Authenticator;
   readonly version: string;
-  readonly secureContext: (() => ValueOrPromise<TlsContext>) | undefined;
-  readonly requireSecureTransport: boolean;
+  readonly secureContext: ((versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext>) | undefined;
   readonly connectTimeoutMs: number;
+  /** Without SSL, which is added for each connection that may use TLS. */
   readonly capabilities: number;
   readonly figures: QueryFigures;
   readonly answers: GatheredAnswers;
@@ -124,24 +125,26 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   // ---- phases -------------------------------------------------------------------------------------------------------
 
   async #authenticate(): Promise<void> {
+    const { secureContext, sessions } = this.#host;
+    const versions = sessions.tlsVersions ?? TLS_VERSIONS;
+    const offersTls = secureContext !== undefined && versions.length > 0;
+    const capabilities = this.#host.capabilities | (offersTls ? Capability.SSL : 0);
     const nonce = this.#newNonce();
     writeGreeting(this.out, {
       version: this.#host.version,
       connectionId: this.connectionId,
       nonce,
-      capabilities: this.#host.capabilities,
+      capabilities,
       status: Status.AUTOCOMMIT,
       plugin: DEFAULT_PLUGIN,
     });
     let payload = await this.#exchange();
-    if (this.#host.secureContext !== undefined && isSslRequest(payload)) {
-      const context = await this.#host.secureContext();
+    if (offersTls && isSslRequest(payload)) {
+      const context = await secureContext(versions);
       this.#transport?.startTls(context, this.#splitter.takeRest());
       payload = await this.#receive();
-    } else if (this.#host.requireSecureTransport) {
-      throw sqlErrors.secureTransportRequired();
     }
-    const response = this.#readHandshake(payload);
+    const response = this.#readHandshake(payload, capabilities);
     this.capabilities = response.capabilities;
     await this.#logIn(response, nonce);
     if ((this.capabilities & Capability.COMPRESS) !== 0) {
@@ -152,9 +155,9 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#phase = 'command';
   }
 
-  #readHandshake(payload: Buffer): HandshakeResponse {
+  #readHandshake(payload: Buffer, offered: number): HandshakeResponse {
     try {
-      return readHandshakeResponse(payload, this.#host.capabilities);
+      return readHandshakeResponse(payload, offered);
     } catch (error) {
       if (error instanceof MalformedPacketError) throw sqlErrors.handshakeError();
       throw error;
@@ -175,6 +178,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   }
 
   async #openSession(response: HandshakeResponse, nonce: Buffer, host: string): Promise<void> {
+    checkTransport(this.#host.sessions, this.#transport?.isSecure === true);
     checkClientCharset(response.collationId);
     const account = await this.#host.sessions.findAccount(response.user, host);
     const verdict = await this.#host.authenticator.verify(account, this.#authenticationExchange(response, nonce));

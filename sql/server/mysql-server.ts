@@ -3,7 +3,7 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
-import { type Address, type Env, Rounds, type ValueOrPromise, within } from '../../base/index.ts';
+import { type Address, chain, type Env, Rounds, type ValueOrPromise, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
@@ -11,6 +11,7 @@ import { GatheredAnswers } from './gathered-answers.ts';
 import { QueryFigures } from './query-figures.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
+import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
 import { type TlsContext, Transport } from './transport.ts';
 import { Capability } from './wire/constants.ts';
 
@@ -82,9 +83,8 @@ export class MySqlServer {
       authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
       version: serverVersion(options.version),
       secureContext,
-      requireSecureTransport: options.requireSecureTransport ?? false,
       connectTimeoutMs: options.connectTimeoutMs,
-      capabilities: secureContext === undefined ? CAPABILITIES : CAPABILITIES | Capability.SSL,
+      capabilities: CAPABILITIES,
       figures: this.figures,
       statistics: () => this.#statistics(),
       internalError: (error, id) => options.onInternalError?.(error, id),
@@ -213,21 +213,32 @@ export class MySqlServer {
   }
 }
 
-function secureContextOf(tls: NonNullable<MySqlServerOptions['tls']>): () => ValueOrPromise<TlsContext> {
-  let context = typeof tls === 'function' ? undefined : makeSecureContext(tls);
-  return () =>
-    context ??
-    (tls as () => Promise<TlsCredentials>)().then((credentials) => {
-      context ??= makeSecureContext(credentials);
-      return context;
-    });
+/** Keeps one context for each list of protocol versions. */
+function secureContextOf(
+  tls: NonNullable<MySqlServerOptions['tls']>,
+): (versions: readonly TlsVersion[]) => ValueOrPromise<TlsContext> {
+  const contexts = new Map<string, TlsContext>();
+  const make = (credentials: TlsCredentials, versions: readonly TlsVersion[]): TlsContext => {
+    const context = makeSecureContext(credentials, versions);
+    contexts.set(versions.join(), context);
+    return context;
+  };
+  // Credentials that are at hand are validated now.
+  if (typeof tls !== 'function') make(tls, TLS_VERSIONS);
+  return (versions) =>
+    contexts.get(versions.join()) ??
+    chain(typeof tls === 'function' ? tls() : tls, (credentials) => make(credentials, versions));
 }
 
-function makeSecureContext({ key, certificate, authority }: TlsCredentials): TlsContext {
+function makeSecureContext(
+  { key, certificate, authority }: TlsCredentials,
+  versions: readonly TlsVersion[],
+): TlsContext {
   const secureContext = createSecureContext({
     key,
     cert: certificate,
-    minVersion: 'TLSv1.2',
+    minVersion: versions[0],
+    maxVersion: versions.at(-1),
     // Without a name OpenSSL refuses to resume a session in which a certificate was asked for.
     ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
   });

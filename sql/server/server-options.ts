@@ -24,8 +24,6 @@ export interface MySqlServerOptions {
    * TLS key if it is one, else a new one.
    */
   readonly passwordKey?: (() => Promise<string>) | undefined;
-  /** Refuses clients without TLS with 3159. */
-  readonly requireSecureTransport?: boolean | undefined;
   /** An error that is no SqlError reached the top of a command: a defect. The client is answered 1105. */
   readonly onInternalError?: ((error: unknown, connectionId: number) => void) | undefined;
 }

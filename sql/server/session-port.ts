@@ -8,6 +8,7 @@ import type { Batch, Datum, FieldType, GtidSet, HeldRows, SqlError, TypedValue }
 import type { AccountCredentials } from '../privilege/account-store.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
+import type { TlsVersion } from './tls-versions.ts';
 
 /** Rows of a result as packets, made elsewhere; `columns` is empty. Whoever sends them sets their sequence ids. */
 export interface EncodedRows extends Batch {
@@ -137,6 +138,10 @@ export interface SessionFactory {
   readonly newConnectionId?: (() => number) | undefined;
   /** Clients at a time, as it is now; beyond it they are refused before they log in. */
   readonly maxConnections?: number;
+  /** require_secure_transport, as it is now. */
+  readonly requiresSecureTransport?: boolean;
+  /** tls_version, as it is now. Absent: all versions. */
+  readonly tlsVersions?: readonly TlsVersion[];
   /** For the logs. */
   refused?(login: RefusedLogin, error: SqlError): void;
   findAccount(user: string, host: string): ValueOrPromise<AccountCredentials | undefined>;

@@ -66,6 +66,11 @@ export class Transport {
     return this.#tls;
   }
 
+  /** Whether the bytes are encrypted, or never leave this process. */
+  get isSecure(): boolean {
+    return !(this.#socket instanceof Socket) || this.#socket instanceof TLSSocket;
+  }
+
   /** Negotiated protocol and cipher, for the Ssl_version and Ssl_cipher status variables. */
   tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
     if (!(this.#socket instanceof TLSSocket)) return undefined;

@@ -12,7 +12,7 @@ import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { commitsBefore, isSchemaChange } from '../statement/schema-changes.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
-import { afterDrop } from './after-drop.ts';
+import { aroundDefinition } from './around-definition.ts';
 import { CapturingWriter } from './capture.ts';
 import { hasByteFrom } from './client-text.ts';
 import { hasInto, selectInto } from './commands/select-into.ts';
@@ -254,13 +254,10 @@ export class PlannedStatements {
       const run = (inner: Answer): ValueOrPromise<void> => this.#runner.run(plan, parameters, 'select', false, inner);
       return selectInto(this.#session, statement, run, answer);
     }
-    if (statement.kind === 'drop-database' || statement.kind === 'drop-program') {
-      return chain(this.#runner.run(plan, parameters, 'other', false, answer), () =>
-        afterDrop(this.#session, statement),
-      );
-    }
     const kind = isStrict ? 'update' : statementKindOf(statement);
-    const done = this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    if (!isSchemaChange(statement)) return this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    const run = (): ValueOrPromise<void> => this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
+    const done = aroundDefinition(this.#session, statement, run);
     return this.#session.locks.hasTables && commitsBefore(statement)
       ? chain(done, () => this.#session.locks.follow())
       : done;

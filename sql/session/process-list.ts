@@ -36,8 +36,10 @@ export interface Process {
   resourceGroup: string | undefined;
   /** The open transaction. */
   readonly transaction: OpenTransaction;
-  /** Text of the running statement. */
+  /** Text of the running statement, without passwords and keys. */
   info(): string | null;
+  /** The same text as it was sent. It is for planning only, and is never shown. */
+  statementText(): string | null;
   kill(target: 'connection' | 'query'): void;
   isCompressed(): boolean;
   /** What its client said of itself at login. */

@@ -84,6 +84,18 @@ export class ServerFiles {
     };
   }
 
+  /** Whether a directory is inside the folder, or will be once it and its missing parents are created. */
+  async containsDirectory(name: string): Promise<boolean> {
+    if (this.#folder === '') return true;
+    // The system resolves `..` after following links, and `resolve` before.
+    if (name.split(/[\\/]/).includes('..')) return false;
+    for (let path = resolve(name); ; path = dirname(path)) {
+      const real = await this.#files.realPath(path).catch(() => undefined);
+      if (real !== undefined) return `${real}${sep}`.startsWith(this.#folder);
+      if (path === dirname(path)) return false;
+    }
+  }
+
   /** All of a file. Throws 1085. */
   async load(name: string, maxBytes: number): Promise<FileContents> {
     const path = await this.#find(name);

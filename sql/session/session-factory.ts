@@ -18,6 +18,7 @@ import type {
   SessionFactory,
   SqlSession,
 } from '../server/session-port.ts';
+import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
 import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
@@ -51,7 +52,7 @@ import { StatementSummaries } from './statement-summaries.ts';
 import { UserLocks } from './user-locks.ts';
 import { alsoSetGlobally } from './variables/global-value.ts';
 import { PersistedVariables, variableOfText } from './variables/persisted-variables.ts';
-import { findVariable } from './variables/variable-definition.ts';
+import { findVariable, requireVariable } from './variables/variable-definition.ts';
 import { GlobalVariables } from './variables/variable-store.ts';
 
 export interface SessionLayerOptions {
@@ -236,6 +237,23 @@ export class SqlSessionFactory implements SessionFactory {
   /** One more than the variable says: an administrator's, who may have to make room. */
   get maxConnections(): number {
     return this.#server.globals.number('max_connections') + 1;
+  }
+
+  get requiresSecureTransport(): boolean {
+    return this.#server.globals.number('require_secure_transport') === 1;
+  }
+
+  get tlsVersions(): readonly TlsVersion[] {
+    return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
+  }
+
+  /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
+  async holdsGlobally(user: string, host: string, privilege: string): Promise<boolean> {
+    const account = await this.#match(user, host);
+    return (
+      account !== undefined &&
+      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
+    );
   }
 
   async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {

@@ -26,13 +26,14 @@ import {
   type TypedValue,
 } from '../../engine/index.ts';
 import type { LoadData, MeasuredStatement, ParseOptions, Statement } from '../../parser/index.ts';
-import { parse, parseMeasured, StatementText, withoutSecrets } from '../../parser/index.ts';
+import { parse, parseMeasured, StatementText, textForLists } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../executor/load-rows.ts';
 import type { PlanEnvironment } from '../planner/bind-context.ts';
 import type { LoadOptions } from '../planner/bind-insert.ts';
 import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-access.ts';
+import { splitAccountName } from '../privilege/account-store.ts';
 import { seeingNeed } from '../privilege/show-needs.ts';
 import type {
   BoundParameter,
@@ -123,6 +124,7 @@ export class Session implements SqlSession, RunningSession, Process {
   readonly transaction: TransactionControl;
   /** That of the program's definer while one runs. */
   access: SessionAccess;
+  readonly #loginAccess: SessionAccess;
   /** The server's own sessions have none. */
   restraints: AccountRestraints | undefined;
   readonly programs = new SessionPrograms(this);
@@ -170,6 +172,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   constructor(server: ServerContext, identity: ConnectionIdentity, control: ConnectionControl, access: SessionAccess) {
     this.access = access;
+    this.#loginAccess = access;
     this.server = server;
     this.#shared = server;
     this.identity = identity;
@@ -201,7 +204,7 @@ export class Session implements SqlSession, RunningSession, Process {
         isolation: variables.getByName('transaction_isolation') as 'REPEATABLE-READ',
         readOnly: this.isReadOnlyByDefault,
       }),
-      serverError: () => readOnlyServerError(server.globals, access),
+      serverError: () => readOnlyServerError(server.globals, this.access),
       lockWaitTimeoutMs: () => this.state.number('innodb_lock_wait_timeout') * 1000,
       maxBytes: server.transactionBytes,
       spill: server.memory.files && {
@@ -224,6 +227,16 @@ export class Session implements SqlSession, RunningSession, Process {
 
   get env(): Env {
     return this.server.env;
+  }
+
+  /** CURRENT_USER(): the definer while a stored program runs with the definer's rights, else the account of the login. */
+  get currentAccount(): string {
+    return this.access.account ?? this.account;
+  }
+
+  /** Whether the connections of `user` count as the current account's own, for KILL and EXPLAIN FOR CONNECTION. */
+  ownsConnectionsOf(user: string): boolean {
+    return user === (this.access === this.#loginAccess ? this.user : splitAccountName(this.currentAccount)[0]);
   }
 
   /** What a statement may do depends on more than its plan: LOCK TABLES, GTID_NEXT, XA, the restraints of the account. */
@@ -310,7 +323,7 @@ export class Session implements SqlSession, RunningSession, Process {
     const prepared = new KeptStatement(text, () => parseMeasured(text, parsing), this.server.keptTrees);
     const { statement } = prepared;
     this.restraints?.checkPassword(statement);
-    if (isPlanned(statement)) this.#authorize(statement);
+    if (isPlanned(statement)) this.authorize(statement);
     return prepared;
   }
 
@@ -431,7 +444,7 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   get isSystemUser(): boolean {
-    return this.access.holdsGlobally('SYSTEM_USER');
+    return this.#loginAccess.holdsGlobally('SYSTEM_USER');
   }
 
   command(): ProcessCommand {
@@ -448,8 +461,12 @@ export class Session implements SqlSession, RunningSession, Process {
   }
 
   info(): string | null {
-    const text = this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS);
-    return text === undefined ? null : withoutSecrets(text);
+    const text = this.statementText();
+    return text === null ? null : textForLists(text, this.state.sqlMode);
+  }
+
+  statementText(): string | null {
+    return this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
   }
 
   kill(target: 'connection' | 'query'): void {
@@ -532,7 +549,7 @@ export class Session implements SqlSession, RunningSession, Process {
     const tookMs = endedMs - this.sinceMs;
     summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
     if (this.#runner.readsWholeTable) summary.scanWith(own);
-    if (error !== undefined) summary.failWith(own, error);
+    if (error !== undefined) summary.failWith(own, error, this.statementText() ?? '');
     if (this.server.logs.watchesEnds || tookMs > this.state.longQueryMs) this.#tellLogs(endedMs, summary, error);
   }
 
@@ -654,7 +671,7 @@ export class Session implements SqlSession, RunningSession, Process {
       const truncated = truncatesSummary(this, statement, answer);
       if (truncated !== false) return truncated === true ? undefined : truncated;
       if (isPlanned(statement)) return this.planned.runStatement(statement, source, answer);
-      this.#authorize(statement);
+      this.authorize(statement);
       return runCommand(this, statement, source, answer);
     });
   }
@@ -671,8 +688,11 @@ export class Session implements SqlSession, RunningSession, Process {
     return this.state.variables.getByName('transaction_read_only') === 1;
   }
 
-  /** What a statement's text says it needs. A table that is looked up first gives its own error where there is none. */
-  #authorize(statement: Statement): void {
+  /**
+   * Checks the privileges of a statement that has no plan; `PlanRunner` checks those that plans carry. A table that is looked up
+   * first gives its own error where there is none.
+   */
+  authorize(statement: Statement): void {
     const { planner } = this.server;
     const needs = planner.needsOf(statement, this.state.database);
     for (const need of needs) {

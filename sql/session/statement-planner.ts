@@ -87,7 +87,7 @@ export interface StatementPlanner {
   planReplay(request: PlanRequest, events: readonly ReplayedRows[], settings: ReplaySettings): ExecutablePlan;
   /** For expressions that belong to no statement: those of stored programs. */
   environmentOf(request: PlanRequest): PlanEnvironment;
-  /** What the text of a statement needs; nothing on the session's own temporary tables. */
+  /** See `requiredPrivileges`. Throws 1046. */
   needsOf(statement: Statement, database: string | null): readonly Need[];
   /**
    * All batches of a large file, which `fill` hands over, where the table is empty; answers false without calling it where

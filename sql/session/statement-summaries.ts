@@ -5,7 +5,7 @@
  */
 
 import type { Clock } from '../../base/index.ts';
-import { digestText, type ParserMode, withoutSecrets } from '../../parser/index.ts';
+import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../parser/index.ts';
 import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
@@ -20,9 +20,6 @@ const MAX_KNOWN_TEXTS = 1_024;
 const MAX_KNOWN_TEXT_BYTES = 256;
 /** Skeletons with their summaries; many of them may have one digest. */
 const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
-
-/** A statement that names a secret is shown without its values, and so is what went wrong with it. */
-const SECRETS = /PASSWORD|IDENTIFIED|ENCRYPT/;
 
 export interface StatementFailure {
   readonly errno: number;
@@ -72,10 +69,11 @@ export class StatementSummary extends StatementTotals {
     own.scans++;
   }
 
-  failWith(own: StatementTotals, failure: StatementFailure): void {
+  /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
+  failWith(own: StatementTotals, failure: StatementFailure, sent: string): void {
     this.errors++;
     own.errors++;
-    const isSecret = this.text === null || SECRETS.test(this.text);
+    const isSecret = this.text === null || namesPassword(sent);
     // An error holds on to all that was on its stack, and its message to the texts that it was cut from.
     this.lastFailure = { errno: failure.errno, message: isSecret ? '' : Buffer.from(failure.message).toString() };
   }
@@ -141,9 +139,8 @@ export class StatementSummaries {
     const known = this.#byDigest.get(key);
     if (known !== undefined) return known;
     if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#others;
-    const sample = SECRETS.test(digest)
-      ? null
-      : withoutSecrets(text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS));
+    const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
+    const sample = namesPassword(sent) || namesPassword(digest) ? null : withoutSecrets(sent);
     const summary = new StatementSummary(schema, digest, sample);
     this.#byDigest.set(key, summary);
     return summary;

@@ -30,6 +30,10 @@ export interface DatabaseNeed {
   readonly kind: 'database';
   readonly database: string;
   readonly privileges: readonly string[];
+  /** `database` is a pattern of GRANT, and the privileges must be held on every database that it matches. */
+  readonly isPattern?: true;
+  /** See `TableNeed`. */
+  readonly waivedByTemporary?: string;
 }
 
 /** Any privilege on the database or on something in it, as USE asks: 1044. */
@@ -58,6 +62,13 @@ export interface TableNeed {
   readonly orInDatabase?: string | undefined;
   /** The error names the table with its database. */
   readonly isNamedInFull?: true;
+  /** The error is 1227, which does not name the table. */
+  readonly hidesTable?: true;
+  /**
+   * The need does not apply if the session has a temporary table of this name. It is set only where the statement then uses the
+   * temporary table: GRANT, DROP VIEW and RENAME TABLE, for example, still mean the permanent one.
+   */
+  readonly waivedByTemporary?: string;
 }
 
 /** The privilege on each of the columns: 1143. Where the statement does not name them (`*`) 1142 behind the first that is granted. */
@@ -70,15 +81,18 @@ export interface ColumnNeed {
   readonly isWildcard: boolean;
 }
 
-/** The privilege on a procedure or function, or on its database: 1370. */
-export interface RoutineNeed {
-  readonly kind: 'routine';
+export interface RoutineName {
   readonly type: 'procedure' | 'function';
   readonly database: string;
   readonly name: string;
+}
+
+/** The privilege on a procedure or function, or on its database: 1370. */
+export interface RoutineNeed extends RoutineName {
+  readonly kind: 'routine';
   readonly privilege: string;
-  /** user@host, where the routine is known. */
-  readonly definer?: string | undefined;
+  /** This account (user@host) needs no grant. See `routineNeed`. */
+  readonly exempt?: string | undefined;
 }
 
 /** To be the account, or else to meet another need. */
@@ -98,6 +112,14 @@ export interface AccountNeed {
   readonly orOnSystem?: string | undefined;
   /** One's own needs nothing. */
   readonly mayBeOwn: boolean;
+  /** This privilege is needed as well if the account is not locked, and so is no role. */
+  readonly ifUnlocked?: string;
+}
+
+/** SYSTEM_USER, if the account (user@host) holds it: 1227. */
+export interface SystemUserNeed {
+  readonly kind: 'system-user';
+  readonly account: string;
 }
 
 /** To let something run with the rights of an account: to be it, or SET_USER_ID: 1227. */
@@ -106,7 +128,7 @@ export interface DefinerNeed {
   readonly account: string;
 }
 
-/** To grant and revoke roles: each of them WITH ADMIN OPTION, or ROLE_ADMIN: 1227. */
+/** To grant and revoke roles: each of them WITH ADMIN OPTION, or ROLE_ADMIN; and SYSTEM_USER where a role has it: 1227. */
 export interface RoleAdminNeed {
   readonly kind: 'role-admin';
   readonly roles: readonly (string | undefined)[];
@@ -139,6 +161,7 @@ export type Need =
   | RoutineNeed
   | SelfNeed
   | AccountNeed
+  | SystemUserNeed
   | DefinerNeed
   | RoleAdminNeed
   | ProxyNeed

@@ -14,6 +14,8 @@ export interface ProgramInfo {
   readonly name: string;
   /** user@host. */
   readonly definer: string;
+  /** user@host of the account that created it. Earlier versions did not record that. */
+  readonly creator?: string | undefined;
   readonly body: string;
   readonly comment: string;
   /** As @@sql_mode shows it. */

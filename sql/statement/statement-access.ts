@@ -1,12 +1,16 @@
 /** What a running statement may do and see: the rights of its session, which `sql/privilege` knows. */
 
-import type { Need } from './needs.ts';
+import type { Need, RoutineName } from './needs.ts';
 
 export interface StatementAccess {
   /** Throws MySQL's error for the first need that is not met. `needs` never changes, so that what passed is remembered. */
   check(needs: readonly Need[]): void;
   /** One of these on *.*. */
   holdsGlobally(...anyOf: readonly string[]): boolean;
+  /** The privilege is held on the database or on *.*. */
+  holdsInDatabase(database: string, privilege: string): boolean;
+  /** The privilege is held on the routine, on its database or on *.*. */
+  holdsOnRoutine(routine: RoutineName, privilege: string): boolean;
   /** Something is granted on the database or in it. */
   seesDatabase(database: string): boolean;
   /** Something is granted on the table, on one of its columns, or on its whole database. */

@@ -97,8 +97,8 @@ export class ForeignKeys {
       if (isOwnParent) continue;
       if (parent !== undefined && (await this.#hasParent(session, parent, referenced, wanted))) continue;
       const place = [foreignKey.referencedDatabase, foreignKey.referencedTable] as const;
-      const isKnown = session.statement.access.tablePrivileges(...place).size > 0;
-      throw sqlErrors.noReferencedRow2(isKnown ? describeKey(this.#database, this.#table, foreignKey) : '');
+      if (!session.statement.access.seesTable(...place)) throw sqlErrors.noReferencedRow();
+      throw sqlErrors.noReferencedRow2(describeKey(this.#database, this.#table, foreignKey));
     }
   }
 
@@ -144,10 +144,10 @@ function nameOf({ database, foreignKey }: ChildKey): string {
   return `${database}/${foreignKey.name}`;
 }
 
-/** 1451 for a parent row that `key` holds in its place. Whoever may do nothing with the child is not told of it. */
+/** 1451 for a parent row that `key` holds in its place. An account without a privilege on the child gets 1217, which does not name it. */
 export function rowIsReferenced({ statement }: WriteSession, { database, table, foreignKey }: ChildKey): SqlError {
-  const isKnown = statement.access.tablePrivileges(database, table.name).size > 0;
-  return sqlErrors.rowIsReferenced2(isKnown ? describeKey(database, table, foreignKey) : '');
+  if (!statement.access.seesTable(database, table.name)) return sqlErrors.rowIsReferenced();
+  return sqlErrors.rowIsReferenced2(describeKey(database, table, foreignKey));
 }
 
 /** MySQL's description in 1451 and 1452. */

@@ -37,6 +37,16 @@ class SessionSchema extends CatalogSnapshot {
   }
 }
 
+/** The same, with a second name for one permanent table that a temporary table hides. */
+class SchemaWithAlias extends SessionSchema {
+  alias = '';
+  aliased: TableInfo | undefined;
+
+  override table(database: string, name: string): TableInfo | undefined {
+    return name === this.alias ? this.aliased : super.table(database, name);
+  }
+}
+
 export class TemporaryTables {
   readonly storage: TemporaryStorage;
   readonly catalog: Catalog;
@@ -65,6 +75,15 @@ export class TemporaryTables {
     for (const { tables } of this.catalog.snapshot().databases.values())
       for (const { id, name } of tables.values()) if (key.startsWith(tablePrefix(id))) return name;
     return '';
+  }
+
+  /** Like `over`, and the permanent table `database.name` can be reached as `alias` although a temporary table hides it. */
+  overWithAlias(
+    base: CatalogSnapshot,
+    { database, name, alias }: Readonly<Record<'database' | 'name' | 'alias', string>>,
+  ): CatalogSnapshot {
+    const schema = new SchemaWithAlias(-++this.#versions, base, this.catalog.snapshot());
+    return Object.assign(schema, { alias, aliased: base.table(database, name) });
   }
 
   has(database: string, name: string): boolean {

@@ -1,6 +1,7 @@
 /**
- * The routes of the status page: what it shows, and the button that ends a statement. Who is on this machine needs no account,
- * as with the MySQL port; all others log in with one that has the PROCESS privilege, and end statements if that account may.
+ * The routes of the status page: what it shows, and the button that ends a statement. Visitors log in with an account that has the
+ * PROCESS privilege, and end statements if that account may. While root has no password, a browser on this machine counts as root,
+ * as a client of the MySQL port could.
  */
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
@@ -10,7 +11,6 @@ import type { Address, Clock } from '../../../base/index.ts';
 import {
   type MySqlServer,
   NO_CLIENT,
-  openOwnSession,
   openWithPassword,
   resultOf,
   type SqlLayer,
@@ -32,7 +32,7 @@ export interface StatusPageOptions {
 /** Many readers share one look at the server. */
 const VIEW_LASTS_MS = 1_000;
 
-const LOOPBACK = /^(127\.\d+\.\d+\.\d+|::1|::ffff:127\.\d+\.\d+\.\d+)$/;
+const ROOT = 'root';
 /** Names under which a browser on this machine asks; a foreign name that leads here belongs to a foreign page. */
 const OWN_NAMES = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 
@@ -50,8 +50,9 @@ export class StatusPage {
   /** `problem` answers why the server cannot do its work. */
   mount(app: Hono, problem: () => Promise<string | undefined>): void {
     app.get('/', async (context) => {
-      if (!isFromHere(context)) return this.#withSession(context, async () => this.#show(context, await problem()));
-      return this.#show(context, await problem());
+      // The page reloads itself, and without a password there is no login to record each time.
+      if (await this.#isOpenRoot(context)) return this.#show(context, await problem());
+      return this.#withSession(context, async () => this.#show(context, await problem()));
     });
     app.post('/kill', (context) => this.#withSession(context, (session) => this.#kill(context, session)));
   }
@@ -59,7 +60,10 @@ export class StatusPage {
   /** Runs `body` with the rights of who asks; 401 for those who may not. */
   async #withSession(context: Context, body: (session: SqlSession) => Promise<Response>): Promise<Response> {
     const { sessions } = this.#options.sql;
-    const session = isFromHere(context) ? openOwnSession(sessions) : await this.#logIn(context);
+    if (sessions.requiresSecureTransport) {
+      return context.text('The status page is not encrypted, so it is off while require_secure_transport is ON.', 403);
+    }
+    const session = await this.#logIn(context);
     if (session === undefined) {
       context.header('WWW-Authenticate', 'Basic realm="Shoal", charset="UTF-8"');
       return context.text('An account with the PROCESS privilege is needed.', 401);
@@ -71,21 +75,24 @@ export class StatusPage {
     }
   }
 
+  /** Whether root could log in without a password from where the request came. No failed login is counted if not. */
+  async #isOpenRoot(context: Context): Promise<boolean> {
+    const { sessions } = this.#options.sql;
+    if (!isDirect(context) || sessions.requiresSecureTransport) return false;
+    const host = addressOf(context);
+    const root = await sessions.findAccount(ROOT, host);
+    if (root?.authenticationString.length !== 0 || root.locked || root.requireTls || root.isExpired === true)
+      return false;
+    return sessions.holdsGlobally(ROOT, host, 'PROCESS');
+  }
+
   async #logIn(context: Context): Promise<SqlSession | undefined> {
     const { sessions } = this.#options.sql;
-    const [, encoded = ''] = /^Basic (\S+)$/i.exec(context.req.header('authorization') ?? '') ?? [];
-    const [user, ...password] = Buffer.from(encoded, 'base64').toString('utf8').split(':');
-    // Accounts without a password are for this machine, and a proxy on it speaks for others.
-    if (user === undefined || password.join('') === '') return undefined;
-    const host = addressOf(context).replace(/^::ffff:/, '');
-    const credentials = { user, password: password.join(':'), host };
-    const session = await openWithPassword(sessions, credentials, NO_CLIENT).catch(() => undefined);
-    if (session === undefined) return undefined;
-    const privileges = await resultOf(
-      session,
-      "SELECT 1 FROM information_schema.USER_PRIVILEGES WHERE PRIVILEGE_TYPE = 'PROCESS' LIMIT 1",
-    );
-    if (privileges.length > 0) return session;
+    const given = (await this.#isOpenRoot(context)) ? { user: ROOT, password: '' } : basicCredentials(context);
+    if (given === undefined) return undefined;
+    const host = addressOf(context);
+    const session = await openWithPassword(sessions, { ...given, host }, NO_CLIENT).catch(() => undefined);
+    if (session === undefined || (await sessions.holdsGlobally(given.user, host, 'PROCESS'))) return session;
     await session.close();
     return undefined;
   }
@@ -145,12 +152,18 @@ export class StatusPage {
 }
 
 function addressOf(context: Context): string {
-  return getConnInfo(context).remote.address ?? '';
+  return (getConnInfo(context).remote.address ?? '').replace(/^::ffff:/, '');
 }
 
-/** A proxy on this machine speaks for others. */
-function isFromHere(context: Context): boolean {
-  const { req } = context;
+/** Returns undefined without a password: such accounts are for this machine, and a proxy on it speaks for others. */
+function basicCredentials({ req }: Context): { readonly user: string; readonly password: string } | undefined {
+  const [, encoded = ''] = /^Basic (\S+)$/i.exec(req.header('authorization') ?? '') ?? [];
+  const [, user, password] = /^([^:]*):(.+)$/s.exec(Buffer.from(encoded, 'base64').toString('utf8')) ?? [];
+  return user === undefined || password === undefined ? undefined : { user, password };
+}
+
+/** Whether the request came neither through a proxy nor from a foreign page. */
+function isDirect({ req }: Context): boolean {
   const isForwarded = (req.header('x-forwarded-for') ?? req.header('forwarded')) !== undefined;
-  return !isForwarded && LOOPBACK.test(addressOf(context)) && OWN_NAMES.test(req.header('host') ?? '');
+  return !isForwarded && OWN_NAMES.test(req.header('host') ?? '');
 }

@@ -2,6 +2,7 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
+import type { SessionFactory } from '../session-port.ts';
 import type { AuthenticationVerdict } from './authenticator.ts';
 
 /** Of a client whose certificate the server's authority has signed; names as `/C=SE/CN=app`. */
@@ -18,6 +19,11 @@ export interface LoginAttempt extends AuthenticationVerdict {
   readonly certificate?: ClientCertificate | undefined;
   /** It can go on with a session that does nothing but set another password. */
   readonly handlesExpiredPassword?: boolean;
+}
+
+/** Throws SqlError 3159. It comes before the password is checked, so an unencrypted connection cannot even try one. */
+export function checkTransport({ requiresSecureTransport }: SessionFactory, isSecure: boolean): void {
+  if (requiresSecureTransport === true && !isSecure) throw sqlErrors.secureTransportRequired();
 }
 
 /** Throws SqlError 1045, 1862, 3118 and 3955. */

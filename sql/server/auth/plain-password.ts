@@ -1,8 +1,10 @@
 /** Lets somebody in whose password arrives as it is, over HTTP or gRPC for instance, with what their account may do. */
 
+import { defined } from '../../../base/index.ts';
+import { SqlError } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
 import type { ConnectionControl, SessionFactory, SqlSession } from '../session-port.ts';
-import { admit } from './admission.ts';
+import { admit, checkTransport } from './admission.ts';
 import { storedPasswords } from './authenticator.ts';
 import { checkPassword } from './caching-sha2-password.ts';
 import { hashNativePassword } from './native-password.ts';
@@ -24,15 +26,49 @@ export function isPasswordOf(plugin: AccountCredentials['plugin'], stored: Uint8
   return Buffer.from(stored).toString('latin1').toUpperCase() === hashNativePassword(password);
 }
 
-/** Throws what `admit` does. */
+/** What a successful check of a password rested on. It lets `isStillAdmitted` do without the costly hash function. */
+export interface Admission extends Omit<PlainCredentials, 'password'> {
+  readonly account: AccountCredentials;
+  /** The stored hash that the password matched. */
+  readonly hash: Uint8Array;
+}
+
+/** Throws what `checkTransport` and `admit` do. */
 export async function checkPlainPassword(
   sessions: SessionFactory,
   { user, password, host, tls = false }: PlainCredentials,
-): Promise<void> {
+): Promise<Admission> {
+  checkTransport(sessions, tls);
   const account = await sessions.findAccount(user, host);
-  const accepted =
-    account !== undefined && storedPasswords(account).some((stored) => isPasswordOf(account.plugin, stored, password));
-  admit(account, { user, host, tls, accepted, usedPassword: password !== '' });
+  const hash = account && storedPasswords(account).find((stored) => isPasswordOf(account.plugin, stored, password));
+  admit(account, { user, host, tls, accepted: hash !== undefined, usedPassword: password !== '' });
+  return {
+    user,
+    host,
+    tls,
+    account: defined(account, 'an admitted account exists'),
+    hash: defined(hash, 'its password matched'),
+  };
+}
+
+/** Whether the same password would still get the client in, as the same account with the same global privileges. */
+export async function isStillAdmitted(
+  sessions: SessionFactory,
+  { user, host, tls = false, account: before, hash }: Admission,
+): Promise<boolean> {
+  const account = await sessions.findAccount(user, host);
+  if (account?.user !== before.user || account.hostPattern !== before.hostPattern) return false;
+  if (account.globalGrants !== before.globalGrants) return false;
+  if (!storedPasswords(account).some((stored) => Buffer.compare(stored, hash) === 0)) return false;
+  try {
+    checkTransport(sessions, tls);
+    // This is no new attempt, so it does not reset the count of failed logins.
+    admit({ ...account, tried: () => undefined }, { user, host, tls, accepted: true, usedPassword: hash.length > 0 });
+    return true;
+  } catch (error) {
+    if (error instanceof SqlError) return false;
+    throw error;
+  }
 }
 
 /** Throws what `checkPlainPassword` does. The caller closes the session. */

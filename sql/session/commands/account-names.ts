@@ -17,6 +17,7 @@ import type {
   SetRole,
   UserSpecification,
 } from '../../../parser/index.ts';
+import { splitAccountName } from '../../privilege/account-store.ts';
 import type { Session } from '../session.ts';
 
 export type AccountStatement =
@@ -34,11 +35,11 @@ export type AccountStatement =
   | SetRole
   | SetDefaultRole;
 
-/** user and host of a name; the current user by its authenticated account. */
+/** user and host of a name; in a stored program, the current user may be its definer. */
 export function resolveAccount(session: Session, name: AccountName): { readonly user: string; readonly host: string } {
   if (name.kind === 'account') return { user: name.user, host: name.host.toLowerCase() };
-  const at = session.account.lastIndexOf('@');
-  return { user: session.account.slice(0, at), host: session.account.slice(at + 1) };
+  const [user, host] = splitAccountName(session.currentAccount);
+  return { user, host };
 }
 
 /** What ALTER USER would say for it. */

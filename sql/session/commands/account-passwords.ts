@@ -133,7 +133,7 @@ async function checkNotUsed(session: Session, account: Account, password: string
 
 /** REPLACE: who changes their own password may have to know it, unless they may change anybody's. */
 function checkCurrent(session: Session, account: Account, { replace }: UserSpecification): void {
-  const isOwn = session.account === accountName(account.user, account.host);
+  const isOwn = session.currentAccount === accountName(account.user, account.host);
   if (replace !== undefined) {
     if (!isOwn) throw sqlErrors.currentPasswordNotRequired();
     if (!isPasswordOf(account.plugin, Buffer.from(account.authentication, 'latin1'), replace))

@@ -20,7 +20,8 @@ import { changeKeys } from '../../catalog/change-keys.ts';
 import { withOptions } from '../../privilege/account-options.ts';
 import { type Account, accountName, newAccount } from '../../privilege/account-store.ts';
 import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routineOf } from '../../privilege/grants.ts';
-import { roleListText } from '../../privilege/roles.ts';
+import { grantedRoles, roleListText, withInherited } from '../../privilege/roles.ts';
+import { roleSettings } from '../role-settings.ts';
 import type { Answer, Session } from '../session.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 import {
@@ -31,6 +32,7 @@ import {
   withPasswordRemembered,
 } from './account-passwords.ts';
 import { accountText } from './account-text.ts';
+import { checkDefinerUse } from './definer-accounts.ts';
 import { tellStatement } from './logged-statements.ts';
 import { answerPasswords, withRandomPasswords } from './random-passwords.ts';
 import { requireGroup } from './resource-groups.ts';
@@ -67,6 +69,8 @@ async function changeAccounts(
 ): Promise<Changes> {
   await session.server.accounts.refresh();
   if (ownPassword(session, statement) === undefined) session.restraints?.checkPassword();
+  for (const [operation, name] of namesTakenOrFreed(statement))
+    checkDefinerUse(session, operation, resolveAccount(session, name));
   const changes: Changes = new Map();
   switch (statement.kind) {
     case 'create-user':
@@ -103,6 +107,25 @@ async function changeAccounts(
   return changes;
 }
 
+/** Returns the accounts that the statement creates or removes, each with the name of the operation. */
+function namesTakenOrFreed(statement: AccountStatement): readonly (readonly [string, AccountName])[] {
+  const operation = statement.kind.replace('-', ' ').toUpperCase();
+  const each = (names: readonly AccountName[]) => names.map((name) => [operation, name] as const);
+  switch (statement.kind) {
+    case 'create-user':
+      return each(statement.users.map(({ account }) => account));
+    case 'drop-user':
+      return each(statement.accounts);
+    case 'rename-user':
+      return each(statement.renames.flatMap(({ from, to }) => [from, to]));
+    case 'create-role':
+    case 'drop-role':
+      return each(statement.roles);
+    default:
+      return [];
+  }
+}
+
 function changeGrants(
   session: Session,
   statement: Exclude<
@@ -129,6 +152,7 @@ function changeGrants(
       break;
     case 'grant-proxy':
     case 'revoke-proxy':
+      warn(session, sqlErrors.notSupportedYet('proxy users; the statement has no effect'));
       break;
   }
 }
@@ -300,10 +324,19 @@ function changeRoles(
     const key = keyOfAccount(session, name);
     const account = current(session, changes, key);
     if (account === undefined) throw sqlErrors.unknownAuthid(roleListText([key]));
+    if (grants) refuseLoop(session, key, keys);
     const others = account.roles.filter(({ role }) => !keys.includes(role));
     const added = grants ? keys.map((role) => ({ role, adminOption })) : [];
     const defaultRoles = grants ? account.defaultRoles : account.defaultRoles.filter((role) => !keys.includes(role));
     changes.set(key, { ...account, roles: [...others, ...added], defaultRoles });
+  }
+}
+
+/** Throws 4027 if one of the roles is the grantee, or has the grantee as a role. */
+function refuseLoop({ server }: Session, grantee: string, roles: readonly string[]): void {
+  for (const role of roles) {
+    const isLoop = withInherited(server.accounts, [role]).some(({ user, host }) => accountName(user, host) === grantee);
+    if (isLoop) throw sqlErrors.roleLoop(roleListText([grantee]), roleListText([role]));
   }
 }
 
@@ -323,6 +356,8 @@ function knownRoles(
 /** The active roles of the session, until the next SET ROLE. Throws 3530. */
 function setRole(session: Session, { roles }: SetRole): void {
   const { access } = session;
+  // Roles that a stored program activates for its definer end with the program.
+  session.programs.definers.clear();
   const keys = (names: readonly AccountName[]): readonly string[] => names.map((role) => keyOfAccount(session, role));
   if (roles.kind === 'roles') {
     access.activate(keys(roles.roles));
@@ -338,7 +373,8 @@ function setRole(session: Session, { roles }: SetRole): void {
 function selectedRoles(session: Session, account: Account, selection: SetDefaultRole['roles']): readonly string[] {
   if (selection.kind === 'roles') {
     const keys = selection.roles.map((role) => keyOfAccount(session, role));
-    const missing = keys.find((key) => !account.roles.some(({ role }) => role === key));
+    const granted = grantedRoles(account, roleSettings(session.server.globals));
+    const missing = keys.find((key) => !granted.includes(key));
     if (missing === undefined) return keys;
     throw sqlErrors.roleNotGranted(roleListText([missing]), roleListText([accountName(account.user, account.host)]));
   }
@@ -377,7 +413,7 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
 function checkObject(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
   if (level.schema === '*' || level.object === '*') return;
   const { planner } = session.server;
-  const schema = planner.schema();
+  const schema = planner.schema().stored;
   const routine = routineOf(level.object);
   if (routine !== undefined) {
     const kind = routine.type === 'PROCEDURE' ? 'procedure' : 'function';

@@ -5,6 +5,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { BackupStatement } from '../../../parser/index.ts';
 import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../../statement/backups.ts';
 import type { Answer, Session } from '../session.ts';
+import { checkBackupTarget } from './backup-targets.ts';
 
 const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
@@ -38,6 +39,8 @@ export async function runBackup(session: Session, statement: BackupStatement, an
   if (databases.length > 0)
     throw sqlErrors.notSupportedYet(`${action.toUpperCase()} of single databases (use DATABASE *)`);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
+  if (action !== 'stop-log')
+    await checkBackupTarget(session, target, action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed);
   const common = { target, connectionId: session.connectionId, checkInterrupted: () => session.checkKilled() };
   switch (action) {
     case 'ship-log':

@@ -2,6 +2,8 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { BinlogStatement } from '../../../parser/index.ts';
+import type { ReplayedRows } from '../../statement/event-decoder.ts';
+import type { Need } from '../../statement/needs.ts';
 import type { Answer, Session } from '../session.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
@@ -11,8 +13,14 @@ export async function runBinlog(session: Session, { text }: BinlogStatement, ans
   const { decoder } = session;
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
   const events = decoder.decode(bytesOf(text));
+  if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(changeNeed));
   if (events.length > 0) await session.planned.replay(events);
   session.ok(answer);
+}
+
+/** An account with REPLICATION_APPLIER alone changes only what it could change with statements. */
+function changeNeed({ database, table, kind }: ReplayedRows): Need {
+  return { kind: 'table', database, table, privileges: [kind.toUpperCase()], isOnWhole: true };
 }
 
 /** Each event begins on a line of its own and has padding of its own. */

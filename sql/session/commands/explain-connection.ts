@@ -19,10 +19,10 @@ export function explainConnection(
   const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
   const target = session.server.processes.find(connectionId);
   if (target === undefined) throw sqlErrors.noSuchThread(connectionId);
-  if (target.user !== session.user && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
+  if (!session.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
     throw sqlErrors.accessDenied(session.user, session.host, true);
   }
-  const text = target.info();
+  const text = target.statementText();
   if (text === null || target === session || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
   const { state } = session;
   const own = state.database;

@@ -8,6 +8,8 @@ import type {
   TableMaintenance,
   TableName,
 } from '../../../parser/index.ts';
+import { accountName } from '../../privilege/account-store.ts';
+import { isSystemRole } from '../../privilege/roles.ts';
 import type { Process } from '../process-list.ts';
 import type { Answer, Session } from '../session.ts';
 import { analyzeTable } from './analyze.ts';
@@ -40,14 +42,17 @@ export async function runKill(
 
 /** Everybody his own, an administrator those of others, and those of system users only one of them. */
 async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
-  const { access } = session;
-  const owns = (user: string): boolean => user === session.user;
-  if (access.holdsGlobally('SUPER', 'CONNECTION_ADMIN')) {
-    return target === undefined || owns(target.user) || !target.isSystemUser || access.holdsGlobally('SYSTEM_USER');
-  }
-  if (target !== undefined) return owns(target.user);
-  const elsewhere = await session.server.gateways?.processes();
-  return owns(elsewhere?.find(({ id }) => id === connectionId)?.user ?? session.user);
+  const { access, server } = session;
+  const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
+  if (isAdministrator && access.holdsGlobally('SYSTEM_USER')) return true;
+  const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
+  // A connection that no gateway has listed is not killed: its gateway may only have failed to answer.
+  if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
+  if (session.ownsConnectionsOf(found.user)) return true;
+  if (!isAdministrator) return false;
+  if (target !== undefined) return !target.isSystemUser;
+  const account = await server.accounts.match(found.user, found.host);
+  return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
 }
 
 export async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
@@ -63,6 +68,13 @@ export async function runFlush(session: Session, statement: FlushStatement, answ
   if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
   if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
   if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
+  session.ok(answer);
+}
+
+/** ALTER INSTANCE RELOAD TLS. tls_version applies as soon as it is set, and certificates are read only at the start. */
+export function runReloadTls(session: Session, answer: Answer): void {
+  const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
+  session.state.warn({ level: 'Warning', errno, message });
   session.ok(answer);
 }
 

@@ -3,6 +3,7 @@
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { Statement } from '../../../parser/index.ts';
+import { reloadsTls } from '../../privilege/other-statements.ts';
 import { runAlone } from '../programs/alone.ts';
 import { runCall } from '../programs/call-procedure.ts';
 import type { Answer, Session } from '../session.ts';
@@ -19,7 +20,7 @@ import { runHandler } from './handler.ts';
 import { runLoadData } from './load-data.ts';
 import { runLockInstance, runLockTables, runUnlockTables } from './locks.ts';
 import { logged } from './logged-statements.ts';
-import { runFlush, runKill, runMaintenance, runReset } from './maintenance.ts';
+import { runFlush, runKill, runMaintenance, runReloadTls, runReset } from './maintenance.ts';
 import { runQueryWatch, runResourceGroup, setResourceGroup } from './resource-groups.ts';
 import { runSet } from './set.ts';
 import { runSetConfig } from './set-config.ts';
@@ -146,6 +147,7 @@ function runRareCommand(session: Session, statement: Statement, source: Buffer, 
     case 'set-default-role':
       return runAccountStatement(session, statement, source, answer);
     case 'other':
+      if (reloadsTls(statement)) return runReloadTls(session, answer);
       throw sqlErrors.notSupportedYet(statement.command);
     default:
       throw sqlErrors.notSupportedYet(statement.kind.replaceAll('-', ' ').toUpperCase());

@@ -15,6 +15,7 @@ import { areReadEngines } from '../../planner/read-engines.ts';
 import { mayClientSpeak } from '../../server/protocol/client-charset.ts';
 import { contradictsLog } from '../log-variables.ts';
 import { snapshotTimestamp } from '../past-reads.ts';
+import { checkSecuritySetting } from '../security-settings.ts';
 import type { Session } from '../session.ts';
 import { alsoSetGlobally } from '../variables/global-value.ts';
 import { findLocale } from '../variables/locales.ts';
@@ -189,6 +190,7 @@ async function store(
     return;
   }
   checkLogSetting(session, definition.name, value);
+  checkSecuritySetting(session, definition.name, value);
   if (scope === 'persist' || scope === 'persist_only') await session.server.persisted.set(definition, value);
   if (scope === 'persist_only') return;
   const { globals, logSettings } = session.server;

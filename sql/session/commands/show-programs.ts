@@ -3,6 +3,7 @@
 import { DateTime, fieldTypes, findTimeZone, identityOf, sqlErrors } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import { showCreateProgram } from '../../ddl/program-text.ts';
+import { readsRoutine, seesRoutine } from '../../privilege/program-needs.ts';
 import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
 import type { Answer, Session } from '../session.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
@@ -30,10 +31,13 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
   const schema = server.planner.schema();
   if (kind === 'trigger' && !schema.hasDatabase(database)) throw sqlErrors.badDb(database);
   const program = schema.program(kind, database, named.name.name);
-  if (program === undefined) throw missing(kind, named.name.name);
+  // The privileges for triggers and events were checked with the statement.
+  const isRoutine = kind === 'procedure' || kind === 'function';
+  if (program === undefined || (isRoutine && !seesRoutine(session.access, program)))
+    throw missing(kind, named.name.name);
   const table = tableOf(session, program);
   const zone = (program.event && findTimeZone(program.event.timeZone)) ?? state.timeZone;
-  const mayRead = mayReadText(session, program);
+  const mayRead = !isRoutine || readsRoutine(session.access, program);
   const text = mayRead ? showCreateProgram(program, table, zone) : null;
   const [first, second] = TITLES[kind];
   const columns = [
@@ -66,10 +70,4 @@ function tableOf({ server }: Session, { database, trigger }: ProgramInfo): strin
   if (trigger === undefined) return undefined;
   const tables = [...(server.planner.schema().database(database)?.tables.values() ?? [])];
   return tables.find((table) => identityOf(table) === trigger.table)?.name;
-}
-
-/** Of a routine: its definer, and those who may read everything. */
-function mayReadText({ access }: Session, { kind, definer }: ProgramInfo): boolean {
-  if (kind === 'trigger' || kind === 'event' || access.account === undefined) return true;
-  return definer === access.account || access.holdsGlobally('SELECT', 'SHOW_ROUTINE');
 }

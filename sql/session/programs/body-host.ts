@@ -13,12 +13,13 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../../engine/index.ts';
-import type { SetAssignment, TableName } from '../../../parser/index.ts';
+import type { SetAssignment, Statement, TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../planner/bind-context.ts';
 import type { Condition } from '../../program/conditions.ts';
 import type { BodySql, CallArgument, KeptRows, ProgramHost } from '../../program/program-host.ts';
 import type { ResultWriter } from '../../server/session-port.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
+import type { Need } from '../../statement/needs.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import { defaultAssignment, expressionAssignment } from '../commands/set-variable.ts';
 import type { InnerRunner } from '../inner-runner.ts';
@@ -178,6 +179,10 @@ export class BodyHost implements ProgramHost {
     return this.#session.bindingEnvironment();
   }
 
+  checkPrivileges(needs: readonly Need[]): void {
+    this.#session.access.check(needs);
+  }
+
   beginStatement(): void {
     this.#session.state.startDiagnostics();
     if (this.options.inner !== undefined) return;
@@ -242,17 +247,13 @@ export class BodyHost implements ProgramHost {
   }
 
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void> {
-    if (assignment.kind === 'system-variable') {
-      const { scope, name } = assignment;
-      if (value === undefined) return defaultAssignment(this.#session, scope, name)();
-      return expressionAssignment(this.#session, scope, name, value)();
-    }
-    const statement: BodySql = {
-      statement: { kind: 'set', assignments: [assignment], start: 0, end: 0 },
-      source: NO_SOURCE,
-      parameterCount: 0,
-    };
-    return this.run(statement, []);
+    const statement: Statement = { kind: 'set', assignments: [assignment], start: 0, end: 0 };
+    if (assignment.kind !== 'system-variable') return this.run({ statement, source: NO_SOURCE, parameterCount: 0 }, []);
+    // The program has computed the value, so the statement does not pass through the session, which would check it.
+    this.#session.authorize(statement);
+    const { scope, name } = assignment;
+    if (value === undefined) return defaultAssignment(this.#session, scope, name)();
+    return expressionAssignment(this.#session, scope, name, value)();
   }
 }
 

@@ -3,11 +3,11 @@
 import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors, type TypedValue } from '../../../engine/index.ts';
 import type { CallStatement, Expression, TableName } from '../../../parser/index.ts';
-import { compiledProgram, runProcedure } from '../../program/compiled-program.ts';
+import { routineNeed } from '../../privilege/program-needs.ts';
+import { argumentValues, type CompiledProgram, compiledProgram, runProcedure } from '../../program/compiled-program.ts';
 import type { CallArgument } from '../../program/program-host.ts';
 import type { BoundParameter } from '../../server/session-port.ts';
 import { Capability } from '../../server/wire/constants.ts';
-import type { Need } from '../../statement/needs.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { markersOf } from '../change-notes.ts';
 import { answerRows, resultColumn } from '../commands/rows.ts';
@@ -27,15 +27,13 @@ export function findProcedure(
   const database = schema?.name ?? session.state.database;
   if (database === null) throw sqlErrors.noDb();
   const info = session.server.planner.schema().program('procedure', database, name.name);
-  const definer = info?.definer;
-  const need: Need = { kind: 'routine', type: 'procedure', database, name: name.name, privilege: 'EXECUTE', definer };
-  session.access.check([need]);
+  session.access.check([routineNeed({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
   const fullName = `${database}.${name.name}`;
   if (info === undefined) throw sqlErrors.spDoesNotExist('PROCEDURE', fullName);
   return { info, fullName };
 }
 
-/** Throws 1046, 1305, 1370 and 1456. */
+/** The arguments belong to the caller: they are evaluated and assigned outside the procedure. Throws 1046, 1305, 1370 and 1456. */
 export async function callProcedure(
   session: Session,
   procedure: TableName,
@@ -44,14 +42,23 @@ export async function callProcedure(
 ): Promise<void> {
   const { info, fullName } = findProcedure(session, procedure);
   const program = compiledProgram(session.env.host, info);
-  await insideProgram(session, info, () => runProcedure(program, new BodyHost(session, options), fullName, args));
+  const values = await argumentValues(program, fullName, args);
+  const results = await insideProgram(session, program, () =>
+    runProcedure(program, new BodyHost(session, options), values),
+  );
+  for (const { index, name, value } of results) args[index]?.store?.(value, name);
 }
 
 /** Runs `body` with the session as the program wants it. Throws 1424, 1436 and 1456. */
-export async function insideProgram<T>(session: Session, info: ProgramInfo, body: () => ValueOrPromise<T>): Promise<T> {
+export async function insideProgram<T>(
+  session: Session,
+  program: CompiledProgram,
+  body: () => ValueOrPromise<T>,
+): Promise<T> {
+  const { info } = program;
   const { running } = session.programs;
   checkDepth(session, info);
-  const leave = enterProgram(session, info);
+  const leave = enterProgram(session, program);
   running.push(info);
   try {
     return await body();

@@ -2,7 +2,7 @@
 
 import { chain, type ValueOrPromise, whateverComes } from '../../../base/index.ts';
 import type { Datum, TableInfo, TypedValue } from '../../../engine/index.ts';
-import { compiledProgram, runFunction, runTrigger } from '../../program/compiled-program.ts';
+import { type CompiledProgram, compiledProgram, runFunction, runTrigger } from '../../program/compiled-program.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { TriggeredRow } from '../../statement/statement-context.ts';
 import type { Session } from '../session.ts';
@@ -15,11 +15,12 @@ import { enterProgram } from './program-settings.ts';
 function inside<T>(
   session: Session,
   outer: StatementRun,
-  info: ProgramInfo,
+  program: CompiledProgram,
   body: (host: BodyHost) => ValueOrPromise<T>,
 ): ValueOrPromise<T> {
+  const { info } = program;
   checkDepth(session, info);
-  const leave = enterProgram(session, info);
+  const leave = enterProgram(session, program);
   session.programs.running.push(info);
   const { state, functions } = session;
   const { lastInsertId, rowCount, foundRows } = state;
@@ -49,7 +50,7 @@ export function callFunction(
   args: readonly TypedValue[],
 ): ValueOrPromise<Datum> {
   const program = compiledProgram(session.env.host, info);
-  return inside(session, outer, info, (host) => runFunction(program, host, args));
+  return inside(session, outer, program, (host) => runFunction(program, host, args));
 }
 
 export function fireTriggers(
@@ -61,6 +62,6 @@ export function fireTriggers(
 ): ValueOrPromise<void> {
   return triggers.reduce<ValueOrPromise<void>>((before, info) => {
     const program = compiledProgram(session.env.host, info, table);
-    return chain(before, () => inside(session, outer, info, (host) => runTrigger(program, host, row)));
+    return chain(before, () => inside(session, outer, program, (host) => runTrigger(program, host, row)));
   }, undefined);
 }

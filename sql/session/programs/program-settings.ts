@@ -5,6 +5,8 @@
 
 import { sqlErrors } from '../../../engine/index.ts';
 import { AccountAccess, type SessionAccess } from '../../privilege/account-access.ts';
+import { splitAccountName } from '../../privilege/account-store.ts';
+import type { CompiledProgram } from '../../program/compiled-program.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { roleSettings } from '../role-settings.ts';
 import type { Session } from '../session.ts';
@@ -15,8 +17,11 @@ const SETTINGS = [
   ['collation_connection', 'collationConnection'],
 ] as const;
 
-/** Answers how to become what it was before. Throws 1449. */
-export function enterProgram(session: Session, program: ProgramInfo): () => void {
+/** Returns the function that restores the session. Throws 1449, and the error for a privilege that the definer lacks. */
+export function enterProgram(session: Session, { info: program, definerNeeds }: CompiledProgram): () => void {
+  // This comes first, so that a refusal leaves the session as it was.
+  const inner = accessOf(session, program);
+  inner.check(definerNeeds);
   const { state, access } = session;
   const { variables } = state;
   const { database } = program;
@@ -30,7 +35,7 @@ export function enterProgram(session: Session, program: ProgramInfo): () => void
   if (changed.length > 0) state.refresh();
   const outer = state.database;
   if (outer !== database) state.enterDatabase(database);
-  session.access = accessOf(session, program);
+  session.access = inner;
   return () => {
     session.access = access;
     if (state.database !== outer) {
@@ -50,17 +55,16 @@ export function enterProgram(session: Session, program: ProgramInfo): () => void
   };
 }
 
-function accessOf(session: Session, { definer, routine }: ProgramInfo): SessionAccess {
+function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): SessionAccess {
   const { access, server } = session;
-  if (routine?.security === 'INVOKER' || definer === (access.account ?? session.account)) return access;
-  const known = session.programs.definers.get(definer);
+  // An event runs in a session of the server's own, whose unlimited rights it never gets.
+  if (kind !== 'event' && (routine?.security === 'INVOKER' || definer === session.currentAccount)) return access;
   const account = server.accounts.named(definer);
-  if (account === undefined) {
-    const at = definer.lastIndexOf('@');
-    throw sqlErrors.noSuchDefiner(definer.slice(0, at), definer.slice(at + 1));
-  }
-  if (known !== undefined) return known;
+  if (account === undefined) throw sqlErrors.noSuchDefiner(...splitAccountName(definer));
+  const { generation } = server.accounts;
+  const known = session.programs.definers.get(definer);
+  if (known?.generation === generation) return known.access;
   const made = new AccountAccess(server.accounts, account, account.host, roleSettings(server.globals));
-  session.programs.definers.set(definer, made);
+  session.programs.definers.set(definer, { generation, access: made });
   return made;
 }

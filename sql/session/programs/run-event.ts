@@ -12,9 +12,8 @@ class UnseenWriter extends CapturingWriter {
   override rows(): void {}
 }
 
-export function runEvent(session: Session, info: ProgramInfo): Promise<void> {
+export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
   const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
-  return insideProgram(session, info, () =>
-    runEventBody(compiledProgram(session.env.host, info), new BodyHost(session, host)),
-  );
+  const program = compiledProgram(session.env.host, info);
+  await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));
 }

@@ -21,8 +21,8 @@ import { callFunction, fireTriggers } from './inner-programs.ts';
 export class SessionPrograms {
   /** The innermost last. */
   readonly running: ProgramInfo[] = [];
-  /** The rights of definers, by account. */
-  readonly definers = new Map<string, SessionAccess>();
+  /** The rights of definers by account, valid for one generation of the account store. */
+  readonly definers = new Map<string, { readonly generation: number; readonly access: SessionAccess }>();
   readonly #session: Session;
 
   constructor(session: Session) {

@@ -38,8 +38,10 @@ export function printScript(steps: readonly ScriptStep[]): string {
 
 async function answerOf(connection: Promise<Connection>, sql: string): Promise<readonly string[]> {
   try {
-    const [rows] = await (await connection).query({ sql, rowsAsArray: true });
-    if (!Array.isArray(rows)) return ['ok'];
+    const [result] = await (await connection).query({ sql, rowsAsArray: true });
+    if (!Array.isArray(result)) return ['ok'];
+    // CALL returns a list of results, of which the first one is shown.
+    const rows = sql.startsWith('CALL') ? result[0] : result;
     const lines = (rows as unknown[][]).map((row) =>
       row.map((value) => String(value ?? 'NULL').replaceAll('\n', '\\n')).join('|'),
     );

@@ -448,7 +448,7 @@ const SHOWN: readonly StatementCase[] = [
   { kind: 'show', sql: 'SHOW ENGINE INNODB STATUS', needs: ['PROCESS ON *.*'], refusal: globally('PROCESS') },
   {
     kind: 'show',
-    sql: 'SHOW BINARY LOG STATUS',
+    sql: 'SHOW MASTER STATUS',
     needs: ['REPLICATION CLIENT ON *.*'],
     refusal: globally('SUPER, REPLICATION CLIENT'),
   },

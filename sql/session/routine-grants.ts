@@ -1,0 +1,59 @@
+/** The grants that come and go with a stored routine, as MySQL's automatic_sp_privileges describes them. */
+
+import type { CreateProgram, DropProgram } from '../../parser/index.ts';
+import { type Account, accountName } from '../privilege/account-store.ts';
+import { addGrant, routineObject } from '../privilege/grants.ts';
+import { tableAt } from '../privilege/read-tables.ts';
+import type { RoutineName } from '../statement/needs.ts';
+import type { ProgramInfo } from '../statement/program-info.ts';
+import type { Session } from './session.ts';
+
+const CREATOR_PRIVILEGES = ['EXECUTE', 'ALTER ROUTINE'];
+
+function routineOf({ state }: Session, { type, name }: CreateProgram | DropProgram): RoutineName | undefined {
+  if (type !== 'procedure' && type !== 'function') return undefined;
+  const { database, table } = tableAt(name, state.database);
+  return { type, database, name: table };
+}
+
+/** Runs CREATE PROCEDURE or CREATE FUNCTION with `create`, then lets the creator run and change the new routine. */
+export async function withCreatorGrants(
+  session: Session,
+  statement: CreateProgram,
+  create: () => unknown,
+): Promise<void> {
+  const { access, server } = session;
+  const routine = routineOf(session, statement);
+  const find = (): ProgramInfo | undefined =>
+    routine && server.planner.schema().program(routine.type, routine.database, routine.name);
+  const before = find();
+  await create();
+  // IF NOT EXISTS grants nothing on a routine that was there, or that another account has created meanwhile.
+  if (routine === undefined || before !== undefined || find()?.creator !== session.currentAccount) return;
+  if (server.globals.number('automatic_sp_privileges') !== 1) return;
+  if (CREATOR_PRIVILEGES.every((privilege) => access.holdsOnRoutine(routine, privilege))) return;
+  await server.accounts.refresh();
+  const account = server.accounts.named(session.currentAccount);
+  if (account === undefined) return;
+  const level = { schema: routine.database, object: routineObject(routine.type, routine.name) };
+  const privileges = CREATOR_PRIVILEGES.map((name) => ({ name, columns: [] }));
+  await server.accounts.change([
+    [session.currentAccount, { ...account, grants: addGrant(account.grants, level, privileges, false) }],
+  ]);
+}
+
+/** After DROP PROCEDURE or DROP FUNCTION: the next routine of that name begins without the grants on this one. */
+export async function revokeRoutineGrants(session: Session, statement: DropProgram): Promise<void> {
+  const routine = routineOf(session, statement);
+  if (routine === undefined) return;
+  const { accounts } = session.server;
+  await accounts.refresh();
+  const object = routineObject(routine.type, routine.name);
+  const changes = accounts.all().flatMap((account): readonly (readonly [string, Account])[] => {
+    const grants = account.grants.filter((grant) => grant.schema !== routine.database || grant.object !== object);
+    return grants.length === account.grants.length
+      ? []
+      : [[accountName(account.user, account.host), { ...account, grants }]];
+  });
+  if (changes.length > 0) await accounts.change(changes);
+}
