@@ -42,6 +42,7 @@ export { askWhenHeapIsFull, hasHeapRoom, relieveHeap } from './env/heap-room.ts'
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { type MemoryShares, memoryShares } from './env/memory-shares.ts';
+export { openFilesLimit } from './env/open-files.ts';
 export {
   type NewFile,
   type OutsideFile,

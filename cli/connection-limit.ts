@@ -3,7 +3,7 @@
  * and the other processes of a cluster need theirs, or writes fail as on a full disk.
  */
 
-import { type Disk, DiskError, type Logger } from '../base/index.ts';
+import { type Disk, type Logger, openFilesLimit } from '../base/index.ts';
 
 /** Kept for everything but clients; half of all where there are very few. */
 const OTHER_FILES = 256;
@@ -17,18 +17,6 @@ export async function connectionLimit(disk: Disk, wanted: number, log: Logger): 
 
 /** Whatever SET GLOBAL max_connections says. */
 export async function mostConnections(disk: Disk): Promise<number> {
-  const files = await openFilesLimit(disk);
+  const files = (await openFilesLimit(disk)) ?? Number.POSITIVE_INFINITY;
   return Math.max(files - OTHER_FILES, Math.floor(files / 2));
-}
-
-/** Infinity where the system has none, or does not tell. */
-async function openFilesLimit(disk: Disk): Promise<number> {
-  try {
-    const limits = await disk.readFile('/proc/self/limits');
-    const [, files] = /^Max open files +(\d+)/m.exec(Buffer.from(limits ?? []).toString('latin1')) ?? [];
-    return files === undefined ? Number.POSITIVE_INFINITY : Number(files);
-  } catch (error) {
-    if (error instanceof DiskError) return Number.POSITIVE_INFINITY;
-    throw error;
-  }
 }

@@ -28,7 +28,7 @@ export function slowed(disk: Disk, faults: Faults): Disk {
     readFile: (path) => disk.readFile(path),
     replaceFile: (path, contents) => disk.replaceFile(path, contents),
     list: (directory) => disk.list(directory),
-    makeDirectory: (path) => disk.makeDirectory(path),
+    makeDirectory: (path, options) => disk.makeDirectory(path, options),
     rename: (from, to) => disk.rename(from, to),
     remove: (path) => disk.remove(path),
     syncDirectory: (path) => disk.syncDirectory(path),

@@ -29,6 +29,8 @@ export interface Host {
   /** For files that nobody misses after a restart. */
   readonly temporaryDirectory: string;
   readonly processors: number;
+  /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */
+  processSpaceId?(): string;
   /** How long the event loop has had nothing to do, since the start; absent where nobody knows. */
   idleMs?(): number;
   /** Told with each slice of a statement that has had several. */
@@ -111,14 +113,18 @@ export interface DiskFile {
 export interface Disk {
   /**
    * `isStreamed`: an empty file that is written from its start to its end, one write at a time, and not read before it is closed.
-   * It need not go through the system's cache.
+   * It need not go through the system's cache. `isReadOnly`: the file is only read, so it may be write-protected.
    */
-  open(path: string, options: { readonly create: boolean; readonly isStreamed?: boolean }): Promise<DiskFile>;
+  open(
+    path: string,
+    options: { readonly create: boolean; readonly isStreamed?: boolean; readonly isReadOnly?: boolean },
+  ): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array | undefined>;
   /** Replaces a small file atomically and durably (write aside, sync, rename, sync directory). */
   replaceFile(path: string, contents: Uint8Array): Promise<void>;
   list(directory: string): Promise<readonly string[]>;
-  makeDirectory(path: string): Promise<void>;
+  /** New directories are accessible only to their owner. With `isPrivate`, an existing one is changed to be so, where that is allowed. */
+  makeDirectory(path: string, options?: { readonly isPrivate: boolean }): Promise<void>;
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;

@@ -7,6 +7,7 @@
 
 import { promises as fs } from 'node:fs';
 import { DiskError } from '../env.ts';
+import { systemCodeOf } from './system-code.ts';
 
 interface Holder {
   readonly pid: number;
@@ -26,7 +27,7 @@ function isRunning(pid: number): boolean {
     process.kill(pid, 0);
     return true;
   } catch (error) {
-    return error instanceof Error && 'code' in error && error.code === 'EPERM';
+    return systemCodeOf(error) === 'EPERM';
   }
 }
 
@@ -50,15 +51,13 @@ async function holdsStill(path: string, { pid, startedAt }: Holder): Promise<boo
   return pid !== process.pid || heldHere.has(path);
 }
 
-const codeOf = (error: unknown): string => (error instanceof Error && 'code' in error ? String(error.code) : '');
-
 /** On a full disk the file stays empty: a server has to start there, if only to drop something. */
 async function write(path: string, contents: string): Promise<void> {
   const file = await fs.open(path, 'wx', 0o600);
   try {
     await file.writeFile(contents);
   } catch (error) {
-    if (!['ENOSPC', 'EDQUOT'].includes(codeOf(error))) throw error;
+    if (!['ENOSPC', 'EDQUOT'].includes(systemCodeOf(error))) throw error;
   } finally {
     await file.close();
   }
@@ -75,7 +74,7 @@ async function writeNew(path: string, contents: string): Promise<void> {
     await fs.link(draft, path);
   } catch (error) {
     // Not every file system has links.
-    if (!['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP'].includes(codeOf(error))) throw error;
+    if (!['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP'].includes(systemCodeOf(error))) throw error;
     await write(path, contents);
   } finally {
     await fs.rm(draft, { force: true });
@@ -96,7 +95,7 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
       heldHere.add(path);
       return { release: () => release(path) };
     } catch (error) {
-      const code = codeOf(error);
+      const code = systemCodeOf(error);
       if (code !== 'EEXIST') throw new DiskError(code === 'EACCES' ? 'EACCES' : 'EIO', `${path}: ${String(error)}`);
     }
     const holder = await readHolder(path);

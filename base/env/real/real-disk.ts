@@ -5,11 +5,12 @@ import { dirname } from 'node:path';
 import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
 import { DirectWriter } from './direct-writer.ts';
 import { lockFile } from './lock-file.ts';
+import { systemCodeOf } from './system-code.ts';
 
 const knownCodes: ReadonlySet<string> = new Set(['ENOENT', 'EEXIST', 'ENOSPC', 'EIO', 'EACCES']);
 
 function codeOf(error: unknown): DiskErrorCode {
-  const code = error instanceof Error && 'code' in error ? String(error.code) : '';
+  const code = systemCodeOf(error);
   if (knownCodes.has(code)) return code as DiskErrorCode;
   if (code === 'EDQUOT') return 'ENOSPC';
   if (code === 'EPERM' || code === 'EROFS') return 'EACCES';
@@ -46,6 +47,16 @@ async function makeDirectory(path: string): Promise<void> {
     if (codeOf(error) !== 'ENOENT' || dirname(path) === path) throw error;
     await makeDirectory(dirname(path));
     await makeOne(path);
+  }
+}
+
+async function makePrivate(path: string): Promise<void> {
+  const { mode } = await fs.stat(path);
+  try {
+    if ((mode & 0o077) !== 0) await fs.chmod(path, mode & 0o7700);
+  } catch (error) {
+    // The directory belongs to another user, or the file system has no modes.
+    if (!['EPERM', 'ENOTSUP', 'ENOSYS'].includes(systemCodeOf(error))) throw error;
   }
 }
 
@@ -224,21 +235,26 @@ class StreamedFile extends RealFile {
   }
 }
 
+/** Windows (EPERM, EISDIR) and some network file systems (EINVAL, ENOTSUP) cannot sync a directory. NTFS journals its entries itself. */
+const NO_DIRECTORY_SYNC: ReadonlySet<string> = new Set(['EPERM', 'EISDIR', 'EINVAL', 'ENOTSUP']);
+
 async function syncDirectory(path: string): Promise<void> {
-  const handle = await fs.open(path, 'r');
+  let handle: fs.FileHandle | undefined;
   try {
+    handle = await fs.open(path, 'r');
     await handle.sync();
+  } catch (error) {
+    if (!NO_DIRECTORY_SYNC.has(systemCodeOf(error))) throw error;
   } finally {
-    await handle.close();
+    await handle?.close();
   }
 }
 
 export const realDisk: Disk = {
   open: (path, options) =>
     translate(path, async () => {
-      const flags = options.create ? 'a' : 'r+';
-      if (options.create) await (await fs.open(path, flags)).close();
-      const handle = await fs.open(path, 'r+');
+      if (options.create) await (await fs.open(path, 'a', 0o640)).close();
+      const handle = await fs.open(path, options.isReadOnly === true ? 'r' : 'r+');
       const direct = options.isStreamed === true ? await DirectWriter.open(path) : undefined;
       return direct === undefined ? new RealFile(path, handle) : new StreamedFile(path, handle, direct);
     }),
@@ -268,7 +284,11 @@ export const realDisk: Disk = {
     }),
 
   list: (directory) => translate(directory, async () => (await fs.readdir(directory)).sort()),
-  makeDirectory: (path) => translate(path, () => makeDirectory(path)),
+  makeDirectory: (path, options) =>
+    translate(path, async () => {
+      await makeDirectory(path);
+      if (options?.isPrivate === true) await makePrivate(path);
+    }),
   rename: (from, to) => translate(from, () => fs.rename(from, to)),
   remove: (path) => translate(path, () => fs.rm(path, { recursive: true, force: true })),
   syncDirectory: (path) => translate(path, () => syncDirectory(path)),

@@ -1,6 +1,8 @@
 /** The machine and the heap as Node tells of them. */
 
-import { cpus, tmpdir, totalmem } from 'node:os';
+import { createHash } from 'node:crypto';
+import { readFileSync, readlinkSync } from 'node:fs';
+import { cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Host } from '../env.ts';
@@ -32,6 +34,17 @@ function collectGarbage(): void {
   collect();
 }
 
+/** On Linux the boot id and the PID namespace tell apart machines and containers that share a host name. */
+function processSpaceId(): string {
+  const hash = createHash('sha256').update(hostname());
+  try {
+    hash.update(readFileSync('/proc/sys/kernel/random/boot_id')).update(readlinkSync('/proc/self/ns/pid'));
+  } catch {
+    // Other systems have only the host name.
+  }
+  return hash.digest('hex').slice(0, 16);
+}
+
 export const realHost: Host = {
   heapLimitBytes: heapLimitBytes(),
   heapUsedBytes: () => getHeapStatistics().used_heap_size,
@@ -39,5 +52,6 @@ export const realHost: Host = {
   memoryBytes: memoryBytes(),
   temporaryDirectory: tmpdir(),
   processors: cpus().length,
+  processSpaceId,
   idleMs: () => performance.nodeTiming.idleTime,
 };
