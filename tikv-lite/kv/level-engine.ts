@@ -14,7 +14,6 @@ import type { ClassicLevel } from 'classic-level';
 import {
   assert,
   type Clock,
-  type Disk,
   DiskError,
   type Key,
   type KeyRange,
@@ -24,10 +23,11 @@ import {
   lentKeyBytes,
   nextKey,
   type TimerHandle,
-  type Timers,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { Bursts } from './bursts.ts';
+import { scannedKeys } from './checksums/read-blocks.ts';
+import { TableGuard, type TableGuardOptions } from './checksums/table-guard.ts';
 import { type CompactedRange, Deletions } from './deletions.ts';
 import { FileCare } from './file-care.ts';
 import { LevelFiles } from './files/level-files.ts';
@@ -36,15 +36,11 @@ import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions 
 import { LevelBatch } from './level-batch.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from './merge-scan.ts';
 import { ReadPace } from './read-pace.ts';
-import { TableChecks } from './table-checks.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
 
-export interface LevelEngineOptions {
-  readonly directory: string;
-  readonly timers: Timers;
+export interface LevelEngineOptions extends TableGuardOptions {
   /** Without it the disk is never found to be slow. */
   readonly clock?: Pick<Clock, 'monotonicMs'>;
-  readonly disk: Pick<Disk, 'list' | 'open'>;
   /** Uncompressed blocks LevelDB keeps; grows with use. Default 64 MB. */
   readonly blockCacheBytes?: number;
   /** Default 64 MB; smaller ones stall writers for up to a second. */
@@ -120,20 +116,15 @@ async function openDatabase(options: LevelEngineOptions): Promise<Database> {
  * damaged.
  */
 export async function openLevelEngine(options: LevelEngineOptions): Promise<LevelEngine> {
-  const engine = new LevelEngine(options, await openDatabase(options));
-  try {
-    await engine.checkTables();
-    return engine;
-  } catch (error) {
-    await engine.close();
-    throw error;
-  }
+  const engine = new LevelEngine(options);
+  await engine.open();
+  return engine;
 }
 
 export class LevelEngine implements KvEngine {
   readonly #options: LevelEngineOptions;
-  #database: Database;
-  #state: KvEngineState = 'open';
+  #database!: Database;
+  #state: KvEngineState = 'reopening';
   #failure: DiskError | undefined;
   readonly #queue = new WriteQueue();
   #isLingering = false;
@@ -142,7 +133,7 @@ export class LevelEngine implements KvEngine {
   #isExclusive = false;
   #openScans = 0;
   #scansDone: (() => void) | undefined;
-  readonly #checks: TableChecks;
+  readonly #guard: TableGuard;
   readonly #care: FileCare;
   readonly #files: LevelFiles;
   readonly #pace: ReadPace;
@@ -154,14 +145,12 @@ export class LevelEngine implements KvEngine {
   /** Set while a compaction is to come or under way. */
   #compaction: TimerHandle | undefined;
 
-  constructor(options: LevelEngineOptions, database: Database) {
+  constructor(options: LevelEngineOptions) {
     this.#options = options;
-    this.#database = database;
     const { directory, disk, timers } = options;
     this.#pace = new ReadPace(options.clock);
     this.#bursts = new Bursts(timers, () => this.#pump());
-    const damaged = (problem: string): void => this.#damaged(problem);
-    this.#checks = new TableChecks({ directory, disk, timers, tables: () => this.#tables(), damaged });
+    this.#guard = new TableGuard(options, { listing: () => this.#listing(), damaged: (error) => this.#damaged(error) });
     this.#care = new FileCare({ directory, disk, timers, failed: (error) => this.#fail(error) });
     this.#files = new LevelFiles({
       directory,
@@ -173,27 +162,52 @@ export class LevelEngine implements KvEngine {
           this.#queue.keepLanded();
           return look();
         }),
+      verifyInputs: () => this.#guard.reads.refresh(),
       onIdle: () => this.#queue.forgetLanded(),
     });
   }
 
-  /** Before the first read; they are looked at in the background from then on. */
-  checkTables(): Promise<void> {
-    return this.#checks.begin();
+  /** `openLevelEngine` calls this once. */
+  async open(): Promise<void> {
+    await this.#openDatabase();
+    try {
+      await this.#guard.scrub.begin();
+    } catch (error) {
+      const explained = this.#guard.explain(error);
+      await this.close();
+      throw explained;
+    }
   }
 
-  /** As LevelDB lists them: ` 12:16865807['first key' … 'last key' …]`. */
-  #tables(): readonly string[] | undefined {
-    if (this.#state !== 'open' && this.#state !== 'refusing') return undefined;
-    const listing = this.#database.getProperty('leveldb.sstables');
-    return Array.from(listing.matchAll(/^ (\d+):\d+\[/gm), ([, number = '']) => `${number.padStart(6, '0')}.ldb`);
+  async #openDatabase(): Promise<void> {
+    try {
+      // LevelDB would make the directory, and makes its files, readable by everyone.
+      await this.#options.disk.makeDirectory(this.#options.directory, { isPrivate: true });
+      await this.#guard.prepare();
+      this.#database = await openDatabase(this.#options);
+    } catch (error) {
+      await this.#guard.release();
+      throw error;
+    }
+    await this.#guard.reads.refresh();
+    this.#guard.reads.noteActivity();
+    if (this.#state !== 'reopening') return;
+    this.#failure = undefined;
+    this.#state = 'open';
   }
 
-  #damaged(problem: string): void {
+  #listing(): string | undefined {
+    return this.#database?.status === 'open' ? this.#database.getProperty('leveldb.sstables') : undefined;
+  }
+
+  #damaged(error: DiskError): void {
+    this.#failure = error;
+    this.#options.onDamage?.(error.message);
     if (this.#state === 'closed') return;
-    this.#failure = new DiskError('EIO', problem);
     this.#state = 'damaged';
-    this.#options.onDamage?.(problem);
+    this.#fail(error);
+    // Nothing will write the waiting batches any more. One that is in flight does this when it lands.
+    if (!this.#queue.isFlying) this.#queue.fail(error);
   }
 
   get state(): KvEngineState {
@@ -207,10 +221,23 @@ export class LevelEngine implements KvEngine {
   get(key: Key): Uint8Array | undefined {
     const pending = this.#queue.get(key);
     if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
-    this.#pace.beginRead();
-    const value = this.#database.getSync(lentKeyBytes(key));
-    this.#pace.endRead(value?.length ?? 0);
-    return value;
+    return this.#getStored(lentKeyBytes(key), undefined);
+  }
+
+  #getStored(key: Buffer, snapshot: Snapshot | undefined): Uint8Array | undefined {
+    this.#guard.requireSound();
+    try {
+      this.#pace.beginRead();
+      const value =
+        snapshot === undefined
+          ? this.#database.getSync(key)
+          : this.#database.getSync<Buffer, Buffer>(key, { snapshot, keyEncoding: 'buffer', valueEncoding: 'buffer' });
+      this.#pace.endRead(value?.length ?? 0);
+      this.#guard.reads.verifyKey(key, value);
+      return value;
+    } catch (error) {
+      throw this.#guard.explain(error);
+    }
   }
 
   get isSlow(): boolean {
@@ -228,9 +255,20 @@ export class LevelEngine implements KvEngine {
     const pending = keys.map((key) => this.#queue.get(key));
     this.#openScans++;
     return this.#pace
-      .inTurn(() => this.#database.getMany(keys.map(keyToBytes)))
+      .inTurn(() => this.#getManyStored(keys.map(keyToBytes)))
       .then((stored) => pending.map((value, i) => (value === TOMBSTONE ? undefined : (value ?? stored[i]))))
       .finally(() => this.#endScan());
+  }
+
+  async #getManyStored(keys: Buffer[]): Promise<readonly (Uint8Array | undefined)[]> {
+    try {
+      const values = await this.#database.getMany(keys);
+      await this.#guard.reads.verifyKeys(keys, values);
+      this.#guard.requireSound();
+      return values;
+    } catch (error) {
+      throw this.#guard.explain(error);
+    }
   }
 
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
@@ -294,7 +332,7 @@ export class LevelEngine implements KvEngine {
     return this.#queue.collectSince(range, limit);
   }
 
-  /** Undefined when the files cannot be read just now. */
+  /** Returns undefined when the files cannot be read just now. The caller then asks LevelDB, which also reports any damage. */
   async #readFiles(
     range: KeyRange,
     pairs: number,
@@ -302,7 +340,9 @@ export class LevelEngine implements KvEngine {
     pending: readonly PendingPair[],
   ): Promise<PackedPage | undefined> {
     try {
-      return await readPage(await this.#files.view(), pending, range, { pairs, bytes });
+      const page = await readPage(await this.#files.view(), pending, range, { pairs, bytes });
+      this.#guard.requireSound();
+      return page;
     } catch (error) {
       if (!(error instanceof DiskError || error instanceof RangeError)) throw error;
       this.#files.renew();
@@ -317,7 +357,7 @@ export class LevelEngine implements KvEngine {
       get: (key) => {
         const pending = writes.get(key);
         if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
-        return this.#database.getSync(keyToBytes(key), { snapshot, keyEncoding: 'buffer', valueEncoding: 'buffer' });
+        return this.#getStored(keyToBytes(key), snapshot);
       },
       scan: (range, limit, reverse) =>
         limit <= 0 ? [] : this.#scanDisk(range, limit, reverse, writes.collect(range, limit, reverse), snapshot),
@@ -349,6 +389,8 @@ export class LevelEngine implements KvEngine {
       const after = new Set(await this.#writeAheadLogs());
       const kept = before.filter((name) => after.has(name));
       this.#loggedBytes = 0;
+      await this.#guard.reads.refresh();
+      this.#guard.requireSound();
       if (kept.length > 0)
         throw new DiskError('EIO', `LevelDB could not write its memtable: ${kept.join(', ')} remains`);
     } catch (error) {
@@ -399,6 +441,7 @@ export class LevelEngine implements KvEngine {
         if (this.#state !== 'open') return;
         this.#care.wake();
         await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
+        await this.#guard.reads.refresh();
       }
     } catch (error) {
       if (this.state !== 'closed') throw this.#fail(error);
@@ -419,7 +462,7 @@ export class LevelEngine implements KvEngine {
     if (this.#state === 'closed') return;
     if (this.#state === 'open') await this.#writtenSoFar().catch(() => {});
     this.#compaction?.cancel();
-    await this.#checks.close();
+    await this.#guard.scrub.close();
     this.#state = 'closed';
     for (const work of this.#exclusive.splice(0)) work.done();
     this.#queue.fail(this.#refusal());
@@ -427,6 +470,7 @@ export class LevelEngine implements KvEngine {
     await this.#care.sleep();
     await this.#files.close();
     await this.#database.close();
+    await this.#guard.release();
   }
 
   async #writtenSoFar(): Promise<void> {
@@ -464,6 +508,7 @@ export class LevelEngine implements KvEngine {
     this.#writeBatch(this.#queue.takeOff()).then(
       () => {
         this.#queue.landed();
+        if (this.#state === 'damaged') this.#queue.fail(this.#refusal());
         if (this.#compaction === undefined && this.#deletions.areMany) this.#compactSoon();
         if (this.#exclusive.length > 0) this.#pump();
         else this.#pumpSoon();
@@ -478,6 +523,7 @@ export class LevelEngine implements KvEngine {
     const { writeBufferBytes = WRITE_BUFFER_BYTES } = this.#options;
     this.#loggedBytes = Math.min(writeBufferBytes, this.#loggedBytes + writes.sizeBytes);
     this.#care.written(writes.sizeBytes);
+    this.#guard.reads.noteActivity();
     return new LevelBatch(this.#database, this.#deletions).write(writes, sync, this.#options.timers);
   }
 
@@ -538,13 +584,12 @@ export class LevelEngine implements KvEngine {
       // A database in background error may fail to close; opening tells whether its files are usable.
     }
     try {
-      this.#database = await openDatabase(this.#options);
+      await this.#guard.release();
+      await this.#openDatabase();
     } catch (error) {
-      this.#state = 'refusing';
+      if (this.state === 'reopening') this.#state = 'refusing';
       throw error;
     }
-    this.#failure = undefined;
-    this.#state = 'open';
   }
 
   async #scanDisk(
@@ -574,7 +619,12 @@ export class LevelEngine implements KvEngine {
         if (pairs.length === 0) break;
         for (const [key, value] of pairs) base.push({ key: keyFromBytes(key), value });
       }
+      const stoppedAt = base.length < wanted ? undefined : base.at(-1)?.key;
+      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), this.#pace);
+      this.#guard.requireSound();
       return mergePage(base, overlay, limit, reverse);
+    } catch (error) {
+      throw this.#guard.explain(error);
     } finally {
       await iterator.close();
       this.#endScan();

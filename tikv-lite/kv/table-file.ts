@@ -5,23 +5,39 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { crc32c } from './crc32c.ts';
+import { crc32c, storedCrc32c } from './crc32c.ts';
 import { uncompress } from './files/uncompress.ts';
 
-const FOOTER_BYTES = 48;
+export const FOOTER_BYTES = 48;
+/** After each block come its compression type and a checksum of both. */
+export const TRAILER_BYTES = 5;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
-/** The byte behind a block that is compressed; the checksum of both follows. */
 const SNAPPY = 1;
-const MASK_DELTA = 0xa282ead8;
 /** What is looked at in one go. */
 const SLICE_BYTES = 1 << 20;
 
-interface Block {
+/** File offsets; `end` excludes the trailer. */
+export interface Block {
   readonly start: number;
   readonly end: number;
 }
 
-class DamagedTableError extends Error {}
+export class DamagedTableError extends RangeError {
+  /** The file name, or '' where the code that found the damage does not know it. */
+  readonly table: string;
+
+  constructor(problem: string, table = '') {
+    super(problem);
+    this.table = table;
+  }
+}
+
+/** Describes the damage that made parsing a table fail. Rethrows any other error. */
+export function problemOf(error: unknown): string {
+  if (error instanceof DamagedTableError) return error.message;
+  if (error instanceof RangeError) return 'its index cannot be read';
+  throw error;
+}
 
 /**
  * Looks at every block, with a rest after each megabyte. Returns what is wrong with the first that is damaged, undefined
@@ -31,7 +47,7 @@ export function* damageOf(table: Uint8Array): Generator<void, string | undefined
   try {
     let lookedAt = 0;
     for (const block of blocksOf(table)) {
-      check(table, block);
+      verifyBlock(table, 0, block);
       lookedAt += block.end - block.start;
       if (lookedAt < SLICE_BYTES) continue;
       lookedAt = 0;
@@ -39,48 +55,57 @@ export function* damageOf(table: Uint8Array): Generator<void, string | undefined
     }
     return undefined;
   } catch (error) {
-    if (error instanceof DamagedTableError) return error.message;
-    if (error instanceof RangeError) return 'its index cannot be read';
-    throw error;
+    return problemOf(error);
   }
 }
 
 /** The data blocks, and those that describe them. */
 function* blocksOf(table: Uint8Array): Generator<Block> {
-  const footer = new Cursor(table, table.length - FOOTER_BYTES, table.length);
-  if (footer.at < 0 || !MAGIC.equals(table.subarray(-MAGIC.length))) throw new DamagedTableError('it has no end');
-  const described = [footer.block(), footer.block()];
-  for (const block of described) {
+  for (const block of Object.values(footerOf(table, table.length))) {
     yield block;
-    for (const value of valuesOf(contentsOf(table, block))) yield new Cursor(value, 0, value.length).block();
+    for (const { value } of entriesOf(verifiedContents(table.subarray(block.start), block))) yield blockOf(value);
   }
 }
 
-function check(table: Uint8Array, { start, end }: Block): void {
-  const at = end + 1;
-  if (end < start || at + 4 > table.length) throw new DamagedTableError(`a block from ${start} to ${end} is not in it`);
-  const stored = (table[at]! | (table[at + 1]! << 8) | (table[at + 2]! << 16) | (table[at + 3]! << 24)) >>> 0;
-  const rotated = (stored - MASK_DELTA) >>> 0;
-  const wanted = ((rotated >>> 17) | (rotated << 15)) >>> 0;
-  if (crc32c(table, start, at) !== wanted)
+/** `tail` is the end of a table of `tableBytes` bytes. */
+export function footerOf(tail: Uint8Array, tableBytes: number): { readonly metaIndex: Block; readonly index: Block } {
+  const footer = new Cursor(tail, tail.length - FOOTER_BYTES, tail.length);
+  if (footer.at < 0 || !MAGIC.equals(tail.subarray(-MAGIC.length))) throw new DamagedTableError('it has no end');
+  const [metaIndex, index] = [footer.block(), footer.block()];
+  if (Math.max(metaIndex.end, index.end) > tableBytes) throw new DamagedTableError('its footer points outside of it');
+  return { metaIndex, index };
+}
+
+/** Decodes a block handle, the value of an index entry. */
+export function blockOf(handle: Uint8Array): Block {
+  return new Cursor(handle, 0, handle.length).block();
+}
+
+/** `bytes` are those of the file from `offset` on. Throws DamagedTableError. */
+export function verifyBlock(bytes: Uint8Array, offset: number, { start, end }: Block): void {
+  const checksumAt = end + 1 - offset;
+  if (end < start || checksumAt + 4 > bytes.length)
+    throw new DamagedTableError(`a block from ${start} to ${end} is not in it`);
+  if (crc32c(bytes, start - offset, checksumAt) !== storedCrc32c(bytes, checksumAt))
     throw new DamagedTableError(`the checksum of the block at ${start} is wrong`);
 }
 
-function contentsOf(table: Uint8Array, { start, end }: Block): Uint8Array {
-  const bytes = table.subarray(start, end);
-  return table[end] === SNAPPY ? uncompress(bytes) : bytes;
+/** Verifies and uncompresses the block with which `bytes` begin. */
+export function verifiedContents(bytes: Uint8Array, block: Block): Uint8Array {
+  verifyBlock(bytes, block.start, block);
+  const stored = bytes.subarray(0, block.end - block.start);
+  return bytes[stored.length] === SNAPPY ? uncompress(stored) : stored;
 }
 
-/** The values of a block's entries: shared and own length of the key, length of the value, own part of the key, value. */
-function* valuesOf(block: Uint8Array): Generator<Uint8Array> {
+/** `keyPart` omits the prefix shared with the previous key. It is the whole key in the first entry, and throughout an index block. */
+export function* entriesOf(block: Uint8Array): Generator<{ readonly keyPart: Uint8Array; readonly value: Uint8Array }> {
   const restarts = new DataView(block.buffer, block.byteOffset, block.length).getUint32(block.length - 4, true);
   const cursor = new Cursor(block, 0, block.length - 4 * (restarts + 1));
   while (cursor.at < cursor.end) {
     cursor.varint();
     const keyLength = cursor.varint();
     const valueLength = cursor.varint();
-    cursor.take(keyLength);
-    yield cursor.take(valueLength);
+    yield { keyPart: cursor.take(keyLength), value: cursor.take(valueLength) };
   }
 }
 
@@ -103,15 +128,11 @@ class Cursor {
     return this.#bytes.subarray(start, this.at);
   }
 
-  /** Little endian. */
-  uint(length: number): number {
-    return this.take(length).reduceRight((value, byte) => value * 256 + byte, 0);
-  }
-
   varint(): number {
     let value = 0;
     for (let scale = 1; ; scale *= 128) {
-      const byte = this.uint(1);
+      if (this.at >= this.end) throw new RangeError('beyond the end');
+      const byte = this.#bytes[this.at++]!;
       value += (byte & 127) * scale;
       if (byte < 128) return value;
     }

@@ -181,6 +181,7 @@ async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine
       timers,
       disk,
       onDamage,
+      onWarning: (message) => options.logger?.warn(message),
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
     });
   const engine = await open().catch(async (error: unknown) => {

@@ -19,6 +19,7 @@ import { LogRun } from './log-run.ts';
 import { Segments } from './segments.ts';
 import { forgetSpareMemory } from './spare-memory.ts';
 import { type OpenTable, Table } from './table.ts';
+import { type ListedTable, levelsIn } from './table-list.ts';
 
 /** Both lists: the newest first. */
 export interface LevelView {
@@ -35,8 +36,16 @@ export interface LevelFilesOptions {
   readonly listing: () => string;
   /** Runs it while no batch is on its way; what is written later is kept for those who read. */
   readonly betweenBatches: (look: () => Promise<void>) => Promise<void>;
+  /** Resolves when the tables from which the listed ones were compacted have been verified. */
+  readonly verifyInputs: () => Promise<void>;
   /** Nobody reads any more. */
   readonly onIdle: () => void;
+}
+
+interface LogFile {
+  readonly name: string;
+  readonly file: DiskFile;
+  size: number;
 }
 
 interface OpenLog {
@@ -54,6 +63,7 @@ const MAX_OPEN_TABLES = 256;
 /** What scans have read, for as long as somebody reads. */
 const SEGMENTS_BYTES = 64 << 20;
 const LOG_ALIGNMENT = 32 << 10;
+const READ_ONLY = { create: false, isReadOnly: true } as const;
 
 export class LevelFiles {
   readonly #options: LevelFilesOptions;
@@ -118,28 +128,46 @@ export class LevelFiles {
   }
 
   async #take(): Promise<LevelView> {
-    const { disk, directory, listing, betweenBatches } = this.#options;
-    const logs: { readonly name: string; readonly file: DiskFile; readonly size: number }[] = [];
-    let tables: string | undefined;
-    await betweenBatches(async () => {
-      // Logs first: what one of them held until now is in a table that is listed.
-      for (const name of await disk.list(directory)) {
-        const file = name.endsWith('.log') ? await openIfThere(disk, `${directory}/${name}`) : undefined;
-        if (file !== undefined) logs.push({ name, file, size: await file.size() });
+    const logs: LogFile[] = [];
+    try {
+      const listing = await this.#openLogs(logs);
+      await this.#options.verifyInputs();
+      const known = this.#logs;
+      this.#logs = new Map();
+      const runs: LogRun[] = [];
+      logs.sort((a, b) => Number.parseInt(b.name, 10) - Number.parseInt(a.name, 10));
+      for (const { name, file, size } of logs) {
+        const log = await this.#readOn(file, known.get(name) ?? { size: 0, runs: [] }, size);
+        this.#logs.set(name, log);
+        runs.push(...log.runs);
       }
-      tables = listing();
-    });
-    if (tables === undefined) throw new DiskError('EIO', `${directory} is not open`);
-    const known = this.#logs;
-    this.#logs = new Map();
-    const runs: LogRun[] = [];
-    for (const { name, file, size } of logs.sort((a, b) => (a.name < b.name ? 1 : -1))) {
-      const log = await this.#readOn(file, known.get(name) ?? { size: 0, runs: [] }, size);
-      this.#logs.set(name, log);
-      runs.push(...log.runs);
-      await file.close();
+      return { logs: runs, levels: levelsIn(listing).map((level) => level.map((table) => () => this.#open(table))) };
+    } finally {
+      for (const { file } of logs) await file.close();
     }
-    return { logs: runs, levels: this.#levelsOf(tables) };
+  }
+
+  /** Adds the log files to `logs`, and returns the listing of the tables that belongs to them. */
+  async #openLogs(logs: LogFile[]): Promise<string> {
+    const { disk, directory, listing, betweenBatches } = this.#options;
+    let tables: string | undefined;
+    let failure: unknown = new DiskError('EIO', `${directory} is not open`);
+    await betweenBatches(async () => {
+      try {
+        // Logs first: what one of them held until now is in a table that is listed.
+        for (const name of await disk.list(directory)) {
+          const file = name.endsWith('.log') ? await openIfThere(disk, `${directory}/${name}`) : undefined;
+          if (file !== undefined) logs.push({ name, file, size: 0 });
+        }
+        for (const log of logs) log.size = await log.file.size();
+        tables = listing();
+      } catch (error) {
+        // A failure to read, such as EMFILE, fails this view only. If it escaped, the engine would refuse writes.
+        failure = error;
+      }
+    });
+    if (tables === undefined) throw failure;
+    return tables;
   }
 
   async #readOn(file: DiskFile, { size: from, runs }: OpenLog, size: number): Promise<OpenLog> {
@@ -150,23 +178,7 @@ export class LevelFiles {
     return { size, runs: [run, ...runs] };
   }
 
-  /** Lines such as `--- level 1 ---` and ` 12:16865807['first key' … 'last key' …]`. */
-  #levelsOf(listing: string): readonly (readonly OpenTable[])[] {
-    const levels: OpenTable[][] = [];
-    for (const part of listing.split(/^--- level /m).slice(1)) {
-      const numbers = Array.from(part.matchAll(/^ (\d+):\d+\[/gm), ([, number]) => Number(number));
-      const tables = numbers.map(
-        (number): OpenTable =>
-          () =>
-            this.#open(number),
-      );
-      if (!part.startsWith('0 ')) levels.push(tables);
-      else levels.push(...numbers.sort((a, b) => b - a).map((number) => [() => this.#open(number)]));
-    }
-    return levels.filter((tables) => tables.length > 0);
-  }
-
-  #open(number: number): Promise<Table> {
+  #open({ number, name }: ListedTable): Promise<Table> {
     const known = this.#tables.get(number);
     if (known !== undefined) {
       this.#tables.delete(number);
@@ -174,9 +186,14 @@ export class LevelFiles {
       return known;
     }
     const { disk, directory } = this.#options;
-    const path = `${directory}/${String(number).padStart(6, '0')}.ldb`;
-    const table = disk.open(path, { create: false }).then((file) => Table.open(file, this.#segments));
+    const table = disk.open(`${directory}/${name}`, READ_ONLY).then((file) =>
+      Table.open(file, this.#segments).catch(async (error: unknown) => {
+        await file.close();
+        throw error;
+      }),
+    );
     this.#tables.set(number, table);
+    table.catch(() => this.#tables.get(number) === table && this.#tables.delete(number));
     if (this.#tables.size > MAX_OPEN_TABLES) {
       const [[oldest, longUnused]] = this.#tables as unknown as [[number, Promise<Table>]];
       assert(oldest !== number, 'the newest table is the last');
@@ -189,7 +206,7 @@ export class LevelFiles {
 
 async function openIfThere(disk: Pick<Disk, 'open'>, path: string): Promise<DiskFile | undefined> {
   try {
-    return await disk.open(path, { create: false });
+    return await disk.open(path, READ_ONLY);
   } catch (error) {
     if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
     throw error;

@@ -6,6 +6,7 @@
  */
 
 import type { GiveWay, Key, KeyRange } from '../../../base/index.ts';
+import { crc32c, storedCrc32c } from '../crc32c.ts';
 import { endOf } from '../key-tree.ts';
 import { findEntry } from './entries.ts';
 import { LogKeys } from './log-keys.ts';
@@ -21,6 +22,8 @@ const GROUP_BYTES = 12;
 const PUT = 1;
 /** Operations between two rests. */
 const SLICE = 8192;
+/** Bytes that are verified between two yields. */
+const SLICE_BYTES = 2 << 20;
 
 export class LogRun {
   readonly #bytes: Buffer;
@@ -32,7 +35,7 @@ export class LogRun {
   /** `bytes` begin at a multiple of 32 KB of the file. */
   static async read(bytes: Buffer, from: number, giveWay: GiveWay): Promise<LogRun> {
     const run = new LogRun(bytes, giveWay);
-    const end = joinFragments(bytes, from);
+    const end = await joinFragments(bytes, from, giveWay);
     let left = 0;
     let operations = 0;
     for (let at = 0; at < end; ) {
@@ -139,10 +142,11 @@ class LogSource extends EntriesSource {
 
 /**
  * Batches are cut into fragments with a header each, none of which crosses a boundary of 32 KB. Moves what `bytes` hold of
- * them from `from` on together, to the beginning; answers where it ends.
+ * them from `from` on together, to the beginning; returns where it ends. Throws RangeError for a wrong checksum.
  */
-function joinFragments(bytes: Buffer, from: number): number {
+async function joinFragments(bytes: Buffer, from: number, giveWay: GiveWay): Promise<number> {
   let filled = 0;
+  let yieldAt = SLICE_BYTES;
   for (let at = from; at + HEADER_BYTES <= bytes.length; ) {
     const room = BLOCK_BYTES - (at % BLOCK_BYTES);
     if (room < HEADER_BYTES) {
@@ -153,8 +157,14 @@ function joinFragments(bytes: Buffer, from: number): number {
     const start = at + HEADER_BYTES;
     at = start + length;
     if (at > bytes.length) throw new RangeError('a fragment beyond the end');
+    // The checksum covers the last byte of the header, too.
+    if (crc32c(bytes, start - 1, at) !== storedCrc32c(bytes, start - HEADER_BYTES))
+      throw new RangeError('a log record with a wrong checksum');
     bytes.copyWithin(filled, start, at);
     filled += length;
+    if (filled < yieldAt) continue;
+    yieldAt = filled + SLICE_BYTES;
+    await giveWay();
   }
   return filled;
 }

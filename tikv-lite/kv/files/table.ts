@@ -1,18 +1,17 @@
 /**
  * One of LevelDB's tables, open for reading. Its blocks are found through the index at its end and read many at a time.
+ * Each block's checksum is verified before it is unpacked.
  *
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
 import { type DiskFile, partOf, viewOf } from '../../../base/index.ts';
+import { FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents, verifyBlock } from '../table-file.ts';
 import { COPY_SLACK, KEY_SUFFIX_BYTES, type Segment, SegmentBuilder } from './segment.ts';
 import type { Segments, Shelf } from './segments.ts';
 import { giveBackMemory, takeMemory } from './spare-memory.ts';
 import { uncompress, uncompressedLength } from './uncompress.ts';
 
-const FOOTER_BYTES = 48;
-/** Behind each block: whether it is compressed, and its checksum. */
-const TRAILER_BYTES = 5;
 const SNAPPY = 1;
 /** Read at once. */
 const CHUNK_BYTES = 512 << 10;
@@ -113,14 +112,9 @@ export class Table {
 
   static async open(file: DiskFile, segments: Segments): Promise<Table> {
     const size = await file.size();
-    const footer = new Varints(await file.read(size - FOOTER_BYTES, FOOTER_BYTES), 0);
-    footer.next();
-    footer.next();
-    const start = footer.next();
-    const length = footer.next();
-    const stored = await file.read(start, length + 1);
-    const index = stored.subarray(0, length);
-    return new Table(file, segments, stored[length] === SNAPPY ? uncompress(index) : index);
+    const { index } = footerOf(await file.read(Math.max(0, size - FOOTER_BYTES), FOOTER_BYTES), size);
+    const stored = await file.read(index.start, index.end + TRAILER_BYTES - index.start);
+    return new Table(file, segments, verifiedContents(stored, index));
   }
 
   get segments(): number {
@@ -195,6 +189,7 @@ export class Table {
   }
 
   #addBlock({ start, bytes }: Chunk, block: number): void {
+    verifyBlock(bytes, start, { start: this.#starts[block]!, end: this.#ends[block]! });
     const end = this.#ends[block]! - start;
     const stored = partOf(bytes, this.#starts[block]! - start, end);
     const isPacked = bytes[end] === SNAPPY;

@@ -1,10 +1,10 @@
 /**
- * Looks at the checksums of all tables: at the start before anything is read, as far as that takes no second, then of one
- * table after the other, again and again. Nobody waits for it in between, so a read costs what it did.
+ * Scrubbing: verifies whole SSTables, so that damage is also found in blocks that are never read. Up to 256 MB are verified at the
+ * start, and then one table after the other, once a day.
  */
 
-import { type Disk, DiskError, type TimerHandle, type Timers, untilNextTurn } from '../../base/index.ts';
-import { damageOf } from './table-file.ts';
+import { type Disk, DiskError, type TimerHandle, type Timers, untilNextTurn } from '../../../base/index.ts';
+import { DamagedTableError, damageOf } from '../table-file.ts';
 
 /** Looked at before the engine opens: a gigabyte takes about a second. */
 const MAX_BYTES_AT_START = 256 << 20;
@@ -19,7 +19,7 @@ export interface TableChecksOptions {
   /** File names of the tables in use; undefined while nobody can tell. */
   readonly tables: () => readonly string[] | undefined;
   /** Called at most once, with the file and what is wrong with it. */
-  readonly damaged: (problem: string) => void;
+  readonly onDamage: (error: DamagedTableError) => void;
 }
 
 export class TableChecks {
@@ -34,13 +34,13 @@ export class TableChecks {
     this.#options = options;
   }
 
-  /** Rejects with DiskError EIO for the first table that is damaged. */
+  /** Rejects with DamagedTableError for the first table that is damaged. */
   async begin(): Promise<void> {
     let bytes = 0;
     for (const name of this.#options.tables() ?? []) {
       if (bytes >= MAX_BYTES_AT_START) break;
       const { size, problem } = await this.#look(name);
-      if (problem !== undefined) throw new DiskError('EIO', problem);
+      if (problem !== undefined) throw problem;
       bytes += size;
     }
     this.#later(BETWEEN_TABLES_MS);
@@ -69,10 +69,10 @@ export class TableChecks {
     }
     const problem = name === undefined ? undefined : (await this.#look(name)).problem;
     if (problem === undefined) this.#later(BETWEEN_TABLES_MS);
-    else this.#options.damaged(problem);
+    else this.#options.onDamage(problem);
   }
 
-  async #look(name: string): Promise<{ readonly size: number; readonly problem?: string }> {
+  async #look(name: string): Promise<{ readonly size: number; readonly problem?: DamagedTableError }> {
     const path = `${this.#options.directory}/${name}`;
     this.#seen.add(name);
     try {
@@ -81,17 +81,17 @@ export class TableChecks {
       for (let step = blocks.next(); ; step = blocks.next()) {
         if (step.done !== true) await untilNextTurn(this.#options.timers);
         else if (step.value === undefined || this.#isClosed) return { size: table.length };
-        else return { size: table.length, problem: `${path} is damaged: ${step.value}. ${ADVICE}` };
+        else return { size: table.length, problem: new DamagedTableError(step.value, name) };
       }
     } catch (error) {
       if (!(error instanceof DiskError)) throw error;
-      // Compaction has replaced it meanwhile, or there is no file descriptor left. What cannot be read LevelDB will meet itself.
+      // Compaction has replaced it meanwhile, or there is no file descriptor left. The read verifier covers both cases.
       return { size: 0 };
     }
   }
 
   async #read(path: string): Promise<Uint8Array> {
-    const file = await this.#options.disk.open(path, { create: false });
+    const file = await this.#options.disk.open(path, { create: false, isReadOnly: true });
     try {
       return await file.read(0, await file.size());
     } finally {
@@ -99,5 +99,3 @@ export class TableChecks {
     }
   }
 }
-
-const ADVICE = 'Restore this store from another replica or a backup';
