@@ -9,6 +9,7 @@ import { addCtlCommands } from './ctl/commands.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
 import type { Compiler } from './quick-compiling.ts';
 import { type OpenRole, runRole } from './run-role.ts';
+import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 import { explainStartError } from './start-error.ts';
 
 interface CommonFlags {
@@ -321,29 +322,19 @@ program
 
 addBackupCommands(program, parsePort);
 
-interface ShellFlags {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  readonly password?: string;
+interface ShellFlags extends LoginFlags {
   readonly execute?: string;
   readonly table?: boolean;
 }
 
-program
-  .command('shell')
+withLoginFlags(program.command('shell'), parsePort)
   .description('type or pipe statements to a MySQL server')
   .argument('[database]', 'selected at the start')
-  .option('--host <address>', 'where the server is', '127.0.0.1')
-  .option('--port <port>', 'its port', parsePort, 4000)
-  .option('--user <name>', 'who you are', 'root')
-  .option('--password <password>', 'better given as MYSQL_PWD, which no list of processes shows')
   .option('-e, --execute <statements>', 'run these and end')
   .option('-t, --table', 'tables also where no terminal is')
-  .action(async (database: string | undefined, { host, port, user, password, execute, table }: ShellFlags) => {
+  .action(async (database: string | undefined, { execute, table, ...login }: ShellFlags) => {
     const { runShell } = await import('./shell/shell.ts');
-    const secret = password ?? process.env['MYSQL_PWD'];
-    process.exitCode = await runShell({ host, port, user, password: secret, database, execute, table: table === true });
+    process.exitCode = await runShell({ ...login, database, execute, table: table === true });
   });
 
 program.addHelpText(

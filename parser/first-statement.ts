@@ -1,7 +1,6 @@
 /** The first statement of what somebody types or pipes in, as MySQL's client cuts it off: at `;`, \g or \G. */
 
 import { tokenize } from './lexer.ts';
-import { sourceBytes, sourceOf } from './source.ts';
 import { DEFAULT_PARSER_MODE } from './sql-mode.ts';
 import { TOKEN } from './tokens.ts';
 
@@ -13,19 +12,17 @@ export interface TypedStatement {
   readonly rest: string;
 }
 
-/** Undefined while it has no end. */
-export function firstStatement(text: string): TypedStatement | undefined {
-  const source = sourceOf(text);
+/** Takes and returns binary strings, with one character for each byte. Returns undefined while the statement has no end. */
+export function firstStatement(source: string): TypedStatement | undefined {
   const { types, starts, statementEnd } = tokenize(source, 0, DEFAULT_PARSER_MODE);
   const slash = starts.find((at, i) => types[i] === TOKEN.invalid && /^\\g/i.test(source.slice(at, at + 2)));
   const end = slash ?? statementEnd;
   if (end >= source.length) return undefined;
   // At the end of a text the server takes it for the end of the statement, too.
   const isSlash = source[end] === '\\';
-  const textOf = (part: string): string => Buffer.from(sourceBytes(part)).toString();
   return {
-    sql: textOf(source.slice(0, end)).trim(),
+    sql: source.slice(0, end),
     isVertical: isSlash && source[end + 1] === 'G',
-    rest: textOf(source.slice(end + (isSlash ? 2 : 1))),
+    rest: source.slice(end + (isSlash ? 2 : 1)),
   };
 }

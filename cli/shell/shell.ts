@@ -4,15 +4,14 @@ import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
-import { type Connection, createConnection, type FieldPacket, type ResultSetHeader } from 'mysql2/promise';
+import type { Connection, FieldPacket, ResultSetHeader } from 'mysql2/promise';
 import { firstStatement, type TypedStatement } from '../../parser/index.ts';
+import { logIn } from './log-in.ts';
+import type { LoginFlags } from './login-flags.ts';
+import { scriptLines } from './script-lines.ts';
 import { type TextResult, tabbedText, tableText, verticalText } from './table-text.ts';
 
-export interface ShellOptions {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  readonly password: string | undefined;
+export interface ShellOptions extends LoginFlags {
   readonly database: string | undefined;
   /** Runs these instead of reading any. */
   readonly execute: string | undefined;
@@ -45,7 +44,7 @@ const BINARY = 63;
 export async function runShell(options: ShellOptions): Promise<number> {
   let connection: Connection;
   try {
-    connection = await connect(options);
+    connection = await logIn(options, options.database);
   } catch (error) {
     const { message, code } = error as { readonly message: string; readonly code?: string };
     const reason = code === 'ECONNREFUSED' ? 'nobody listens there; start a server with `shoal start`' : message;
@@ -55,7 +54,7 @@ export async function runShell(options: ShellOptions): Promise<number> {
   const isForPeople = options.table || process.stdout.isTTY === true;
   const shell = new Shell(connection, isForPeople);
   try {
-    if (options.execute !== undefined) return (await shell.run(`${options.execute};`)) ? 0 : 1;
+    if (options.execute !== undefined) return (await shell.run(binaryOf(`${options.execute};`))) ? 0 : 1;
     if (process.stdin.isTTY === true) return await converse(shell, connection);
     return await readAll(shell);
   } finally {
@@ -63,13 +62,16 @@ export async function runShell(options: ShellOptions): Promise<number> {
   }
 }
 
-function connect({ host, port, user, password, database }: ShellOptions): Promise<Connection> {
-  return createConnection({
-    ...{ host, port, user, rowsAsArray: true, multipleStatements: false },
-    ...(password !== undefined && { password }),
-    ...(database !== undefined && { database }),
-    typeCast: (field) => field.buffer(),
-  });
+/** The shell holds statements as binary strings, with one character for each byte, so that bytes that are not UTF-8 reach the server. */
+function binaryOf(text: string): string {
+  return Buffer.from(text).toString('latin1');
+}
+
+/** Removes ASCII white space and a byte-order mark. `trim` would also remove the byte A0, with which many UTF-8 characters end. */
+function trimmed(binary: string): string {
+  let end = binary.length;
+  while (end > 0 && ' \t\r\n\f\v'.includes(binary[end - 1]!)) end--;
+  return binary.slice(0, end).replace(/^(?:\xef\xbb\xbf|[ \t\r\n\f\v])+/, '');
 }
 
 class Shell {
@@ -84,16 +86,16 @@ class Shell {
   }
 
   get isInStatement(): boolean {
-    return this.#text.trim() !== '';
+    return trimmed(this.#text) !== '';
   }
 
   forget(): void {
     this.#text = '';
   }
 
-  /** Runs every statement that ends in this text; false as soon as one fails. */
+  /** Runs every statement that ends in this binary string; false as soon as one fails. */
   async run(text: string): Promise<boolean> {
-    const command = /^\s*delimiter\s+(\S+)\s*$/i.exec(text);
+    const command = /^delimiter[ \t]+([^ \t\r\n]+)$/i.exec(trimmed(text));
     if (command !== null && !this.isInStatement) {
       this.#delimiter = command[1] as string;
       return true;
@@ -103,7 +105,8 @@ class Shell {
     if (!text.includes(this.#delimiter) && !/\\g/i.test(text)) return true;
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
       this.#text = next.rest;
-      if (next.sql !== '' && !(await this.#answer(next))) return false;
+      const sql = trimmed(next.sql);
+      if (sql !== '' && !(await this.#answer({ ...next, sql }))) return false;
     }
     if (!this.isInStatement) this.forget();
     return true;
@@ -114,7 +117,7 @@ class Shell {
     const end = this.#text.indexOf(this.#delimiter);
     if (end < 0) return undefined;
     const rest = this.#text.slice(end + this.#delimiter.length);
-    return { sql: this.#text.slice(0, end).trim(), isVertical: false, rest };
+    return { sql: this.#text.slice(0, end), isVertical: false, rest };
   }
 
   async #answer({ sql, isVertical }: TypedStatement): Promise<boolean> {
@@ -165,7 +168,7 @@ function writeOk({ affectedRows, info }: ResultSetHeader, seconds: string): void
 
 /** A script on standard input ends with the first statement that fails. */
 async function readAll(shell: Shell): Promise<number> {
-  for await (const line of createInterface({ input: process.stdin })) {
+  for await (const line of scriptLines(process.stdin)) {
     if (!(await shell.run(`${line}\n`))) return 1;
   }
   // The last one needs no semicolon.
@@ -195,7 +198,7 @@ async function converse(shell: Shell, connection: Connection): Promise<number> {
   for await (const line of lines) {
     if (!shell.isInStatement && LEAVING.test(line)) break;
     if (!shell.isInStatement && ASKING.test(line)) process.stdout.write(HELP);
-    else await shell.run(`${line}\n`);
+    else await shell.run(binaryOf(`${line}\n`));
     ask(lines, shell);
   }
   lines.close();

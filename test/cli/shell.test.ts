@@ -30,7 +30,10 @@ after(async () => {
   await rm(directory, { recursive: true, force: true });
 });
 
-async function shell(args: readonly string[], input = ''): Promise<{ readonly code: number; readonly output: string }> {
+async function shell(
+  args: readonly string[],
+  input: string | Buffer = '',
+): Promise<{ readonly code: number; readonly output: string }> {
   const child = spawn(process.execPath, [MAIN, 'shell', '--port', String(server.sqlPort), ...args]);
   child.stdin.end(input);
   let output = '';
@@ -64,6 +67,19 @@ test('tables, and rows one below the other', async () => {
 test('the first failure ends a script', async () => {
   const { code, output } = await shell([], 'SELECT * FROM nowhere.at_all; SELECT 2;');
   match(output, /^ERROR 1049 \(42000\): Unknown database 'nowhere'\n$/);
+  equal(code, 1);
+});
+
+test('the bytes of a script reach the server unchanged', async () => {
+  const script = [
+    '\xef\xbb\xbfCREATE TABLE raw (b BLOB, t VARCHAR(9));\r',
+    "INSERT INTO raw VALUES (_binary '\x89PNG\xff\r\xd8\xa0', '\xc3\xa0');",
+    'SELECT b, t AS voil\xc3\xa0 FROM raw AS l\xc3\xa0;',
+    "INSERT INTO raw (t) VALUES ('K\xe4se');",
+  ];
+  const { code, output } = await shell(['shop'], Buffer.from(script.join('\n'), 'latin1'));
+  match(output, /b\tvoilà\n0x89504E47FF0DD8A0\tà\n/);
+  match(output, /ERROR 1366 /);
   equal(code, 1);
 });
 

@@ -1,0 +1,58 @@
+/** Opens the connection of the shell, with TLS as the mysql client negotiates it. */
+
+import { readFileSync } from 'node:fs';
+import { connect, type Socket } from 'node:net';
+import { type Connection, createConnection, type SslOptions } from 'mysql2/promise';
+import type { LoginFlags, SslMode } from './login-flags.ts';
+
+const BINARY_COLLATION = 63;
+
+/**
+ * The connection takes statements as binary strings, with one character for each byte, and returns values as Buffers. Rejects with an
+ * error whose message is meant for the user.
+ */
+export async function logIn(flags: LoginFlags, database: string | undefined): Promise<Connection> {
+  const mode = flags.sslMode ?? (flags.sslCa === undefined ? 'PREFERRED' : 'VERIFY_CA');
+  const connection = await open(flags, database, sslOptionsOf(flags, mode)).catch((error: unknown) => {
+    const hasNoTls = (error as { readonly code?: string }).code === 'HANDSHAKE_NO_SSL_SUPPORT';
+    if (mode === 'PREFERRED' && hasNoTls) return open(flags, database, undefined);
+    throw error;
+  });
+  // This changes only how mysql2 encodes statements. For the server the session stays utf8mb4.
+  connection.config.charsetNumber = BINARY_COLLATION;
+  return connection;
+}
+
+function sslOptionsOf({ sslCa, sslCert, sslKey }: LoginFlags, mode: SslMode): SslOptions | undefined {
+  const isVerified = mode === 'VERIFY_CA' || mode === 'VERIFY_IDENTITY';
+  if (isVerified && sslCa === undefined) throw new Error(`--ssl-mode=${mode} needs --ssl-ca`);
+  if (!isVerified && sslCa !== undefined)
+    process.stderr.write(`shoal: warning: with --ssl-mode=${mode} the server's certificate is not verified\n`);
+  if (mode === 'DISABLED') return undefined;
+  if (sslKey !== undefined && sslCert === undefined) throw new Error('--ssl-key needs --ssl-cert');
+  return {
+    rejectUnauthorized: isVerified,
+    verifyIdentity: mode === 'VERIFY_IDENTITY',
+    ...(sslCa !== undefined && { ca: readFileSync(sslCa) }),
+    // One file may hold both.
+    ...(sslCert !== undefined && { cert: readFileSync(sslCert), key: readFileSync(sslKey ?? sslCert) }),
+  };
+}
+
+async function open(flags: LoginFlags, database: string | undefined, ssl: SslOptions | undefined): Promise<Connection> {
+  const { host, port, user, password = process.env['MYSQL_PWD'] } = flags;
+  // For an IP address mysql2 passes no name to TLS. Node then checks the certificate against `_host`, or else against 'localhost'.
+  const stream: Socket = Object.assign(connect({ host, port, noDelay: true, keepAlive: true }), { _host: host });
+  try {
+    return await createConnection({
+      ...{ host, port, user, stream, rowsAsArray: true, multipleStatements: false },
+      ...(password !== undefined && { password }),
+      ...(database !== undefined && { database }),
+      ...(ssl !== undefined && { ssl }),
+      typeCast: (field) => field.buffer(),
+    });
+  } catch (error) {
+    stream.destroy();
+    throw error;
+  }
+}

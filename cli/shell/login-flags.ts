@@ -1,0 +1,36 @@
+/** The options of every command that logs in over the MySQL port. They are named as in the mysql client. */
+
+import { type Command, InvalidArgumentError } from 'commander';
+
+const SSL_MODES = ['DISABLED', 'PREFERRED', 'REQUIRED', 'VERIFY_CA', 'VERIFY_IDENTITY'] as const;
+
+export type SslMode = (typeof SSL_MODES)[number];
+
+export interface LoginFlags {
+  readonly host: string;
+  readonly port: number;
+  readonly user: string;
+  readonly password?: string;
+  readonly sslMode?: SslMode;
+  readonly sslCa?: string;
+  readonly sslCert?: string;
+  readonly sslKey?: string;
+}
+
+function sslModeOf(text: string): SslMode {
+  const mode = SSL_MODES.find((each) => each === text.toUpperCase());
+  if (mode === undefined) throw new InvalidArgumentError(`it is one of ${SSL_MODES.join(', ')}.`);
+  return mode;
+}
+
+export function withLoginFlags(command: Command, portOf: (text: string) => number): Command {
+  return command
+    .option('--host <address>', 'where the server is', '127.0.0.1')
+    .option('--port <port>', 'its port', portOf, 4000)
+    .option('--user <name>', 'who you are', 'root')
+    .option('--password <password>', 'better given as MYSQL_PWD, which no list of processes shows')
+    .option('--ssl-mode <mode>', `${SSL_MODES.join(', ')} (default: PREFERRED, or VERIFY_CA with --ssl-ca)`, sslModeOf)
+    .option('--ssl-ca <file>', "the authority that has signed the server's certificate (PEM)")
+    .option('--ssl-cert <file>', "the client's certificate (PEM)")
+    .option('--ssl-key <file>', 'its private key (PEM)');
+}
