@@ -2,25 +2,21 @@
 
 import { resolve } from 'node:path';
 import { type Command, InvalidArgumentError } from 'commander';
+import { type LoginFlags, withLoginFlags } from '../shell/login-flags.ts';
 import { isS3, withVariables } from './s3/s3-location.ts';
 
-interface ServerFlags {
-  readonly host: string;
-  readonly port: number;
-  readonly user: string;
-  readonly password?: string;
-}
-
-interface BackupFlags extends ServerFlags {
+interface BackupFlags extends LoginFlags {
   readonly log?: boolean;
   readonly incremental?: boolean;
   readonly rateLimit?: number;
 }
 
-interface RestoreFlags extends ServerFlags {
+interface RestoreFlags extends LoginFlags {
   readonly until?: string;
 }
 
+const TEMPORARY_CREDENTIALS =
+  'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the log needs credentials of the server\n';
 const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/i;
 
 function positive(text: string): number {
@@ -34,7 +30,7 @@ function urlOf(target: string): string {
 }
 
 /** With the credentials of this shell, as long as they stay on the machine; any other server has its own. */
-function urlFor({ host }: ServerFlags, target: string): string {
+function urlFor({ host }: LoginFlags, target: string): string {
   const isHere = ['127.0.0.1', '::1', 'localhost'].includes(host);
   return isHere && isS3(target) ? withVariables(target, process.env) : urlOf(target);
 }
@@ -43,20 +39,14 @@ function quote(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-async function ask({ host, port, user, password }: ServerFlags, statements: readonly string[]): Promise<void> {
+async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
   const { runShell } = await import('../shell/shell.ts');
-  const secret = password ?? process.env['MYSQL_PWD'];
   const execute = statements.join('; ');
-  process.exitCode = await runShell({ host, port, user, password: secret, database: undefined, execute, table: false });
+  process.exitCode = await runShell({ ...login, database: undefined, execute, table: false });
 }
 
 export function addBackupCommands(program: Command, portOf: (text: string) => number): void {
-  const withServer = (command: Command): Command =>
-    command
-      .option('--host <address>', 'where the server is', '127.0.0.1')
-      .option('--port <port>', 'its port', portOf, 4000)
-      .option('--user <name>', 'who you are', 'root')
-      .option('--password <password>', 'better given as MYSQL_PWD, which no list of processes shows');
+  const withServer = (command: Command): Command => withLoginFlags(command, portOf);
 
   withServer(program.command('backup').description('copy everything that a server has to a directory or a bucket'))
     .argument('[target]', 'a directory of the server, or s3://BUCKET/FOLDER; without one: what was done lately')
@@ -69,6 +59,7 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
       const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
       const copy = `BACKUP DATABASE * TO ${url}${limit}${last}`;
+      if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
       await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}`, copy] : [copy]);
     });
 

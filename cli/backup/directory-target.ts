@@ -1,7 +1,8 @@
 /** A directory of the machine, or one that several of them have mounted. */
 
 import { isAbsolute, join } from 'node:path';
-import { type Disk, DiskError, type DiskFile } from '../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, type Env, realEnv } from '../../base/index.ts';
+import { LeaseLock, type LeaseSurroundings, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
 const PARTIAL = '.part';
@@ -32,18 +33,20 @@ export function directoryOf(url: string): string {
 function explained(error: unknown, url: string): unknown {
   if (!(error instanceof DiskError)) return error;
   if (error.code === 'ENOSPC') return new BackupError(`there is no space left in ${url}: make room and try again`);
-  if (error.code === 'EACCES') return new BackupError(`${url} may not be written by this server (${error.message})`);
+  if (error.code === 'EACCES') return new BackupError(`${url} may not be accessed by this process (${error.message})`);
   return new BackupError(`${url} does not work: ${error.message}`);
 }
 
 export class DirectoryTarget implements BackupTarget {
   readonly url: string;
   readonly #disk: Disk;
+  readonly #env: LeaseSurroundings & Pick<Env, 'host'>;
   readonly #directory: string;
 
   /** Throws BackupError for a URL of another kind. */
-  constructor(disk: Disk, url: string) {
+  constructor(disk: Disk, url: string, env: LeaseSurroundings & Pick<Env, 'host'> = realEnv) {
     this.#disk = disk;
+    this.#env = env;
     this.#directory = directoryOf(url);
     this.url = `local://${this.#directory}`;
   }
@@ -93,7 +96,7 @@ export class DirectoryTarget implements BackupTarget {
     return this.#try(async () => {
       let file: DiskFile;
       try {
-        file = await this.#disk.open(this.#path(name), { create: false });
+        file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true });
       } catch (error) {
         if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
         throw error;
@@ -165,16 +168,36 @@ export class DirectoryTarget implements BackupTarget {
     return this.#try(() => this.#disk.remove(this.#path(name)));
   }
 
-  lock(): Promise<{ release(): Promise<void> }> {
+  /**
+   * Processes of one machine exclude each other by a lock file, and machines by a lease. A process that follows a crashed one on the same
+   * machine therefore takes over its lease at once.
+   */
+  async lock(): Promise<{ release(): Promise<void> }> {
+    const machine = this.#env.host.processSpaceId?.();
+    const local = await this.#lockLocally(`LOCK.${machine ?? 'local'}.pid`);
+    try {
+      const lease = await LeaseLock.take(this.#env, this, machine);
+      return {
+        release: async () => {
+          try {
+            await lease.release();
+          } finally {
+            await local.release();
+          }
+        },
+      };
+    } catch (error) {
+      await local.release();
+      throw error;
+    }
+  }
+
+  #lockLocally(name: string): Promise<{ release(): Promise<void> }> {
     return this.#try(async () => {
-      await this.#disk.makeDirectory(this.#directory);
       try {
-        return await this.#disk.lock(this.#path('LOCK'));
+        return await this.#disk.lock(await this.#makeFolderOf(name));
       } catch (error) {
-        if (!(error instanceof DiskError) || error.code !== 'ELOCKED') throw error;
-        throw new BackupError(
-          `another process is writing a copy to ${this.url} (${error.message}): wait until it ends`,
-        );
+        throw error instanceof DiskError && error.code === 'ELOCKED' ? lockedError(this.url, error.message) : error;
       }
     });
   }

@@ -17,6 +17,7 @@ import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { makeMark, manifestsIn, readMark } from './layout.ts';
 import { readAccess, readOrder, readShipper, type ShippingOrder, takeLog, writeOrder } from './log-record.ts';
 import { openTarget } from './open-target.ts';
+import { withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { addSettings, logFolder, readSettings, readShipped, type SettingsAt, writeShipped } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -216,6 +217,8 @@ export class LogShipper {
   /** In a row. */
   #failures = 0;
   #toldMs = Number.NEGATIVE_INFINITY;
+  /** A URL with temporary credentials is never stored. The gateway that received it uses it for that order, until they expire. */
+  #temporaryAccess: { readonly sinceMs: number; readonly url: string } | undefined;
 
   constructor(options: LogShipperOptions) {
     this.#options = options;
@@ -239,7 +242,9 @@ export class LogShipper {
     const target = await openTarget(env, url);
     const { id } = await makeMark(target, env.random);
     const order = { target: target.url, targetId: id, sinceMs: physicalMsOf(await storage.currentTs()) };
-    await writeOrder(storage, order, url.includes('?') ? url : undefined);
+    const stored = withoutTemporaryCredentials(url);
+    this.#temporaryAccess = stored === url ? undefined : { sinceMs: order.sinceMs, url };
+    await writeOrder(storage, order, stored.includes('?') ? stored : undefined);
   }
 
   async end(): Promise<void> {
@@ -289,7 +294,10 @@ export class LogShipper {
     const { storage, logger } = this.#options;
     try {
       const order = await readOrder(storage);
-      if (this.#shipping !== undefined && this.#shipping.order.targetId !== order?.targetId) await this.#leave();
+      // A repeated order for the same target may bring other credentials.
+      const current = this.#shipping?.order;
+      if (current !== undefined && (current.targetId !== order?.targetId || current.sinceMs !== order.sinceMs))
+        await this.#leave();
       if (this.#failed?.target !== order?.target) this.#failed = undefined;
       if (order === undefined) return;
       if (!(await this.#mayShip(order))) return await this.#leave();
@@ -335,8 +343,9 @@ export class LogShipper {
     return Shipping.begin(this.#options, order, await this.#open(order));
   }
 
-  async #open({ target }: ShippingOrder): Promise<BackupTarget> {
+  async #open({ target, sinceMs }: ShippingOrder): Promise<BackupTarget> {
     const { storage, env } = this.#options;
+    if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url);
     return openTarget(env, (await readAccess(storage)) ?? target);
   }
 

@@ -20,3 +20,9 @@ export function elementsIn(xml: string, name: string): readonly string[] {
 export function textIn(xml: string, name: string): string {
   return unescaped(elementsIn(xml, name)[0] ?? '');
 }
+
+/** Returns whether the document has an element of that name and is not cut off, which is so when its root element is closed. */
+export function isWholeWith(xml: string, name: string): boolean {
+  const root = /<([\w:]+)[\s>]/.exec(xml)?.[1];
+  return xml.trimEnd().endsWith(`</${root}>`) && elementsIn(xml, name).length > 0;
+}

@@ -7,8 +7,10 @@ import { createHash } from 'node:crypto';
 import { AwsV4Signer } from 'aws4fetch';
 import { type Env, pause } from '../../../base/index.ts';
 import { BackupError } from '../target.ts';
-import { textIn } from './s3-answers.ts';
-import type { S3Location } from './s3-location.ts';
+import { SourceUnavailableError } from './credential-sources.ts';
+import { RenewedCredentials } from './renewed-credentials.ts';
+import { isWholeWith, textIn } from './s3-answers.ts';
+import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -17,8 +19,21 @@ export interface S3Request {
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
+  /** Those of `body`, where the caller has computed them already. */
+  readonly digests?: Digests;
+  /** An XML element that a successful response must have. S3 may send status 200 and then break off; the request is repeated then. */
+  readonly result?: string;
+  /** The size of the response, where it is large. It extends the timeout. */
+  readonly responseBytes?: number;
+  /** Replaces the default of 30 seconds. */
+  readonly timeoutMs?: number;
   /** Statuses that the caller understands, beside those of success. */
   readonly expected?: readonly number[];
+}
+
+export interface Digests {
+  readonly sha256: Buffer;
+  readonly md5: Buffer;
 }
 
 export interface S3Answer {
@@ -27,7 +42,12 @@ export interface S3Answer {
   readonly body: Buffer;
 }
 
-export type S3Surroundings = Pick<Env, 'clock' | 'timers' | 'random'>;
+interface Failure {
+  readonly error: BackupError;
+  readonly retry: 'now' | 'later' | 'never';
+}
+
+export type S3Surroundings = Pick<Env, 'clock' | 'timers' | 'random' | 'disk'>;
 
 const MAX_ATTEMPTS = 10;
 const FIRST_PAUSE_MS = 100;
@@ -36,7 +56,23 @@ const MAX_PAUSE_MS = 10_000;
 const TIMEOUT_MS = 30_000;
 const TIMEOUT_MS_PER_MEGABYTE = 5_000;
 const MAX_SKEW_MS = 60_000;
-const PASSING_CODES = ['SlowDown', 'InternalError', 'RequestTimeout', 'ServiceUnavailable', 'OperationAborted'];
+const PASSING_CODES = [
+  'SlowDown',
+  'InternalError',
+  'RequestTimeout',
+  'ServiceUnavailable',
+  'OperationAborted',
+  'BadDigest',
+];
+/** Other credentials may help. A response to HEAD has no code at all. */
+const CREDENTIAL_CODES = [
+  'ExpiredToken',
+  'InvalidToken',
+  'TokenRefreshRequired',
+  'InvalidAccessKeyId',
+  'SignatureDoesNotMatch',
+  '',
+];
 const REMEDIES: Readonly<Record<string, string>> = {
   NoSuchBucket: 'make the bucket first',
   AccessDenied: 'its access key needs the rights to list, read, write and delete objects there',
@@ -59,15 +95,16 @@ function hexOf(character: string): string {
   return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
 }
 
-function digestOf(body: Uint8Array | undefined): string {
-  return createHash('sha256')
-    .update(body ?? '')
-    .digest('hex');
+function digestsOf(body: Uint8Array = new Uint8Array(0)): Digests {
+  return { sha256: createHash('sha256').update(body).digest(), md5: createHash('md5').update(body).digest() };
 }
+
+const MAX_SIGNING_KEYS = 16;
 
 export class S3Client {
   readonly location: S3Location;
   readonly #env: S3Surroundings;
+  readonly #credentials: RenewedCredentials;
   #region: string;
   /** What the store's clock is ahead of ours: signatures have a time. */
   #skewMs = 0;
@@ -78,46 +115,70 @@ export class S3Client {
     this.#env = env;
     this.location = location;
     this.#region = location.region;
+    this.#credentials = new RenewedCredentials(env, location);
   }
 
   /** Rejects with BackupError for every other status. */
   async ask(request: S3Request): Promise<S3Answer> {
-    const digest = digestOf(request.body);
+    const digests = request.digests ?? digestsOf(request.body);
     for (let attempt = 1; ; attempt++) {
-      const answer = await this.#send(request, digest).catch((error: unknown) => this.#brokenOff(error));
-      if (answer instanceof BackupError) {
-        if (attempt === MAX_ATTEMPTS) throw answer;
-      } else {
-        const { status } = answer;
-        const text = status >= 300 || (request.method === 'POST' && answer.body.length < 4096) ? `${answer.body}` : '';
-        const code = textIn(text, 'Code');
-        const isDone = status < 300 && !text.includes('<Error>');
-        if (isDone || request.expected?.includes(status) === true) return answer;
-        if (attempt < MAX_ATTEMPTS && this.#learns(answer, code, text)) continue;
-        const isPassing = status >= 500 || status === 429 || PASSING_CODES.includes(code);
-        if (!isPassing || status === 501 || attempt === MAX_ATTEMPTS) throw this.#refused(status, code, text);
-      }
+      const outcome = await this.#attempt(request, digests).catch((error: unknown) => {
+        if (!(error instanceof SourceUnavailableError)) throw error;
+        return { error, retry: 'later' } as const;
+      });
+      if (!('error' in outcome)) return outcome;
+      if (outcome.retry === 'never' || attempt === MAX_ATTEMPTS) throw outcome.error;
       const { timers, random } = this.#env;
-      await pause(timers, random.float() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** attempt));
+      if (outcome.retry === 'later')
+        await pause(timers, random.float() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** attempt));
     }
   }
 
-  async #send({ method, key = '', query, headers, body }: S3Request, digest: string): Promise<S3Answer> {
+  async #attempt(request: S3Request, digests: Digests): Promise<S3Answer | Failure> {
+    const credentials = await this.#credentials.current();
+    const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#brokenOff(error));
+    if (answer instanceof BackupError) return { error: answer, retry: 'later' };
+    const { status } = answer;
+    if (request.expected?.includes(status) === true) return answer;
+    const isObject = status < 300 && request.method === 'GET' && request.result === undefined;
+    const text = isObject ? '' : answer.body.toString();
+    if (status < 300 && !text.includes('<Error>')) {
+      if (request.result === undefined || isWholeWith(text, request.result)) return answer;
+      const message = `${this.location.shown} does not work: its response ends without ${request.result}`;
+      return { error: new BackupError(message), retry: 'later' };
+    }
+    const code = textIn(text, 'Code');
+    const error = this.#refused(status, code, text);
+    if (this.#learns(answer, code, text)) return { error, retry: 'now' };
+    const isRejected = (status === 400 || status === 403) && CREDENTIAL_CODES.includes(code);
+    if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
+    const isPassing = (status >= 500 && status !== 501) || status === 429 || PASSING_CODES.includes(code);
+    return { error, retry: isPassing ? 'later' : 'never' };
+  }
+
+  async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Answer> {
+    const { method, key = '', query, headers, body, responseBytes = 0 } = request;
     const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
-    const { credentials } = this.location;
+    if (this.#signingKeys.size > MAX_SIGNING_KEYS) this.#signingKeys.clear();
     const time = new Date(this.#env.clock.nowMs() + this.#skewMs).toISOString();
     const signed = await new AwsV4Signer({
       ...credentials,
       method,
       url: url.href,
-      headers: { ...headers, 'X-Amz-Content-Sha256': digest },
+      headers: {
+        ...headers,
+        'X-Amz-Content-Sha256': sha256.toString('hex'),
+        // Buckets with Object Lock require it.
+        ...(body !== undefined && { 'Content-MD5': md5.toString('base64') }),
+      },
       service: 's3',
       region: this.#region,
       cache: this.#signingKeys,
       datetime: time.replace(/[:-]|\.\d{3}/g, ''),
     }).sign();
-    const timeoutMs = TIMEOUT_MS + ((body?.length ?? 0) / (1 << 20)) * TIMEOUT_MS_PER_MEGABYTE;
+    const megabytes = ((body?.length ?? 0) + responseBytes) / (1 << 20);
+    const timeoutMs = (request.timeoutMs ?? TIMEOUT_MS) + megabytes * TIMEOUT_MS_PER_MEGABYTE;
     const response = await fetch(signed.url, {
       method,
       headers: signed.headers,
@@ -131,8 +192,7 @@ export class S3Client {
 
   #bucketUrl(): string {
     const { bucket, endpoint, isPathStyle } = this.location;
-    const domain = this.#region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com';
-    const base = endpoint ?? `https://s3.${this.#region}.${domain}`;
+    const base = endpoint ?? amazonUrl('s3', this.#region);
     return isPathStyle ? `${base}/${bucket}` : base.replace('://', `://${bucket}.`);
   }
 

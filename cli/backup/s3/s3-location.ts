@@ -1,6 +1,6 @@
 /**
  * What an URL names: s3://BUCKET/PREFIX?endpoint=…&access-key=…, with the parameters of TiDB's BR. What it leaves open is taken from
- * the variables that AWS's tools read, and from nowhere else: nobody is asked for credentials over the network.
+ * the variables that AWS's tools read.
  */
 
 import { BackupError } from '../target.ts';
@@ -22,7 +22,9 @@ export interface S3Location {
   readonly region: string;
   /** The bucket stands in the path, not in the host's name. */
   readonly isPathStyle: boolean;
-  readonly credentials: S3Credentials;
+  /** Those in the URL. Without them the process uses its own, which `variables` lead to. */
+  readonly credentials: S3Credentials | undefined;
+  readonly variables: Variables;
   /** What every new object is to have. */
   readonly objectHeaders: Readonly<Record<string, string>>;
 }
@@ -36,13 +38,12 @@ const OBJECT_HEADERS: Readonly<Record<string, string>> = {
   'sse-kms-key-id': 'x-amz-server-side-encryption-aws-kms-key-id',
   acl: 'x-amz-acl',
 };
+const CREDENTIAL_PARAMETERS = ['access-key', 'secret-access-key', 'session-token'];
 const PARAMETERS: ReadonlySet<string> = new Set([
   'endpoint',
   'region',
   'force-path-style',
-  'access-key',
-  'secret-access-key',
-  'session-token',
+  ...CREDENTIAL_PARAMETERS,
   /** BR's word for who serves it; only the path style follows from it. */
   'provider',
   ...Object.keys(OBJECT_HEADERS),
@@ -50,7 +51,7 @@ const PARAMETERS: ReadonlySet<string> = new Set([
 /** They want the bucket in the host's name. */
 const VIRTUAL_HOST_PROVIDERS = ['alibaba', 'netease', 'aliyun'];
 
-type Variables = Readonly<Record<string, string | undefined>>;
+export type Variables = Readonly<Record<string, string | undefined>>;
 
 export function isS3(url: string): boolean {
   return /^s3:\/\//i.test(url);
@@ -66,6 +67,9 @@ export function s3LocationOf(url: string, variables: Variables): S3Location {
   const given = parametersIn(query, shown);
   const endpoint = given.get('endpoint') ?? variables['AWS_ENDPOINT_URL_S3'] ?? variables['AWS_ENDPOINT_URL'];
   const region = given.get('region') ?? variables['AWS_REGION'] ?? variables['AWS_DEFAULT_REGION'];
+  // It becomes part of a host name.
+  if (region && !/^[\w-]+$/.test(region))
+    throw new BackupError(`${shown}: a region has only letters, digits and hyphens`);
   return {
     shown,
     bucket,
@@ -73,7 +77,8 @@ export function s3LocationOf(url: string, variables: Variables): S3Location {
     endpoint: endpoint ? endpointOf(endpoint, shown) : undefined,
     region: region || DEFAULT_REGION,
     isPathStyle: isPathStyle(given, shown),
-    credentials: credentialsIn(given, variables, shown),
+    credentials: credentialsIn(given, shown),
+    variables,
     objectHeaders: Object.fromEntries(
       Object.entries(OBJECT_HEADERS).flatMap(([name, header]) => {
         const value = given.get(name);
@@ -86,7 +91,7 @@ export function s3LocationOf(url: string, variables: Variables): S3Location {
 function parametersIn(query: string, shown: string): ReadonlyMap<string, string> {
   const given = new Map<string, string>();
   for (const [name, value] of new URLSearchParams(query)) {
-    const known = name.toLowerCase().replaceAll('_', '-');
+    const known = normalized(name);
     if (!PARAMETERS.has(known)) {
       const names = [...PARAMETERS].join(', ');
       throw new BackupError(`${shown}: there is no parameter '${name.slice(0, 40)}', but ${names}`);
@@ -113,16 +118,30 @@ function isPathStyle(given: ReadonlyMap<string, string>, shown: string): boolean
   return text === 'true' || text === '1';
 }
 
-function credentialsIn(given: ReadonlyMap<string, string>, variables: Variables, shown: string): S3Credentials {
-  const isInUrl = given.has('access-key') || given.has('secret-access-key');
-  const accessKeyId = isInUrl ? given.get('access-key') : variables['AWS_ACCESS_KEY_ID'];
-  const secretAccessKey = isInUrl ? given.get('secret-access-key') : variables['AWS_SECRET_ACCESS_KEY'];
-  const sessionToken = isInUrl ? given.get('session-token') : variables['AWS_SESSION_TOKEN'];
-  if (!accessKeyId || !secretAccessKey) {
-    const where = 'to the environment of the server, or access-key and secret-access-key to the URL';
-    throw new BackupError(`no credentials for ${shown}: give AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY ${where}`);
-  }
+function credentialsIn(given: ReadonlyMap<string, string>, shown: string): S3Credentials | undefined {
+  const [accessKeyId, secretAccessKey, sessionToken] = CREDENTIAL_PARAMETERS.map((name) => given.get(name));
+  if (accessKeyId === undefined && secretAccessKey === undefined) return undefined;
+  if (accessKeyId === undefined || secretAccessKey === undefined)
+    throw new BackupError(`no credentials for ${shown}: the URL needs both access-key and secret-access-key`);
   return { accessKeyId, secretAccessKey, ...(sessionToken ? { sessionToken } : {}) };
+}
+
+export function amazonUrl(service: 's3' | 'sts', region: string): string {
+  return `https://${service}.${region}.${region.startsWith('cn-') ? 'amazonaws.com.cn' : 'amazonaws.com'}`;
+}
+
+/** Returns the URL without its credentials if they are temporary, and otherwise unchanged. */
+export function withoutTemporaryCredentials(url: string): string {
+  const [plain = '', query = ''] = url.split(/\?(.*)/s);
+  const parameters = [...new URLSearchParams(query)];
+  if (!isS3(url) || !parameters.some(([name, value]) => normalized(name) === 'session-token' && value !== ''))
+    return url;
+  const kept = new URLSearchParams(parameters.filter(([name]) => !CREDENTIAL_PARAMETERS.includes(normalized(name))));
+  return kept.size === 0 ? plain : `${plain}?${kept}`;
+}
+
+function normalized(parameter: string): string {
+  return parameter.toLowerCase().replaceAll('_', '-');
 }
 
 const FROM_VARIABLES = {

@@ -21,7 +21,7 @@ export async function listObjects(client: S3Client, prefix: string, delimiter?: 
   const query: Record<string, string> = { 'list-type': '2', 'encoding-type': 'url', prefix };
   if (delimiter !== undefined) query['delimiter'] = delimiter;
   for (;;) {
-    const { body } = await client.ask({ method: 'GET', query });
+    const { body } = await client.ask({ method: 'GET', query, result: 'IsTruncated' });
     const xml = body.toString();
     const plain = textIn(xml, 'EncodingType') === 'url' ? decodedKey : (text: string) => text;
     for (const entry of elementsIn(xml, 'Contents'))
@@ -53,22 +53,24 @@ export async function listUploads(client: S3Client, prefix: string): Promise<rea
   const found: { readonly key: string; readonly id: string; readonly begun: string }[] = [];
   const query: Record<string, string> = { uploads: '', prefix };
   for (;;) {
-    // Not every store knows the question; then there is nothing to go on with.
-    const { status, body } = await client.ask({ method: 'GET', query, expected: [404, 501] });
+    // Not every store implements this, and it needs a permission of its own. Without it, uploads are not resumed.
+    const { status, body } = await client.ask({ method: 'GET', query, expected: [403, 404, 501] });
     if (status >= 300) return [];
     const xml = body.toString();
     for (const entry of elementsIn(xml, 'Upload'))
       found.push({ key: textIn(entry, 'Key'), id: textIn(entry, 'UploadId'), begun: textIn(entry, 'Initiated') });
     const next = textIn(xml, 'NextKeyMarker');
     if (textIn(xml, 'IsTruncated') !== 'true' || next === '') break;
+    if (next === query['key-marker'] && textIn(xml, 'NextUploadIdMarker') === query['upload-id-marker']) break;
     query['key-marker'] = next;
     query['upload-id-marker'] = textIn(xml, 'NextUploadIdMarker');
   }
   return found.sort((left, right) => (left.begun < right.begun ? -1 : 1));
 }
 
+/** Does nothing without the permission for it. */
 export async function abortUpload(client: S3Client, { key, id }: Upload): Promise<void> {
-  await client.ask({ method: 'DELETE', key, query: { uploadId: id }, expected: [404] });
+  await client.ask({ method: 'DELETE', key, query: { uploadId: id }, expected: [403, 404, 501] });
 }
 
 export interface UploadedPart {
@@ -81,8 +83,8 @@ export async function listParts(client: S3Client, { key, id }: Upload): Promise<
   const parts = new Map<number, UploadedPart>();
   const query: Record<string, string> = { uploadId: id };
   for (;;) {
-    const { status, body } = await client.ask({ method: 'GET', key, query, expected: [404] });
-    if (status === 404) return new Map();
+    const { status, body } = await client.ask({ method: 'GET', key, query, expected: [403, 404, 501] });
+    if (status >= 300) return new Map();
     const xml = body.toString();
     for (const entry of elementsIn(xml, 'Part')) {
       const etag = textIn(entry, 'ETag').replaceAll('"', '');

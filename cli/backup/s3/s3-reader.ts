@@ -16,7 +16,13 @@ const WINDOW_BYTES = 4 << 20;
 export async function readPiece(client: S3Client, { key, at, end, skip }: Piece, from = at, to = end): Promise<Buffer> {
   if (to <= from) return Buffer.alloc(0);
   const range = `bytes=${skip + from - at}-${skip + to - at - 1}`;
-  const { body, status } = await client.ask({ method: 'GET', key, headers: { Range: range }, expected: [404, 416] });
+  const { body, status } = await client.ask({
+    method: 'GET',
+    key,
+    headers: { Range: range },
+    responseBytes: to - from,
+    expected: [404, 416],
+  });
   // A store that does not know ranges gives all of it.
   const bytes = status === 200 ? body.subarray(skip + from - at, skip + to - at) : body;
   if (status >= 300 || bytes.length !== to - from)

@@ -1,11 +1,11 @@
 /** A folder of a bucket, in AWS's S3 or any store that speaks like it. */
 
 import type { Env } from '../../../base/index.ts';
+import { LeaseLock } from '../lease-lock.ts';
 import type { BackupTarget, TargetReader, TargetWriter } from '../target.ts';
 import { GrowingObject, piecesOf } from './growing-object.ts';
 import { S3Client } from './s3-client.ts';
 import type { S3Location } from './s3-location.ts';
-import { S3Lock } from './s3-lock.ts';
 import { abortUpload, deleteObject, listObjects, listUploads } from './s3-objects.ts';
 import { S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
@@ -92,6 +92,6 @@ export class S3Target implements BackupTarget {
   }
 
   lock(): Promise<{ release(): Promise<void> }> {
-    return S3Lock.take(this.#env, this.#client, this.#key('LOCK'));
+    return LeaseLock.take(this.#env, this);
   }
 }

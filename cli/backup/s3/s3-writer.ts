@@ -5,75 +5,110 @@
 
 import { createHash } from 'node:crypto';
 import { BackupError, type TargetWriter } from '../target.ts';
-import { elementsIn, textIn } from './s3-answers.ts';
-import type { S3Client } from './s3-client.ts';
+import { textIn } from './s3-answers.ts';
+import type { Digests, S3Client } from './s3-client.ts';
 import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
 
-const PART_BYTES = 8 << 20;
-/** That a file may have, everywhere. */
-const MAX_PARTS = 10_000;
+const FIRST_PART_BYTES = 8 << 20;
+const PARTS_PER_STEP = 100;
+/** S3's limit for one object. */
+export const MAX_PARTS = 10_000;
+/** AWS documents that completing an upload may take several minutes. */
+const COMPLETE_TIMEOUT_MS = 15 * 60_000;
+
+/**
+ * Returns the size of a part, counted from 0. The size of a file is not known in advance, so parts grow by 8 MiB after every hundred.
+ * That allows 3.8 TiB, and small files need little memory.
+ */
+export function growingPartBytes(index: number): number {
+  return FIRST_PART_BYTES * (1 + Math.floor(index / PARTS_PER_STEP));
+}
+
+/** A part that is being filled. It is hashed as it grows, because hashing a large part at once would block the event loop. */
+class Part {
+  readonly memory: Buffer;
+  readonly #sha256 = createHash('sha256');
+  readonly #md5 = createHash('md5');
+  used = 0;
+
+  constructor(memory: Buffer) {
+    this.memory = memory;
+  }
+
+  /** Returns how many of the bytes fit. */
+  add(bytes: Uint8Array): number {
+    const taken = bytes.subarray(0, this.memory.length - this.used);
+    this.memory.set(taken, this.used);
+    this.#sha256.update(taken);
+    this.#md5.update(taken);
+    this.used += taken.length;
+    return taken.length;
+  }
+
+  finish(): { readonly body: Buffer; readonly digests: Digests } {
+    const digests = { sha256: this.#sha256.digest(), md5: this.#md5.digest() };
+    return { body: this.memory.subarray(0, this.used), digests };
+  }
+}
 
 export class S3Writer implements TargetWriter {
   readonly #client: S3Client;
   readonly #key: string;
-  #part: Buffer | undefined;
-  /** Of the part before: one is filled while the other one is sent. */
+  readonly #partBytesOf: (index: number) => number;
+  #part: Part | undefined;
+  #parts = 0;
+  /** The memory of the previous part: one is filled while the other one is sent. */
   #spare: Buffer | undefined;
-  #used = 0;
   #bytes = 0;
   #upload: Upload | undefined;
   #there: ReadonlyMap<number, UploadedPart> = new Map();
   readonly #etags: string[] = [];
   #sending: Promise<void> = Promise.resolve();
 
-  constructor(client: S3Client, key: string) {
+  constructor(client: S3Client, key: string, partBytesOf = growingPartBytes) {
+    this.#partBytesOf = partBytesOf;
     this.#client = client;
     this.#key = key;
   }
 
   async append(bytes: Uint8Array): Promise<void> {
     for (let at = 0; at < bytes.length; ) {
-      this.#part ??= this.#spare ?? Buffer.allocUnsafeSlow(PART_BYTES);
-      this.#spare = undefined;
-      const piece = bytes.subarray(at, at + PART_BYTES - this.#used);
-      this.#part.set(piece, this.#used);
-      this.#used += piece.length;
-      at += piece.length;
-      if (this.#used === PART_BYTES) await this.#sendPart();
+      this.#part ??= this.#nextPart();
+      at += this.#part.add(bytes.subarray(at));
+      if (this.#part.used === this.#part.memory.length) await this.#sendPart(this.#part);
     }
     this.#bytes += bytes.length;
   }
 
+  #nextPart(): Part {
+    if (this.#parts === MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
+    const sizeBytes = this.#partBytesOf(this.#parts++);
+    const spare = this.#spare;
+    this.#spare = undefined;
+    return new Part(spare?.length === sizeBytes ? spare : Buffer.allocUnsafeSlow(sizeBytes));
+  }
+
   /** Waits for the part before, not for this one. */
-  async #sendPart(): Promise<void> {
+  async #sendPart(part: Part): Promise<void> {
     await this.#sending;
-    const part = this.#part?.subarray(0, this.#used) ?? Buffer.alloc(0);
     this.#part = undefined;
-    this.#used = 0;
     this.#sending = this.#send(part);
     // Whoever waits next hears of it.
     this.#sending.catch(() => undefined);
   }
 
-  async #send(part: Buffer): Promise<void> {
+  async #send(part: Part): Promise<void> {
     this.#upload ??= await this.#begin();
     const number = this.#etags.length + 1;
-    if (number > MAX_PARTS) throw new BackupError(`${this.#key} is too large for an object store`);
-    const etag = this.#isThere(number, part) ? this.#there.get(number)?.etag : await this.#put(number, part);
-    this.#etags.push(etag ?? '');
-    if (part.buffer.byteLength === PART_BYTES) this.#spare = Buffer.from(part.buffer);
-  }
-
-  #isThere(number: number, part: Buffer): boolean {
+    const { body, digests } = part.finish();
     const found = this.#there.get(number);
-    if (found?.bytes !== part.length) return false;
-    return found.etag === createHash('md5').update(part).digest('hex');
-  }
-
-  async #put(number: number, body: Buffer): Promise<string> {
-    const query = { partNumber: String(number), uploadId: this.#upload?.id ?? '' };
-    const { headers } = await this.#client.ask({ method: 'PUT', key: this.#key, query, body });
-    return (headers.get('etag') ?? '').replaceAll('"', '');
+    if (found?.bytes === body.length && found.etag === digests.md5.toString('hex')) this.#etags.push(found.etag);
+    else {
+      const query = { partNumber: String(number), uploadId: this.#upload.id };
+      const { headers } = await this.#client.ask({ method: 'PUT', key: this.#key, query, body, digests });
+      this.#etags.push((headers.get('etag') ?? '').replaceAll('"', ''));
+    }
+    this.#spare = part.memory;
   }
 
   async #begin(): Promise<Upload> {
@@ -87,7 +122,7 @@ export class S3Writer implements TargetWriter {
       await abortUpload(client, last);
     }
     const headers = client.location.objectHeaders;
-    const { body } = await client.ask({ method: 'POST', key, query: { uploads: '' }, headers });
+    const { body } = await client.ask({ method: 'POST', key, query: { uploads: '' }, headers, result: 'UploadId' });
     return { key, id: textIn(body.toString(), 'UploadId') };
   }
 
@@ -95,12 +130,12 @@ export class S3Writer implements TargetWriter {
     await this.#sending;
     const [key, client] = [this.#key, this.#client];
     if (this.#upload === undefined) {
-      const body = this.#part?.subarray(0, this.#used) ?? Buffer.alloc(0);
-      await client.ask({ method: 'PUT', key, body, headers: client.location.objectHeaders });
+      const contents = this.#part?.finish() ?? { body: Buffer.alloc(0) };
+      await client.ask({ method: 'PUT', key, ...contents, headers: client.location.objectHeaders });
       return;
     }
-    if (this.#used > 0) {
-      await this.#sendPart();
+    if (this.#part !== undefined) {
+      await this.#sendPart(this.#part);
       await this.#sending;
     }
     await this.#complete(this.#upload);
@@ -111,10 +146,16 @@ export class S3Writer implements TargetWriter {
       (etag, at) => `<Part><PartNumber>${at + 1}</PartNumber><ETag>"${etag}"</ETag></Part>`,
     );
     const xml = `<CompleteMultipartUpload xmlns="http://s3.amazonaws.com/doc/2006-03-01/">${parts.join('')}</CompleteMultipartUpload>`;
-    const request = { method: 'POST', key, query: { uploadId: id }, body: Buffer.from(xml), expected: [404] } as const;
-    const { status, body } = await this.#client.ask(request);
-    if (status !== 404 && elementsIn(body.toString(), 'Error').length === 0) return;
-    // An attempt whose answer was lost may have done it.
+    await this.#client.ask({
+      method: 'POST',
+      key,
+      query: { uploadId: id },
+      body: Buffer.from(xml),
+      result: 'CompleteMultipartUploadResult',
+      timeoutMs: COMPLETE_TIMEOUT_MS,
+      // The upload is unknown if an attempt whose response was lost has completed it. The object itself is the proof in any case.
+      expected: [404],
+    });
     const { status: found, headers } = await this.#client.ask({ method: 'HEAD', key, expected: [404] });
     if (found !== 200 || Number(headers.get('content-length')) !== this.#bytes)
       throw new BackupError(`${this.#client.location.shown} has lost parts of ${key}: try again`);

@@ -1,0 +1,55 @@
+/** Several machines that have mounted the same backup directory, on a simulated clock. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Env, MemoryDisk, SimulatedWorld } from '../../base/index.ts';
+import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
+
+function mounted() {
+  const world = new SimulatedWorld(1);
+  const disk = new MemoryDisk();
+  // A machine cannot tell whether the process of another machine's lock file is alive.
+  disk.lock = async () => ({ release: async () => {} });
+  const machine = (id: string) => {
+    const env: Env = world.machine(id);
+    const process = { isFrozen: false };
+    const after: Env['timers']['after'] = (delayMs, callback) =>
+      env.timers.after(delayMs, () => process.isFrozen || callback());
+    const host = { ...env.host, processSpaceId: () => id };
+    const target = new DirectoryTarget(disk, '/backup', { ...env, host, timers: { ...env.timers, after } });
+    return Object.assign(process, { target, clock: env.clock });
+  };
+  return { world, a: machine('a'), b: machine('b') };
+}
+
+test('a second machine is refused until the first has released the lock', async () => {
+  const { world, a, b } = mounted();
+  const lock = await world.settle(b.target.lock());
+  await assert.rejects(world.settle(a.target.lock()), /another process is writing a copy/);
+  await world.settle(lock.release());
+  await world.settle((await world.settle(a.target.lock())).release());
+  assert.deepEqual(await a.target.list(''), []);
+});
+
+test('of two machines that begin together exactly one gets the lock', async () => {
+  const { world, a, b } = mounted();
+  const outcomes = await world.settle(Promise.allSettled([a.target.lock(), b.target.lock()]));
+  assert.deepEqual(outcomes.map(({ status }) => status).sort(), ['fulfilled', 'rejected']);
+});
+
+test('the lock of a machine that has stopped is taken over, and that machine learns of it', async () => {
+  const { world, a, b } = mounted();
+  const lock = await world.settle(a.target.lock());
+  a.isFrozen = true;
+  const sinceMs = b.clock.monotonicMs();
+  await world.settle(b.target.lock());
+  assert.ok(b.clock.monotonicMs() - sinceMs >= 15_000);
+  await assert.rejects(world.settle(lock.release()), /has taken over the lock/);
+});
+
+test('a process on the same machine takes over from a crashed one at once', async () => {
+  const { world, a } = mounted();
+  await world.settle(a.target.lock());
+  a.isFrozen = true;
+  await world.settle((await world.settle(a.target.lock())).release());
+});

@@ -1,0 +1,128 @@
+/** Where credentials come from, and how they are renewed. Every endpoint is a server of the test, and no variable of the process is used. */
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { type Env, MemoryDisk, realEnv } from '../../base/index.ts';
+import { readAccess } from '../../cli/backup/log-record.ts';
+import { containerEndpoint } from '../../cli/backup/s3/credential-sources.ts';
+import { s3LocationOf, type Variables } from '../../cli/backup/s3/s3-location.ts';
+import { S3Target } from '../../cli/backup/s3/s3-target.ts';
+import { openMemoryStore } from '../sql/support/memory-store.ts';
+import { openBackedServer } from './backed-server.ts';
+import { MockBucket, refusal, serve } from './mock-bucket.ts';
+
+const HOUR_MS = 3_600_000;
+
+async function bucketFor(t: TestContext) {
+  const bucket = new MockBucket();
+  const disk = new MemoryDisk();
+  const world = { nowMs: Date.UTC(2030, 0), expiredKey: '', used: '' };
+  const endpoint = await serve(t, (request) => {
+    const key = /Credential=(\w+)/.exec(request.headers.authorization ?? '')?.[1];
+    world.used = `${key} ${request.headers['x-amz-security-token'] ?? '-'}`;
+    return key === world.expiredKey ? refusal(400, 'ExpiredToken') : bucket.respond(request);
+  });
+  const clock = { ...realEnv.clock, nowMs: () => world.nowMs };
+  const env: Env = { ...realEnv, disk, clock, random: { ...realEnv.random, float: () => 0 } };
+  /** Returns a function that makes a request and returns the access key and session token that it used. */
+  const open = (variables: Variables, query = ''): (() => Promise<string>) => {
+    const target = new S3Target(env, s3LocationOf(`s3://bucket?endpoint=${endpoint}${query}`, variables));
+    return () => target.list('').then(() => world.used);
+  };
+  const write = async (path: string, text: string): Promise<void> => {
+    await disk.makeDirectory(path.slice(0, path.lastIndexOf('/')));
+    await disk.replaceFile(path, Buffer.from(text));
+  };
+  return { world, open, write, endpoint, expiration: () => new Date(world.nowMs + HOUR_MS).toISOString() };
+}
+
+test('without a configured source nothing is contacted', async (t) => {
+  const { open } = await bucketFor(t);
+  const fetched = t.mock.method(globalThis, 'fetch', () => Promise.reject(new Error('no request is expected')));
+  await assert.rejects(open({ HOME: '/home' })(), /no credentials for s3:\/\/bucket/);
+  assert.equal(fetched.mock.callCount(), 0);
+});
+
+test('the shared credentials file is read again when its key is rejected, and every minute', async (t) => {
+  const { world, open, write } = await bucketFor(t);
+  const rotate = (key: string): Promise<void> =>
+    write(
+      '/home/.aws/credentials',
+      `[default]\r\naws_access_key_id = ${key} # mine\r\naws_secret_access_key=s\r\n[other]\r\naws_access_key_id=O\r\naws_secret_access_key=s\r\naws_session_token=t==`,
+    );
+  await rotate('A');
+  const request = open({ HOME: '/home' });
+  assert.equal(await request(), 'A -');
+  await rotate('B');
+  world.expiredKey = 'A';
+  assert.equal(await request(), 'B -');
+  await rotate('C');
+  world.nowMs += 60_000;
+  assert.equal(await request(), 'C -');
+  assert.equal(await open({ AWS_SHARED_CREDENTIALS_FILE: '/home/.aws/credentials', AWS_PROFILE: 'other' })(), 'O t==');
+  assert.equal(await open({ HOME: '/home', AWS_ACCESS_KEY_ID: 'E', AWS_SECRET_ACCESS_KEY: 's' })(), 'E -');
+  await assert.rejects(open({ HOME: '/home', AWS_PROFILE: 'absent' })(), /no access key for the profile 'absent'/);
+});
+
+test('a web identity is exchanged again before it expires, with the current token', async (t) => {
+  const { world, open, write, expiration } = await bucketFor(t);
+  let calls = 0;
+  const sts = await serve(t, ({ body }) => {
+    const form = new URLSearchParams(body.toString());
+    if (form.get('RoleArn') !== 'role') return refusal(403, 'AccessDenied');
+    const keys = `<AccessKeyId>K${++calls}</AccessKeyId><SecretAccessKey>s</SecretAccessKey>`;
+    return [
+      200,
+      `<R>${keys}<SessionToken>${form.get('WebIdentityToken')}</SessionToken><Expiration>${expiration()}</Expiration></R>`,
+    ];
+  });
+  const variables = { AWS_WEB_IDENTITY_TOKEN_FILE: '/run/token', AWS_ROLE_ARN: 'role', AWS_ENDPOINT_URL_STS: sts };
+  await write('/run/token', 'first\n');
+  const request = open(variables);
+  assert.deepEqual(await Promise.all([request(), request()]), ['K1 first', 'K1 first']);
+  await write('/run/token', 'second');
+  world.nowMs += 0.95 * HOUR_MS;
+  assert.equal(await request(), 'K2 second');
+  await assert.rejects(open({ ...variables, AWS_ROLE_ARN: 'other' })(), /STS refuses .* 403 AccessDenied/);
+});
+
+test("a container's credentials stay in use while its endpoint is down, until they expire", async (t) => {
+  const { world, open, expiration } = await bucketFor(t);
+  let isDown = false;
+  const agent = await serve(t, ({ headers }) => {
+    const fields = { AccessKeyId: 'C', SecretAccessKey: 's', Token: headers.authorization, Expiration: expiration() };
+    return isDown ? [503] : [200, JSON.stringify(fields)];
+  });
+  const request = open({ AWS_CONTAINER_CREDENTIALS_FULL_URI: agent, AWS_CONTAINER_AUTHORIZATION_TOKEN: 'pod' });
+  assert.equal(await request(), 'C pod');
+  isDown = true;
+  world.nowMs += 0.95 * HOUR_MS;
+  assert.equal(await request(), 'C pod');
+  world.nowMs += HOUR_MS;
+  await assert.rejects(request(), /container credentials endpoint refuses .* 503/);
+  assert.throws(
+    () => containerEndpoint({ AWS_CONTAINER_CREDENTIALS_FULL_URI: 'http://host.invalid/' }),
+    /must use HTTPS/,
+  );
+});
+
+test("expired credentials in a URL are followed by the server's own, but a rejected permanent key is not", async (t) => {
+  const { world, open } = await bucketFor(t);
+  const own = { AWS_ACCESS_KEY_ID: 'OWN', AWS_SECRET_ACCESS_KEY: 's' };
+  const keys = '&access-key=URL&secret-access-key=s';
+  const request = open(own, `${keys}&session-token=t`);
+  assert.equal(await request(), 'URL t');
+  world.expiredKey = 'URL';
+  assert.equal(await request(), 'OWN -');
+  await assert.rejects(open(own, keys)(), /ExpiredToken/);
+  await assert.rejects(open({}, `${keys}&session-token=t`)(), /the credentials have expired/);
+});
+
+test('temporary credentials for the log are not stored in the cluster', async (t) => {
+  const { endpoint } = await bucketFor(t);
+  const store = await openMemoryStore();
+  await using server = await openBackedServer(new MemoryDisk(), '11111111-1111-1111-1111-111111111111', store);
+  await server.backups.shipLog(`s3://bucket?endpoint=${endpoint}&access-key=A&secret-access-key=s&session_token=t`);
+  assert.equal(await readAccess(store.storage), `s3://bucket?${new URLSearchParams({ endpoint })}`);
+  await server.backups.stopLog();
+});
