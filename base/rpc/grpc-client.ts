@@ -17,7 +17,7 @@ import {
   MIN_RESOLUTION_MS,
 } from './limits.ts';
 import { RpcError, rpcErrorOf } from './rpc-error.ts';
-import { clientCredentials, type RpcSecurity } from './security.ts';
+import { clientSecurity, type RpcSecurity } from './security.ts';
 import {
   type CallOptions,
   type MethodDefinition,
@@ -43,7 +43,9 @@ export class GrpcChannel {
   constructor(options: GrpcChannelOptions) {
     this.address = options.address;
     this.#clock = options.clock;
-    this.#client = new Client(options.address, clientCredentials(options.security), {
+    const security = clientSecurity(options.security, options.address);
+    this.#client = new Client(options.address, security.credentials, {
+      ...security.options,
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
       'grpc.keepalive_time_ms': CLIENT_KEEPALIVE_TIME_MS,

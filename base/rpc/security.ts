@@ -1,6 +1,8 @@
 /** Transport security between the nodes of a cluster: mutual TLS, or none. */
 
-import { ChannelCredentials, ServerCredentials } from '@grpc/grpc-js';
+import { isIP } from 'node:net';
+import { checkServerIdentity } from 'node:tls';
+import { ChannelCredentials, type ChannelOptions, ServerCredentials } from '@grpc/grpc-js';
 
 /** PEM texts. Both sides show a certificate that `ca` has signed. */
 export interface RpcSecurity {
@@ -20,8 +22,27 @@ export function serverCredentials(security: RpcSecurity | RpcCertificate | undef
     : ServerCredentials.createSsl(null, [pair]);
 }
 
-export function clientCredentials(security: RpcSecurity | undefined): ChannelCredentials {
-  if (security === undefined) return ChannelCredentials.createInsecure();
-  const { ca, cert, key } = security;
-  return ChannelCredentials.createSsl(Buffer.from(ca), Buffer.from(key), Buffer.from(cert));
+export interface ClientSecurity {
+  readonly credentials: ChannelCredentials;
+  readonly options: ChannelOptions;
+}
+
+/** The top-level domain `invalid` is reserved, so this never selects a real virtual host. */
+const NO_SERVER_NAME = 'ip-address.invalid';
+
+/**
+ * grpc-js always sends the host as TLS server name (SNI). RFC 6066 forbids IP addresses there, and Node 26 refuses them. For an IP address
+ * a placeholder is sent instead, and the certificate is still checked against the address.
+ */
+export function clientSecurity(security: RpcSecurity | undefined, address: string): ClientSecurity {
+  if (security === undefined) return { credentials: ChannelCredentials.createInsecure(), options: {} };
+  const pems = [Buffer.from(security.ca), Buffer.from(security.key), Buffer.from(security.cert)] as const;
+  const host = address.replace(/:\d+$/, '').replace(/^\[(.*)\]$/, '$1');
+  if (isIP(host) === 0) return { credentials: ChannelCredentials.createSsl(...pems), options: {} };
+  return {
+    credentials: ChannelCredentials.createSsl(...pems, {
+      checkServerIdentity: (_name, certificate) => checkServerIdentity(host, certificate),
+    }),
+    options: { 'grpc.ssl_target_name_override': NO_SERVER_NAME },
+  };
 }

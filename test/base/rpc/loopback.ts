@@ -6,6 +6,8 @@ import { GrpcChannel, GrpcServer, type RpcSecurity } from '../../../base/rpc/ind
 export interface LoopbackOptions {
   readonly serverSecurity?: RpcSecurity;
   readonly clientSecurity?: RpcSecurity;
+  /** How the channel names the server. Default localhost. */
+  readonly host?: string;
 }
 
 export interface Loopback {
@@ -22,7 +24,7 @@ export async function openLoopback(
   const server = new GrpcServer({ security: options.serverSecurity });
   prepare(server);
   const { port } = await server.listen({ host: '127.0.0.1', port: 0 });
-  const address = `localhost:${port}`;
+  const address = `${options.host ?? 'localhost'}:${port}`;
   const channel = new GrpcChannel({ address, clock: realEnv.clock, security: options.clientSecurity });
   context.after(async () => {
     channel.close();
