@@ -71,6 +71,7 @@ async function loadParquet(session: Session, statement: LoadData): Promise<LoadT
     });
     const columns = statement.columns.length === 0 ? named : statement.columns;
     const loader = new Loader(session, { ...statement, columns, charset: 'utf8mb4' });
+    await source.convertFor(loader.targetTypes);
     await loader.load(source);
     return loader.totals;
   } finally {
@@ -187,6 +188,11 @@ class Loader {
     const named = planner.schema().table(database, table.name.name);
     const target = named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
     this.#targets = targetsOf(statement, target);
+  }
+
+  /** The type of the column that each field goes to; undefined for a user variable. */
+  get targetTypes(): readonly (ColumnInfo['type'] | undefined)[] {
+    return this.#targets.map((target) => ('column' in target ? target.column.type : undefined));
   }
 
   /** Throws 1083. */

@@ -7,9 +7,13 @@ import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { decompress as unpackZstd } from 'fzstd';
 import { type AsyncBuffer, type Compressors, parquetMetadataAsync, parquetScan, snappyUncompress } from 'hyparquet';
 import type { PlacedFile } from '../../../base/index.ts';
-import { SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
+import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
-import { type FieldOf, fieldOf } from './read-values.ts';
+import { durationUnits } from './arrow-durations.ts';
+import { type FileColumn, fieldFor, kindOf } from './column-values.ts';
+import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
+import { verifyPages } from './page-checksums.ts';
+import { fieldOf } from './read-values.ts';
 
 /** Values of all columns that are read at a time. */
 const VALUES_AT_A_TIME = 65_536;
@@ -38,6 +42,8 @@ const compressors: Compressors = {
   BROTLI: bounded((input, maxOutputLength) =>
     brotliDecompressSync(input, { maxOutputLength: Math.max(1, maxOutputLength) }),
   ),
+  LZ4: bounded(uncompressHadoopLz4),
+  LZ4_RAW: bounded(uncompressLz4),
   ZSTD: bounded((input, length) => unpackZstd(input, new Uint8Array(length))),
 };
 
@@ -55,21 +61,16 @@ function bufferOf(file: PlacedFile): AsyncBuffer {
 
 type Fields = SourceRow['fields'];
 
-interface Column {
-  readonly name: string;
-  readonly fieldOf: FieldOf;
-}
-
 export class ParquetSource implements RowSource {
   readonly #name: string;
   readonly #file: PlacedFile;
-  readonly #columns: readonly Column[];
+  #columns: readonly FileColumn[];
   readonly #scan: Awaited<ReturnType<typeof parquetScan>>;
 
   private constructor(
     name: string,
     file: PlacedFile,
-    columns: readonly Column[],
+    columns: readonly FileColumn[],
     scan: Awaited<ReturnType<typeof parquetScan>>,
   ) {
     this.#name = name;
@@ -85,7 +86,11 @@ export class ParquetSource implements RowSource {
       const metadata = await parquetMetadataAsync(buffer, { geoparquet: false });
       const [root, ...elements] = metadata.schema;
       const columns = topLevel(elements).filter((element) => !INDEX.test(element.name));
-      const known = columns.map((element) => ({ name: element.name, fieldOf: fieldOf(element, zone) }));
+      const known = columns.map((element) => ({
+        name: element.name,
+        fieldOf: fieldOf(element, zone),
+        kind: kindOf(element),
+      }));
       // Without their meaning values come as they lie in the file.
       for (const element of elements) {
         delete element.converted_type;
@@ -109,11 +114,23 @@ export class ParquetSource implements RowSource {
     return this.#columns.map(({ name }) => name);
   }
 
+  /** Takes the types of the table columns that the file's columns go to, in their order. Call it once, before `eachRow`. */
+  async convertFor(targets: readonly (FieldType | undefined)[]): Promise<void> {
+    const hasTimes = this.#columns.some(({ kind }, at) => kind === 'number' && targets[at]?.name === 'time');
+    const units = hasTimes ? await orExplain(this.#name, () => durationUnits(this.#scan.metadata)) : undefined;
+    this.#columns = this.#columns.map((column, at) => ({
+      ...column,
+      fieldOf: fieldFor(column, targets[at], units?.get(column.name)),
+    }));
+  }
+
   async isLongerThan(bytes: number): Promise<boolean> {
     return this.#file.sizeBytes > bytes;
   }
 
   async eachRow(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
+    for (const group of this.#scan.metadata.row_groups)
+      await orExplain(this.#name, () => verifyPages(this.#file, group));
     const step = Math.max(1, Math.min(MAX_ROWS_AT_A_TIME, Math.floor(VALUES_AT_A_TIME / this.#columns.length)));
     for (const { rowStart, rowEnd } of this.#scan.ranges) {
       for (let from = rowStart; from < rowEnd; from += step) {
@@ -128,7 +145,7 @@ export class ParquetSource implements RowSource {
     }
   }
 
-  async #read({ name, fieldOf: textOf }: Column, rowStart: number, rowEnd: number): Promise<Fields> {
+  async #read({ name, fieldOf: textOf }: FileColumn, rowStart: number, rowEnd: number): Promise<Fields> {
     const values = await orExplain(this.#name, () => this.#scan.readColumn({ column: name, rowStart, rowEnd }));
     return Array.from(values as ArrayLike<unknown>, (value) =>
       value === null || value === undefined ? null : textOf(value),

@@ -5,6 +5,7 @@
 
 import { isUtf8 } from 'node:buffer';
 import type { SchemaElement } from 'hyparquet';
+import { parseFloat16 } from 'hyparquet/src/convert.js';
 import {
   canonicalInt,
   DateTime,
@@ -68,7 +69,8 @@ export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
     return (value) => text(Number(toMicros(BigInt(value as number | bigint))));
   }
   if (logical?.type === 'UUID') return (value) => bufferOf(value).toString('hex').replace(UUID, '$1-$2-$3-$4-$5');
-  if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'FLOAT16' || logical?.type === 'VARIANT') {
+  if (logical?.type === 'FLOAT16') return (value) => floatText(parseFloat16(value as Uint8Array));
+  if (converted === 'INTERVAL' || converted === 'BSON' || logical?.type === 'VARIANT') {
     throw refused(element, `of type ${logical?.type ?? converted}`);
   }
   switch (type) {
@@ -79,11 +81,15 @@ export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
       return integers(element);
     case 'FLOAT':
     case 'DOUBLE':
-      // NaN is how pandas writes that there is nothing.
-      return (value) => (Number.isNaN(value) ? null : String(value));
+      return floatText;
     default:
       return textOrBytes;
   }
+}
+
+/** NaN is how pandas writes a missing value. */
+function floatText(value: unknown): string | null {
+  return Number.isNaN(value) ? null : String(value);
 }
 
 function integers({ type, converted_type: converted, logical_type: logical }: SchemaElement): FieldOf {

@@ -63,8 +63,8 @@ function integers(type: FieldType): readonly [Form, ParquetColumn['toParquet']] 
   if (!isLong) return [{ type: 'INT32' }, (value) => value];
   const toLong = (value: Datum): bigint => BigInt(value as number | bigint);
   if (!unsigned || name === 'int') return [{ type: 'INT64' }, toLong];
-  const logical = { type: 'INTEGER', bitWidth: 64, isSigned: false } as const;
-  return [{ type: 'INT64', converted_type: 'UINT_64', logical_type: logical }, toLong];
+  // No logical type INTEGER: hyparquet-writer encodes its bit width as i32 instead of i8, which other readers reject.
+  return [{ type: 'INT64', converted_type: 'UINT_64' }, toLong];
 }
 
 function decimals({ length: precision, scale }: FieldType): readonly [Form, ParquetColumn['toParquet']] {

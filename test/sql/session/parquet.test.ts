@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { Readable } from 'node:stream';
 import { after, before, test } from 'node:test';
+import { parquetMetadata } from 'hyparquet';
 import type { Connection, ResultSetHeader } from 'mysql2/promise';
 import { realEnv, realOutsideFiles, TemporaryFiles } from '../../../base/index.ts';
 import { type SqlServer, startSqlServer } from './sql-server.ts';
@@ -31,7 +32,7 @@ before(async () => {
     supportBigNumbers: true,
   });
   await connection.query("CREATE DATABASE d; USE d; SET time_zone = '+00:00'; SET GLOBAL local_infile = 1");
-  for (const name of ['pandas', 'spark', 'zstd', 'nested']) {
+  for (const name of ['pandas', 'spark', 'zstd', 'nested', 'typed']) {
     await copyFile(join(FILES, `${name}.parquet`), join(folder, `${name}.parquet`));
   }
 });
@@ -164,4 +165,41 @@ test('IMPORT INTO takes text with commas, too', async () => {
     [1, 'two, three'],
     [2, 'four'],
   ]);
+});
+
+test('values keep their meaning in TIME, BIT, YEAR and BINARY columns', async () => {
+  await connection.query(`
+    CREATE TABLE typed (seconds TIME, micros TIME(6), nanos TIME(6), bits BIT(9), flag BIT(1), year YEAR, uuid BINARY(16), half FLOAT, note TEXT);
+    IMPORT INTO typed FROM '${pathOf('typed.parquet')}' FORMAT 'parquet'`);
+  assert.deepEqual(
+    await rowsOf(
+      'SELECT seconds, micros, nanos, bits + 0, flag + 0, year + 0, CONVERT(uuid USING ascii), half, note FROM typed ORDER BY bits',
+    ),
+    [
+      ['00:02:10', '00:00:00.001500', '00:00:01.000001', 5, 1, 0, '0123456789abcdef', 1.5, 'ab'.repeat(300)],
+      ['-02:00:00', '100:00:00.000000', null, 258, 0, 2024, null, -0.25, 'a text that is checked'],
+    ],
+  );
+});
+
+test('a duration stays a count of its units in a numeric column', async () => {
+  await connection.query(`
+    CREATE TABLE counted (seconds BIGINT);
+    LOAD DATA INFILE '${pathOf('typed.parquet')}' FORMAT PARQUET INTO TABLE counted (seconds, @a, @a, @a, @a, @a, @a, @a, @a)`);
+  assert.deepEqual(await rowsOf('SELECT seconds FROM counted ORDER BY 1'), [[-7200], [130]]);
+});
+
+test('a page with a wrong checksum is refused', async () => {
+  const bytes = await readFile(pathOf('typed.parquet'));
+  bytes.write('T', bytes.indexOf('text that is checked'));
+  await writeFile(pathOf('flipped'), bytes);
+  await assert.rejects(connection.query(`IMPORT INTO typed FROM '${pathOf('flipped')}' FORMAT 'parquet'`), {
+    message: /the checksum of the page at \d+ of column note is wrong/,
+  });
+});
+
+test('BIGINT UNSIGNED is marked only by its converted type, which every reader accepts', async () => {
+  await connection.query(`SELECT CAST(1 AS UNSIGNED) AS id INTO OUTFILE '${pathOf('unsigned')}' FORMAT PARQUET`);
+  const { schema } = parquetMetadata(new Uint8Array(await readFile(pathOf('unsigned'))).buffer);
+  assert.deepEqual([schema[1]?.converted_type, schema[1]?.logical_type], ['UINT_64', undefined]);
 });

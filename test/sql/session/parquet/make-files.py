@@ -48,3 +48,18 @@ many = pa.table(
 pq.write_table(many, "zstd.parquet", compression="zstd", data_page_version="2.0", row_group_size=7000)
 
 pq.write_table(pa.table({"id": [1], "tags": [["a", "b"]]}), "nested.parquet")
+
+typed = pa.table(
+    {
+        "seconds": pa.array([130, -7200], pa.duration("s")),
+        "micros": pa.array([1500, 100 * 3600 * 10**6], pa.duration("us")),
+        "nanos": pa.array([1_000_001_000, None], pa.duration("ns")),
+        "bits": pa.array([5, 258], pa.int32()),
+        "flag": pa.array([True, False]),
+        "year": pa.array([0, 2024], pa.int16()),
+        "uuid": pa.array([b"0123456789abcdef", None], pa.uuid()),
+        "half": pa.array([1.5, -0.25], pa.float32()).cast(pa.float16()),
+        "note": pa.array(["ab" * 300, "a text that is checked"]),
+    }
+)
+pq.write_table(typed, "typed.parquet", compression="lz4", write_page_checksum=True, write_statistics=False)
