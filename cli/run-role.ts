@@ -6,6 +6,7 @@ import type { Config } from './config.ts';
 import { type Compiler, compilingQuickly } from './quick-compiling.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
+import { traceSettingsOf } from './tracing/trace-settings.ts';
 
 /** Something that listens, as `--json` names it. */
 export interface ListeningRole {
@@ -82,13 +83,17 @@ export function untilStopped(endsWithInput = false): Promise<string> {
 }
 
 /** Undefined where no collector is named; then nothing of it is loaded. */
-async function tracerOf({ trace }: Config): Promise<OpenTracer | undefined> {
-  const endpoint = trace['otlp-endpoint'] || process.env['OTEL_EXPORTER_OTLP_ENDPOINT'] || '';
-  if (endpoint === '') return undefined;
+async function tracerOf({ trace }: Config, log: Logger): Promise<OpenTracer | undefined> {
+  const settings = traceSettingsOf({
+    config: trace,
+    variables: process.env,
+    // shoal-sql, shoal-store …
+    defaultServiceName: `shoal-${process.argv[2] ?? 'start'}`,
+    warn: (message) => log.warn(message),
+  });
+  if (settings === undefined) return undefined;
   const { openTracer } = await import('./tracing/open-tracer.ts');
-  // shoal-sql, shoal-store …
-  const serviceName = process.env['OTEL_SERVICE_NAME'] ?? `shoal-${process.argv[2] ?? 'start'}`;
-  return openTracer({ endpoint, sampleRatio: trace['sample-ratio'], serviceName });
+  return openTracer(settings);
 }
 
 async function expulsionOf({ expelled }: RunningRole, log: Logger): Promise<string> {
@@ -104,7 +109,7 @@ export async function runRole(open: OpenRole, config: Config, options: RunOption
   // Whoever read the first lines may be gone, or the disk behind them full.
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endsWithInput);
-  const tracer = await tracerOf(config);
+  const tracer = await tracerOf(config, log);
   const { compiler } = options;
   const host =
     compiler === undefined ? realEnv.host : { ...realEnv.host, noteLongStatement: compilingQuickly(realEnv, compiler) };

@@ -11,29 +11,22 @@ import {
   TraceIdRatioBasedSampler,
 } from '@opentelemetry/sdk-trace-base';
 import { isPromise, type SpanOptions, TRACE_PARENT_BYTES, type Tracer, version } from '../../base/index.ts';
+import type { TraceSettings } from './trace-settings.ts';
 
 const KINDS = { server: SpanKind.SERVER, client: SpanKind.CLIENT } as const;
-
-export interface TracerOptions {
-  /** http://HOST:PORT; spans go to /v1/traces there. */
-  readonly endpoint: string;
-  /** Of the traces that begin here; others are kept as their beginner says. */
-  readonly sampleRatio: number;
-  /** `shoal-sql` and so on. */
-  readonly serviceName: string;
-}
 
 export interface OpenTracer extends Tracer {
   /** Sends what is left. */
   close(): Promise<void>;
 }
 
-export function openTracer({ endpoint, sampleRatio, serviceName }: TracerOptions): OpenTracer {
+export function openTracer({ url, sampleRatio, isParentBased, attributes }: TraceSettings): OpenTracer {
   context.setGlobalContextManager(new AsyncLocalStorageContextManager().enable());
-  const exporter = new OTLPTraceExporter({ url: `${endpoint.replace(/\/+$/, '')}/v1/traces` });
+  const exporter = new OTLPTraceExporter({ url });
+  const root = new TraceIdRatioBasedSampler(sampleRatio);
   const provider = new BasicTracerProvider({
-    resource: resourceFromAttributes({ 'service.name': serviceName, 'service.version': version }),
-    sampler: new ParentBasedSampler({ root: new TraceIdRatioBasedSampler(sampleRatio) }),
+    resource: resourceFromAttributes({ 'service.version': version, ...attributes }),
+    sampler: isParentBased ? new ParentBasedSampler({ root }) : root,
     // It keeps a bounded number of spans, and drops the others.
     spanProcessors: [new BatchSpanProcessor(exporter)],
   });
