@@ -5,10 +5,11 @@
 
 import { createHash } from 'node:crypto';
 import { existsSync } from 'node:fs';
-import { mkdir, readdir, readFile, rm, stat } from 'node:fs/promises';
+import { mkdir, readdir, readFile, rm, stat, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { DiskError, pause, realEnv, version } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
+import { type CallSite, callSitesOf } from './call-site.ts';
 import { genuineTimers, patience } from './environment.ts';
 import { Shoal } from './shoal.ts';
 import { Snapshot } from './snapshot.ts';
@@ -17,24 +18,44 @@ import { filesOf } from './watched-files.ts';
 export interface PreparedOptions extends Omit<ShoalOptions, 'dataDir'> {
   /** Paths, directories or patterns of what `setup` reads: migrations, seeds. When one changes it runs anew. */
   readonly files?: readonly string[];
+  /** Stands for the variables that `setup` uses, such as the schema passed to a factory. It replaces the call site in the cache key. */
+  readonly key?: string;
 }
 
 const LOOK_EVERY_MS = 20;
 /** Snapshots that are kept, of all projects' states lately: one goes when another is added. */
-const MAX_KEPT = 20;
+const MAX_KEPT = 50;
 const ENDING = '.snapshot';
+/** Marks a name whose call site has made several setups. Such setups cannot be told apart, so they are never cached. */
+const AMBIGUOUS_ENDING = '.ambiguous';
+
+/** Everything that is known of a setup without reading files. */
+interface Recipe {
+  readonly setup: (db: Shoal) => Promise<unknown>;
+  readonly files: readonly string[];
+  readonly options: ShoalOptions;
+  /** A closure's variables cannot be inspected. The callers that have passed them, and their source files, stand in for them. */
+  readonly callers: readonly CallSite[];
+  readonly identity: string;
+}
+
+/** How often `prepared` was called without a key, by identity. There is one entry for each call site. */
+const calls = new Map<string, number>();
 
 /**
- * Answers a function that opens a new database with what `setup` made. `setup` runs anew when its own text, one of `files` or
- * the version of Shoal changes; what else it depends on belongs into `files`.
+ * Returns a function that opens a new database with what `setup` made. `setup` runs again when its own text, a source file that calls
+ * `prepared`, one of `files` or the version of Shoal changes. Anything else that it depends on belongs into `files` or `key`.
  */
 export function prepared(
   setup: (db: Shoal) => Promise<unknown>,
-  { files = [], ...options }: PreparedOptions = {},
+  { files = [], key, ...options }: PreparedOptions = {},
 ): () => Promise<Shoal> {
+  const callers = key === undefined ? callSitesOf(prepared) : [];
+  const identity = JSON.stringify([version, String(setup), options, files, key, callers]);
+  if (key === undefined) calls.set(identity, (calls.get(identity) ?? 0) + 1);
   let template: Promise<Snapshot> | undefined;
   return async () => {
-    template ??= patience.during(prepare(setup, files, options));
+    template ??= patience.during(prepare({ setup, files, options, callers, identity }));
     try {
       return await Shoal.create({ ...options, from: await template });
     } catch (error) {
@@ -45,14 +66,14 @@ export function prepared(
   };
 }
 
-async function prepare(
-  setup: (db: Shoal) => Promise<unknown>,
-  files: readonly string[],
-  options: ShoalOptions,
-): Promise<Snapshot> {
+async function prepare(recipe: Recipe): Promise<Snapshot> {
   const directory = cacheDirectory();
   await mkdir(directory, { recursive: true });
-  const path = join(directory, `${await nameOf(setup, files, options)}${ENDING}`);
+  const base = join(directory, await nameOf(recipe));
+  // The marker protects later runs that reach only one of the calls, for example because of a test filter.
+  if ((calls.get(recipe.identity) ?? 0) > 1) await writeFile(`${base}${AMBIGUOUS_ENDING}`, '');
+  if (existsSync(`${base}${AMBIGUOUS_ENDING}`)) return run(recipe);
+  const path = `${base}${ENDING}`;
   for (;;) {
     const known = await load(path);
     if (known !== undefined) return known;
@@ -63,17 +84,21 @@ async function prepare(
     }
     try {
       // Another one may have finished in between.
-      return (await load(path)) ?? (await make(setup, options, path));
+      return (await load(path)) ?? (await make(recipe, path));
     } finally {
       await lock.release();
     }
   }
 }
 
-async function make(setup: (db: Shoal) => Promise<unknown>, options: ShoalOptions, path: string): Promise<Snapshot> {
+async function run({ setup, options }: Recipe): Promise<Snapshot> {
   await using db = await Shoal.create(options);
   await setup(db);
-  const snapshot = await db.snapshot();
+  return await db.snapshot();
+}
+
+async function make(recipe: Recipe, path: string): Promise<Snapshot> {
+  const snapshot = await run(recipe);
   await snapshot.save(path);
   await forgetOld(join(path, '..'));
   return snapshot;
@@ -101,12 +126,12 @@ function cacheDirectory(): string {
     : join(realEnv.host.temporaryDirectory, 'shoal-prepared');
 }
 
-async function nameOf(setup: unknown, files: readonly string[], options: ShoalOptions): Promise<string> {
+async function nameOf({ identity, callers, files }: Recipe): Promise<string> {
   const hash = createHash('sha256');
   const add = (part: string | Uint8Array): void => void hash.update(`${part.length}:`).update(part);
-  add(version);
-  add(JSON.stringify(options));
-  add(String(setup));
+  add(identity);
+  // Code that was evaluated from a string has no file.
+  for (const { path } of callers) add(await readFile(path).catch(() => ''));
   for (const path of filesOf(files)) {
     add(path);
     add(await readFile(path));
@@ -115,7 +140,7 @@ async function nameOf(setup: unknown, files: readonly string[], options: ShoalOp
 }
 
 async function forgetOld(directory: string): Promise<void> {
-  const names = (await readdir(directory)).filter((name) => name.endsWith(ENDING));
+  const names = (await readdir(directory)).filter((name) => name.endsWith(ENDING) || name.endsWith(AMBIGUOUS_ENDING));
   const aged = await Promise.all(
     names.map(async (name) => ({
       name,

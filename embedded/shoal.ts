@@ -9,19 +9,17 @@ import { MemoryEngine } from '../tikv-lite/index.ts';
 import type { Listening, Mysql2Options, Parameter, Queryable, Result, Session, ShoalOptions } from './api.ts';
 import { type Change, type ChangesOptions, changesOf, startOf } from './changes.ts';
 import { Connection } from './connection.ts';
+import { type CreateOptions, createOptionsOf } from './create-options.ts';
 import { patience } from './environment.ts';
 import { Faults } from './faults.ts';
 import { type Instance, type InstanceOptions, openInstance } from './instance.ts';
+import { mysql2Zone } from './mysql2-zone.ts';
 import { openedSnapshot, type Snapshot, snapshotOf } from './snapshot.ts';
 import { beginIn, replaceIn } from './stored-copy.ts';
 import { streamPair } from './stream-pair.ts';
 
 const DEFAULT_DATABASE = 'test';
-
-export interface CreateOptions extends ShoalOptions {
-  /** What a new database begins with; one that a `dataDir` has already stays as it is. */
-  readonly from?: Snapshot;
-}
+const warnedZones = new Set<string>();
 
 interface Settings extends ShoalOptions {
   readonly database: string;
@@ -53,9 +51,14 @@ export class Shoal implements Queryable, AsyncDisposable {
     this.#origin = origin;
   }
 
-  /** Rejects when the directory belongs to another program, is in use, or was written by a newer version. */
-  static create(options: CreateOptions = {}): Promise<Shoal> {
-    return patience.during(Shoal.#create(options));
+  /**
+   * Takes options, or the path of a data directory and further options. Rejects when the directory belongs to another program, is in
+   * use, or was written by a newer version.
+   */
+  static create(options?: CreateOptions): Promise<Shoal>;
+  static create(dataDir: string | URL, options?: Omit<CreateOptions, 'dataDir'>): Promise<Shoal>;
+  static async create(first?: unknown, second?: unknown): Promise<Shoal> {
+    return patience.during(Shoal.#create(createOptionsOf(first, second)));
   }
 
   static async #create({ from, ...options }: CreateOptions): Promise<Shoal> {
@@ -137,8 +140,16 @@ export class Shoal implements Queryable, AsyncDisposable {
   }
 
   get mysql2(): Mysql2Options {
-    const { database, timeZone } = this.#settings;
-    return { stream: () => this.#connect(), user: 'root', database, timezone: mysql2Zone(timeZone) };
+    const { database, timeZone, zone, now = Date.now } = this.#settings;
+    const { timezone, isExact } = mysql2Zone(zone, now());
+    if (!isExact && !warnedZones.has(timeZone)) {
+      warnedZones.add(timeZone);
+      const effect = `mysql2 converts all dates with the current offset of ${timeZone}, ${timezone}, and ignores daylight saving time`;
+      process.emitWarning(`${effect}. Run the process with TZ=${timeZone} to get exact dates.`, {
+        code: 'SHOAL_MYSQL2_TIME_ZONE',
+      });
+    }
+    return { stream: () => this.#connect(), user: 'root', database, timezone };
   }
 
   /** Serves other processes on 127.0.0.1, on a free port unless one is given. Alone it doesn't keep the process alive. */
@@ -181,7 +192,7 @@ export class Shoal implements Queryable, AsyncDisposable {
   /** Another database with the same contents, in memory. */
   async fork(): Promise<Shoal> {
     const { dataDir: _, ...settings } = this.#settings;
-    return Shoal.create({ ...settings, from: await this.snapshot() });
+    return patience.during(Shoal.#create({ ...settings, from: await this.snapshot() }));
   }
 
   /**
@@ -283,12 +294,6 @@ async function enter(instance: Instance, { database, zone }: Settings): Promise<
     await first.close();
   }
   return Connection.open(instance, { database, zone });
-}
-
-/** mysql2 knows offsets only; elsewhere it is told nothing, and takes the zone of the process. */
-function mysql2Zone(timeZone: string): string {
-  if (timeZone === 'UTC') return 'Z';
-  return /^[+-]\d\d:\d\d$/.test(timeZone) ? timeZone : 'local';
 }
 
 function closed(server: Server): Promise<void> {

@@ -72,10 +72,27 @@ export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
   }
 }
 
+/** `instanceof` would not do: fake timers replace Date, and Jest runs tests in another realm. */
+function kindOf(value: object): string {
+  return Object.prototype.toString.call(value).slice('[object '.length, -1);
+}
+
+/** Throws TypeError for a Map, Set, Promise, Blob or the like, which JSON.stringify would turn into `{}`. */
+function refuseOpaque(_name: string, value: unknown): unknown {
+  if (typeof value !== 'object' || value === null) return value;
+  const kind = kindOf(value);
+  const isOpaque = /^(Map|Set|Promise|Error|Blob|File)$/.test(kind) || Object.keys(value).length === 0;
+  if (!isOpaque || /^(Object|Array|String|Number|Boolean)$/.test(kind)) return value;
+  throw new TypeError(`${kind} is no value of SQL or JSON; convert it to a plain object, an array or bytes`);
+}
+
 function objectParameter(value: object, zone: TimeZone): BoundParameter {
-  if (value instanceof Uint8Array) return boundBytes(value.slice());
-  // Not instanceof: a test with fake timers has a Date of its own.
-  if (Object.prototype.toString.call(value) !== '[object Date]') return boundText(JSON.stringify(value));
+  if (ArrayBuffer.isView(value))
+    return boundBytes(new Uint8Array(value.buffer, value.byteOffset, value.byteLength).slice());
+  const kind = kindOf(value);
+  if (kind === 'ArrayBuffer' || kind === 'SharedArrayBuffer')
+    return boundBytes(new Uint8Array(value as ArrayBuffer).slice());
+  if (kind !== 'Date') return boundText(JSON.stringify(value, refuseOpaque));
   const micros = (value as Date).getTime() * 1000;
   const local = Number.isNaN(micros) ? undefined : micros + zone.offsetSecondsAt(micros) * 1_000_000;
   const date = local === undefined ? undefined : DateTime.fromEpochMicros(local);

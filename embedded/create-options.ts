@@ -1,0 +1,64 @@
+/** Checks the arguments of `Shoal.create`. JavaScript callers have no compiler, and an overlooked `dataDir` would lose their data. */
+
+import { fileURLToPath } from 'node:url';
+import type { ShoalOptions } from './api.ts';
+import { Snapshot } from './snapshot.ts';
+
+export interface CreateOptions extends ShoalOptions {
+  /** What a new database begins with; one that a `dataDir` has already stays as it is. */
+  readonly from?: Snapshot;
+}
+
+const KNOWN = ['dataDir', 'database', 'timeZone', 'now', 'seed', 'from'];
+/** What other libraries call the place of the data, in lower case and without separators. */
+const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
+const MAX_TYPOS = 2;
+
+/** Throws TypeError for what would otherwise open a database in memory by mistake. Other unknown options raise a process warning. */
+export function createOptionsOf(first: unknown, second: unknown): CreateOptions {
+  const hasPath = typeof first === 'string' || isUrl(first);
+  const given = (hasPath ? second : (first ?? second)) ?? {};
+  if (typeof given !== 'object' || Array.isArray(given) || given instanceof Snapshot || given instanceof Uint8Array)
+    throw new TypeError('Shoal.create takes a directory, an object of options such as { dataDir, from }, or both');
+  for (const name of Object.keys(given)) if (!KNOWN.includes(name)) reportUnknown(name);
+  const { dataDir, ...options } = given as CreateOptions;
+  if (hasPath && dataDir !== undefined) throw new TypeError('the directory is given both as a path and as dataDir');
+  const directory = directoryOf(hasPath ? first : dataDir);
+  return directory === undefined ? options : { ...options, dataDir: directory };
+}
+
+function isUrl(value: unknown): value is URL {
+  return Object.prototype.toString.call(value) === '[object URL]';
+}
+
+/** Returns undefined for a database in memory, which PGlite names `memory://` and SQLite `:memory:`. */
+function directoryOf(place: unknown): string | undefined {
+  if (place === undefined || place === null) return undefined;
+  const text = isUrl(place) ? place.href : place;
+  if (typeof text !== 'string' || text === '') throw new TypeError('dataDir must be the path of a directory');
+  const scheme = /^([a-z][a-z0-9+.-]+):\/\//i.exec(text)?.[1]?.toLowerCase();
+  if (scheme === 'memory' || text === ':memory:') return undefined;
+  if (scheme === undefined) return text;
+  if (scheme !== 'file') throw new TypeError(`dataDir must be the path of a directory, not a ${scheme}:// URL`);
+  return text.startsWith('file://.') ? text.slice('file://'.length) : fileURLToPath(text);
+}
+
+function reportUnknown(name: string): void {
+  const plain = name.toLowerCase().replace(/[^a-z]/g, '');
+  if (DIRECTORY_NAME.test(plain) || isWithinEdits(plain, 'datadir', MAX_TYPOS))
+    throw new TypeError(`unknown option '${name}': the directory for the data is called dataDir`);
+  process.emitWarning(`Shoal ignores the unknown option '${name}'. The options are ${KNOWN.join(', ')}.`, {
+    code: 'SHOAL_UNKNOWN_OPTION',
+  });
+}
+
+/** Returns whether the Levenshtein distance is at most `edits`. */
+function isWithinEdits(a: string, b: string, edits: number): boolean {
+  if (edits < 0) return false;
+  if (a === '' || b === '') return a.length + b.length <= edits;
+  const [restA, restB] = [a.slice(1), b.slice(1)];
+  if (a[0] === b[0]) return isWithinEdits(restA, restB, edits);
+  return (
+    isWithinEdits(restA, b, edits - 1) || isWithinEdits(a, restB, edits - 1) || isWithinEdits(restA, restB, edits - 1)
+  );
+}

@@ -1,0 +1,88 @@
+/** Arguments of the library that could lose or change data without an error. */
+
+import { deepEqual, equal, match, rejects } from 'node:assert/strict';
+import { mkdir, mkdtemp, rm } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { pathToFileURL } from 'node:url';
+import { runInNewContext } from 'node:vm';
+import { createConnection } from 'mysql2/promise';
+import { type CreateOptions, prepared, Shoal } from '../../embedded/index.ts';
+
+async function scratch(t: TestContext): Promise<string> {
+  const directory = await mkdtemp(join(tmpdir(), 'shoal-arguments-'));
+  t.after(() => rm(directory, { recursive: true }));
+  return directory;
+}
+
+function warningsOf(t: TestContext): () => string[] {
+  const { mock } = t.mock.method(process, 'emitWarning', () => {});
+  return () => mock.calls.map((call) => String(call.arguments[0]));
+}
+
+test('a path or a file URL opens that directory', async (t) => {
+  const path = join(await scratch(t), 'data');
+  const first = await Shoal.create(path, { database: 'shop' });
+  await first.run('CREATE TABLE item (id INT); INSERT INTO item VALUES (1)');
+  await first.close();
+  await using second = await Shoal.create(pathToFileURL(path));
+  deepEqual((await second.query('SELECT id FROM shop.item')).rows, [{ id: 1 }]);
+});
+
+test('a misspelled dataDir is an error, and another unknown option a warning', async (t) => {
+  const warnings = warningsOf(t);
+  for (const name of ['datadir', 'data_dir', 'data-dir', 'DataDir', 'dataDri', 'dataDirectory', 'dir', 'dbPath'])
+    await rejects(Shoal.create({ [name]: 'x' }), { name: 'TypeError', message: /is called dataDir/ }, name);
+  for (const given of [7, ['x'], '', 'idb://x', { dataDir: true }])
+    await rejects(Shoal.create(given as CreateOptions), TypeError);
+  await using db = await Shoal.create({ timezone: 'Asia/Tokyo' } as CreateOptions);
+  await (await db.fork()).close();
+  equal(warnings().length, 1);
+  match(warnings()[0] ?? '', /unknown option 'timezone'/);
+});
+
+test('setups that differ only in their variables get their own databases', async (t) => {
+  const directory = await scratch(t);
+  await mkdir(join(directory, 'node_modules'));
+  t.mock.method(process, 'cwd', () => directory);
+  let runs = 0;
+  const withTable = (name: string, options = {}): (() => Promise<Shoal>) =>
+    prepared((db) => {
+      runs++;
+      return db.run(`CREATE TABLE ${name} (a INT)`);
+    }, options);
+  const tableOf = async (fresh: () => Promise<Shoal>): Promise<unknown> => {
+    await using db = await fresh();
+    return (await db.query('SHOW TABLES')).rows[0]?.['Tables_in_test'];
+  };
+  equal(await tableOf(withTable('cat')), 'cat');
+  equal(await tableOf(withTable('dog')), 'dog');
+  for (const name of ['ant', 'bee']) equal(await tableOf(withTable(name)), name);
+  runs = 0;
+  for (const key of ['elk', 'fox', 'elk']) equal(await tableOf(withTable(key, { key })), key);
+  equal(runs, 2);
+});
+
+test('mysql2 and query agree on dates in a named time zone', async (t) => {
+  const warnings = warningsOf(t);
+  const now = new Date('2030-07-01T00:00:00Z');
+  for (const timeZone of ['Asia/Kolkata', 'Pacific/Marquesas', 'Pacific/Chatham']) {
+    await using db = await Shoal.create({ timeZone, now: () => now.getTime() });
+    const connection = await createConnection(db.mysql2);
+    deepEqual((await connection.query('SELECT NOW() AS at, NOW() = ? AS isSame', [now]))[0], [{ at: now, isSame: 1 }]);
+    await connection.end();
+  }
+  equal(warnings().length, 1);
+  match(warnings()[0] ?? '', /Pacific\/Chatham, \+12:45, and ignores daylight saving time/);
+});
+
+test('binary parameters are bytes, and objects that JSON cannot hold are refused', async () => {
+  await using db = await Shoal.create();
+  const { buffer } = Uint8Array.of(1, 2, 255);
+  const values = [buffer, new DataView(buffer, 1), runInNewContext('Uint8Array.of(7)'), {}];
+  const { rows } = await db.query('SELECT HEX(?) AS a, HEX(?) AS b, HEX(?) AS c, ? AS d', values);
+  deepEqual(rows, [{ a: '0102FF', b: '02FF', c: '07', d: '{}' }]);
+  for (const value of [new Map([[1, 2]]), new Set([1]), Promise.resolve(1), /x/, new Blob(['x']), { inner: new Map() }])
+    await rejects(db.query('SELECT ?', [value]), { name: 'TypeError', message: /is no value of SQL/ });
+});
