@@ -206,11 +206,7 @@ export function assignReal(from: FieldType, to: FieldType, isHexLiteral: boolean
     case 'string':
     case 'bytes': {
       const text = textFunction(from);
-      return (value, site) =>
-        fit(
-          realOfText(text(value), (given) => shown(value, given), site),
-          site,
-        );
+      return (value, site) => fit(realOfText(text(value), site), site);
     }
     default: {
       const exact = exactNumber(from);
@@ -236,7 +232,7 @@ function roundReal(value: number, scale: number): number {
 
 const REAL_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
 
-function realOfText(text: string, show: (text: string) => string, site: Site): number {
+function realOfText(text: string, site: Site): number {
   const match = REAL_PREFIX.exec(text);
   const value = match === null ? 0 : Number(match[0]);
   if (!Number.isFinite(value)) {
@@ -244,7 +240,7 @@ function realOfText(text: string, show: (text: string) => string, site: Site): n
     return value < 0 ? -Number.MAX_VALUE : Number.MAX_VALUE;
   }
   if (match === null || !restIsSpace(text, match[0].length)) {
-    noNumber(site.column.type.name.toUpperCase(), show(text), site, 0);
+    report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
   }
   return value + 0;
 }

@@ -57,8 +57,6 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
         return finish(today.plus(0, value as number) ?? today, () => textFunction(from)(value), site);
       };
     case 'int':
-    case 'enum':
-    case 'set':
     case 'real':
     case 'decimal': {
       const text = textFunction(from);
@@ -192,8 +190,6 @@ export function assignTime(from: FieldType, to: FieldType): Assignment {
     case 'datetime':
       return (value, site) => finish((value as DateTime).micros, site);
     case 'int':
-    case 'enum':
-    case 'set':
     case 'real':
     case 'decimal': {
       const text = textFunction(from);

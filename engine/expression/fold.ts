@@ -1,6 +1,6 @@
 /** Constant folding: calls whose arguments are all constants become constants. */
 
-import { isBeyondBigint } from './cast/cast.ts';
+import { convertsQuietly, isBeyondBigint } from './cast/cast.ts';
 import { coercibilityOf } from './collation-aggregation.ts';
 import { compileExpression } from './compile.ts';
 import { NO_ROW } from './compiled-node.ts';
@@ -17,7 +17,7 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   let changed = false;
   const args = expression.args.map((arg) => {
     const folded = foldConstants(arg, context);
-    if (overflowsCast(expression, folded)) return arg;
+    if (overflowsCast(expression, folded) || (folded.kind === 'constant' && isQuietCast(expression, arg))) return arg;
     if (folded !== arg) changed = true;
     return folded;
   });
@@ -41,4 +41,9 @@ export function foldConstants(expression: Expression, context: EvaluationContext
 function overflowsCast({ name, type }: CallExpression, arg: Expression): boolean {
   const isReal = arg.kind === 'constant' && arg.type.class === 'real';
   return isReal && type.class === 'int' && name.startsWith('cast') && isBeyondBigint(arg.value as number);
+}
+
+/** The same string as a literal would raise a warning. */
+function isQuietCast({ name, type }: CallExpression, arg: Expression): boolean {
+  return name.startsWith('cast') && type.class === 'real' && arg.type.class === 'string' && convertsQuietly(arg);
 }

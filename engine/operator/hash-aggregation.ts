@@ -49,7 +49,6 @@ export class HashAggregation implements Operator {
   readonly #groupBy: readonly CompiledExpression[];
   readonly #aggregates: readonly CompiledAggregate[];
   readonly #context: EvaluationContext;
-  readonly #groupOfNothing: readonly Datum[] | undefined;
   readonly #level: number;
   #grouping: Grouping;
   #accumulators: readonly Accumulator[] = [];
@@ -64,7 +63,6 @@ export class HashAggregation implements Operator {
     groupBy: readonly CompiledExpression[],
     aggregates: readonly CompiledAggregate[],
     context: EvaluationContext,
-    groupOfNothing?: readonly Datum[],
     level = 0,
   ) {
     this.output = [...groupBy.map((expression) => expression.type), ...aggregates.map((aggregate) => aggregate.type)];
@@ -72,7 +70,6 @@ export class HashAggregation implements Operator {
     this.#groupBy = groupBy;
     this.#aggregates = aggregates;
     this.#context = context;
-    this.#groupOfNothing = groupOfNothing;
     this.#level = level;
     this.#grouping = new Grouping(groupBy);
   }
@@ -96,10 +93,7 @@ export class HashAggregation implements Operator {
     const consumed = drain(this.#input, this.#context, (batch) => this.#consume(batch));
     return chain(
       chain(consumed, () => inTurn(this.#asides, (aside) => aside.settle())),
-      () => {
-        if (this.#groupOfNothing !== undefined && this.#grouping.count === 0) this.#addGroup(this.#groupOfNothing);
-        return this.#emit(0);
-      },
+      () => this.#emit(0),
     );
   }
 
@@ -116,11 +110,6 @@ export class HashAggregation implements Operator {
     if (this.#overflow === undefined) this.#charge();
     else return chain(followed, () => this.#overflow?.add(batch, groups));
     return followed;
-  }
-
-  #addGroup(keys: readonly Datum[]): void {
-    this.#grouping.add(keys);
-    for (const accumulator of this.#accumulators) accumulator.reserve(1);
   }
 
   #charge(): void {
@@ -166,7 +155,7 @@ export class HashAggregation implements Operator {
       this.#forget();
       this.#position = 0;
       overflow.finish(
-        (part) => new HashAggregation(part, this.#groupBy, this.#aggregates, this.#context, undefined, this.#level + 1),
+        (part) => new HashAggregation(part, this.#groupBy, this.#aggregates, this.#context, this.#level + 1),
       );
     }
     return overflow.next();

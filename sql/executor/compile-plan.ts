@@ -162,12 +162,11 @@ function compileStep(plan: PhysicalPlan, goal: RowGoal | undefined): OperatorFac
       const child = pacedFor(plan, compilePlan(plan.child));
       const groupBy = plan.groupBy.map(compileExpression);
       const aggregates = plan.aggregates.map(({ descriptor }) => compileAggregate(descriptor));
-      const { groupOfNothing, isOrdered } = plan;
-      if (isOrdered === true) {
+      if (plan.isOrdered === true) {
         return (context) => new StreamingAggregation(child(context), groupBy, aggregates, context.evaluation);
       }
       const hashed: OperatorFactory = (context) =>
-        new HashAggregation(child(context), groupBy, aggregates, context.evaluation, groupOfNothing);
+        new HashAggregation(child(context), groupBy, aggregates, context.evaluation);
       return mayLeaveOut(plan.child) ? compileCountedRows(plan, hashed) : hashed;
     }
     case 'expand': {

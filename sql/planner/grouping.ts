@@ -300,7 +300,6 @@ function groupWithRollup(request: GroupRequest): Grouping {
     columns: [...keys, ...aggregates.map(outputOf)],
     groupBy: keys.map(columnOf),
     aggregates,
-    groupOfNothing: [...outputs.map(() => null), outputs.length],
   };
   const items = outputs.flatMap((output, i) => [
     {

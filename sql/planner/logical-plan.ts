@@ -10,7 +10,6 @@
 import type {
   AggregateDescriptor,
   Coercibility,
-  Datum,
   Expression,
   FieldType,
   IndexInfo,
@@ -206,8 +205,6 @@ export interface Aggregation {
   readonly columns: readonly PlanColumn[];
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateCall[];
-  /** The keys of the one group that there is over no rows: WITH ROLLUP has a total of nothing. */
-  readonly groupOfNothing?: readonly Datum[] | undefined;
 }
 
 /**

@@ -76,7 +76,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
       const first = firstRowsOf(plan);
       if (first !== undefined) return aggregate(plan, buildPhysical(first, context), false, context);
       const isTable = plan.child.kind === 'data-source' && context.given?.has(plan.child) !== true;
-      const source = isTable && plan.groupOfNothing === undefined ? (plan.child as DataSource) : undefined;
+      const source = isTable ? (plan.child as DataSource) : undefined;
       const path = source && groupedPath(source, plan.groupBy);
       const isOrdered = source !== undefined && path !== undefined;
       const child = isOrdered ? buildPath(source, path, context) : buildPhysical(plan.child, context);
@@ -248,7 +248,7 @@ function aggregate(
     uid,
     descriptor: { ...descriptor, args: resolver.all(descriptor.args), orderBy: resolver.order(descriptor.orderBy) },
   }));
-  const { columns, groupOfNothing } = plan;
+  const { columns } = plan;
   // A row that asks for groups gets those of the rows that it finds.
   const most = context.given === undefined ? Number.POSITIVE_INFINITY : Math.max(1, child.estimatedRows);
   const estimatedRows = Math.min(most, Math.round(estimateRows(plan)));
@@ -261,7 +261,6 @@ function aggregate(
     child,
     groupBy,
     aggregates,
-    groupOfNothing,
     isOrdered,
     ...(determined.length === 0 ? {} : { determined }),
   };
@@ -273,7 +272,6 @@ function buildOrderedGroups(
   order: readonly SortItem[],
   context: BuildContext,
 ): PhysicalPlan | undefined {
-  if (plan.groupOfNothing !== undefined) return undefined;
   const groups = new Map(plan.groupBy.map((expression, i) => [plan.columns[i]?.uid, expression] as const));
   const items: SortItem[] = [];
   for (const { expression, descending } of order) {

@@ -78,7 +78,7 @@ function sourceOf(plan: LogicalPlan): DataSource | undefined {
 }
 
 function isGrouping(plan: LogicalPlan): plan is Aggregation {
-  return plan.kind === 'aggregation' && plan.groupBy.length > 0 && plan.groupOfNothing === undefined;
+  return plan.kind === 'aggregation' && plan.groupBy.length > 0;
 }
 
 export function buildIndexJoin(

@@ -4,7 +4,7 @@
  */
 
 import type { TableId } from '../../base/index.ts';
-import type { Datum, Expression, IndexInfo, JsonTablePart, TableInfo } from '../../engine/index.ts';
+import type { Expression, IndexInfo, JsonTablePart, TableInfo } from '../../engine/index.ts';
 import type { DagLimit, DagRequest } from '../../tikv-lite/index.ts';
 import type { VirtualTable } from '../catalog/virtual-schema.ts';
 import type {
@@ -300,7 +300,6 @@ export interface PhysicalAggregate extends PhysicalBase {
   readonly child: PhysicalPlan;
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateCall[];
-  readonly groupOfNothing: readonly Datum[] | undefined;
   /** Rows of one group are neighbours. */
   readonly isOrdered?: boolean | undefined;
   /** Positions in `groupBy` whose values follow from the others. */

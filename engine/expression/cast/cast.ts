@@ -68,9 +68,30 @@ function isHexLiteral(source: Expression): boolean {
   return source.kind === 'constant' && source.isHexLiteral === true;
 }
 
-/** Columns of the types TEXT and BLOB, of any size, become floating point numbers without warnings or errors. */
-function isLongColumn({ kind, type }: Expression): boolean {
-  return kind === 'column' && (type.name.endsWith('text') || type.name.endsWith('blob'));
+/** They return one of their arguments. */
+const CHOICES: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least']);
+
+/** These leave the conversion to the branch that they take: a column is quiet there, and a literal is not. */
+const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'nullif']);
+
+const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp_replace', 'regexp_substr']);
+
+/**
+ * Returns true if MySQL converts the string to DOUBLE without a warning, or an error in strict mode, even if it is not a number. That
+ * holds for TEXT and BLOB columns, MIN, MAX and some functions. The output column of an aggregate has the aggregate's name.
+ */
+export function convertsQuietly(source: Expression): boolean {
+  if (source.kind === 'call' && BRANCHING.has(source.name)) {
+    return source.args.some((arg) => arg.kind === 'column' && arg.type.class === 'string');
+  }
+  if (source.kind === 'call') return CHOICES.has(source.name) || OTHER_QUIET_FUNCTIONS.has(source.name);
+  if (source.kind !== 'column' || source.name === 'group_concat') return false;
+  return (
+    source.name === 'min' ||
+    source.name === 'max' ||
+    source.type.name.endsWith('text') ||
+    source.type.name.endsWith('blob')
+  );
 }
 
 /** The value of a byte string read as a big-endian number, its last eight bytes at most. */
@@ -121,9 +142,6 @@ function toInt(source: Expression, unsigned: boolean): Converter {
     }
   }
 }
-
-/** They answer one of their arguments. */
-const CHOICES: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least']);
 
 export function isBeyondBigint(real: number): boolean {
   return real >= 2 ** 63 || real < -(2 ** 63);
@@ -184,7 +202,7 @@ function toDouble(source: Expression): Converter {
     default: {
       if (isHexLiteral(source)) return (_context, value) => Number(intOfBytes(value as Uint8Array));
       const text = textFunction(from);
-      if (isLongColumn(source)) return (_context, value) => quietRealOfText(text(value));
+      if (convertsQuietly(source)) return (_context, value) => quietRealOfText(text(value));
       return (context, value) => realOfText(context, text(value));
     }
   }

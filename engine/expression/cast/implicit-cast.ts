@@ -182,8 +182,9 @@ export function fractionOf(expression: Expression): number {
     if (!/^\s*-?\d/.test(text)) return 6;
     return Math.min(/\.(\d+)/.exec(text)?.[1]?.length ?? 0, 6);
   }
-  if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant))
-    return Math.max(...expression.args.map(fractionOf));
+  if (expression.kind === 'call' && type.class === 'string' && expression.args.every(isConstant)) {
+    return isDateSum(expression) ? fractionOfDateSum(expression) : Math.max(...expression.args.map(fractionOf));
+  }
   switch (type.class) {
     case 'datetime':
     case 'time':
@@ -196,6 +197,15 @@ export function fractionOf(expression: Expression): number {
     default:
       return 6;
   }
+}
+
+/** DATE_ADD of a string shows six fraction digits or none. */
+function fractionOfDateSum({ args }: CallExpression): number {
+  const [date, amount, unit] = args as [Expression, Expression, Expression];
+  const name = unit.kind === 'constant' ? String(unit.value) : '';
+  const hasFraction =
+    name.endsWith('microsecond') || (name === 'second' && amount.type.scale > 0) || fractionOf(date) > 0;
+  return hasFraction ? 6 : 0;
 }
 
 /** Fraction digits of seconds read as a number: texts always bring six. */

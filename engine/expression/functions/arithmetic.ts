@@ -10,6 +10,7 @@ import { divideDecimals } from '../../types/decimal-division.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { INT64_MAX, INT64_MIN, UINT64_MAX } from '../cast/number-text.ts';
+import { isFixed } from '../cast/operand-cast.ts';
 import { type CompiledNode, kernel2, lift1, lift2, type RowFunction } from '../compiled-node.ts';
 import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
@@ -90,7 +91,7 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
 }
 
 function hexAware(expression: Expression) {
-  // YEAR(a) - YEAR(b) may be below zero: only columns of that type are unsigned.
+  // A difference of years that functions return may be below zero: only columns of that type are unsigned.
   if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
   return bigintType(expression.isBitLiteral !== true);
@@ -396,6 +397,9 @@ const negate: FunctionDefinition = {
     if (arg.kind === 'constant' && meeting === 'int' && typeof arg.value === 'bigint' && arg.value > -INT64_MIN) {
       return call('decimal', decimalType(20, 0));
     }
+    // The complement of a small literal is above the largest BIGINT.
+    if (arg.kind === 'call' && arg.name === '~' && meeting === 'int' && isFixed(arg))
+      return call('decimal', decimalType(21, 0));
     if (meeting === 'int') {
       const { length } = arg.type;
       return call('int', bigintType(false, length > 0 ? length + (arg.type.unsigned ? 1 : 0) : 20));

@@ -17,7 +17,7 @@ import { liftNullary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultRule } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
-import { bigintType, dateType, datetimeType, stringType, timeType, withNullable, yearType } from '../result-types.ts';
+import { bigintType, dateType, datetimeType, stringType, timeType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 import { hasMicroseconds } from '../temporal/interval.ts';
 import { timeNamesIn } from '../temporal/names.ts';
@@ -275,7 +275,7 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
     result: ({ originals }) => withNullable(timeType(fractionOf(originals[0]!)), true),
     evaluate: (_context, value) => value,
   }),
-  datePart('year', yearType(), (value) => value.year),
+  datePart('year', int(5), (value) => value.year),
   datePart('quarter', int(2), (value) => Math.ceil(value.month / 3)),
   datePart('month', int(3), (value) => value.month),
   datePart('day', int(3), (value) => value.day),

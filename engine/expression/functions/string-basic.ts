@@ -186,16 +186,11 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
       if (wanted * call.type.charset.maxBytes > context.maxAllowedPacket) return tooLongForPacket(context, name);
       const missing = wanted - codePointLength(text);
       if (missing <= 0) return takeCodePoints(text, wanted);
-      if (pad === '') return text.length === 0 && name === 'lpad' ? '' : padWithNothing(text);
+      if (pad === '') return '';
       const fill = takeCodePoints(pad.repeat(Math.ceil(missing / codePointLength(pad))), missing);
       return name === 'lpad' ? fill + text : text + fill;
     },
   });
-}
-
-/** An empty pad string cannot fill: the text stays as it is. */
-function padWithNothing(text: string): string {
-  return text;
 }
 
 function repeatText(context: EvaluationContext, name: string, text: string, count: number): string | null {

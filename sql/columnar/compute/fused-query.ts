@@ -64,7 +64,6 @@ function isFused(plan: PhysicalPlan): plan is FusedPlan {
     case 'aggregate':
       return (
         plan.isOrdered !== true &&
-        plan.groupOfNothing === undefined &&
         plan.groupBy.every(isPlain) &&
         plan.aggregates.every(({ descriptor }) => isKnownAggregate(descriptor) && descriptor.args.every(isPlain))
       );

@@ -153,7 +153,7 @@ class Distribution {
     if (!child.isSpread || !isSteadyStep(plan)) return this.#stay(plan);
     const by = positionsIn(plan.groupBy, child.by);
     // All rows of a group are on one node.
-    if (by.length > 0 && plan.groupOfNothing === undefined) return { ...over(child, plan), by };
+    if (by.length > 0) return { ...over(child, plan), by };
     const halves = aggregateHalves({ ...plan, isOrdered: false }, FAR_SIDE);
     if (halves === undefined) return this.#stay({ ...plan, isOrdered: false });
     const near: PhysicalAggregate = {
@@ -163,7 +163,6 @@ class Distribution {
       estimatedRows: plan.estimatedRows,
       groupBy: halves.groupBy,
       aggregates: halves.aggregates.map((descriptor) => ({ uid: -1, descriptor })),
-      groupOfNothing: undefined,
     };
     return {
       isSpread: false,

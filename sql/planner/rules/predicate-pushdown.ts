@@ -207,7 +207,6 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
     conditions,
     (condition) =>
       groups.size > 0 &&
-      plan.groupOfNothing === undefined &&
       !isVolatile(condition) &&
       touches(condition, all) &&
       onlyOf(condition, all, groups) &&

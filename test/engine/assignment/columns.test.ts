@@ -66,7 +66,7 @@ test('strict mode raises what MySQL raises', () => {
     ['', text, fieldTypes.int(), "1366 Incorrect integer value: '' for column 'c' at row 1"],
     ['abc', text, fieldTypes.decimal(5, 2), "1366 Incorrect decimal value: 'abc' for column 'c' at row 1"],
     [dec('1000'), decimal, fieldTypes.decimal(5, 2), "1264 Out of range value for column 'c' at row 1"],
-    ['1x', text, fieldTypes.double(), "1366 Incorrect DOUBLE value: '1x' for column 'c' at row 1"],
+    ['1x', text, fieldTypes.double(), "1265 Data truncated for column 'c' at row 1"],
     ['abcd', text, fieldTypes.varchar(3), "1406 Data too long for column 'c' at row 1"],
     ['🐟', text, fieldTypes.date(), "1292 Incorrect date value: '?' for column 'c' at row 1"],
     ['2020-02-30', text, fieldTypes.date(), "1292 Incorrect date value: '2020-02-30' for column 'c' at row 1"],

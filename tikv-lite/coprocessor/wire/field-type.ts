@@ -12,7 +12,6 @@ import {
   fieldTypes,
   findCharset,
   findCollation,
-  MAX_DECIMAL_SCALE,
   storedCollation,
   type TypeClass,
   type TypeName,
@@ -71,10 +70,10 @@ for (const [name, { code, class: typeClass }] of Object.entries(TYPES)) {
 }
 
 /**
- * Shoal's own flag, beyond MySQL's: the value keeps the extra digits of a quotient. Gateways of earlier versions do not set it and get
- * the rounded values that they expect. Stores that do not know it ignore it.
+ * Five bits beyond MySQL's flags hold the computed scale of a quotient, or 0. Gateways of earlier versions do not set them and get the
+ * rounded values that they expect. Stores that do not know them ignore them.
  */
-const COMPUTED_SCALE = 1 << 30;
+const COMPUTED_SCALE_SHIFT = 26;
 
 export function typeCode(type: FieldType): number {
   return TYPES[type.name].code;
@@ -86,8 +85,7 @@ export function typeFlags(type: FieldType): number {
   if (type.unsigned) flags |= UNSIGNED;
   if (type.zerofill) flags |= ZEROFILL;
   if (type.class === 'bytes') flags |= BINARY;
-  if (type.computedScale !== undefined) flags |= COMPUTED_SCALE;
-  return flags;
+  return flags | ((type.computedScale ?? 0) << COMPUTED_SCALE_SHIFT);
 }
 
 export function collationToProto(type: FieldType): number {
@@ -128,6 +126,7 @@ export function fieldTypeFromWire(wire: WireType): FieldType {
   const code = wire.code === VAR_STRING ? VARCHAR : wire.code;
   const suffix = collation.id === binaryCollation.id && names.has(`${code}b`) ? 'b' : '';
   const name = defined(names.get(`${code}${suffix}`), `type code ${wire.code} is known`);
+  const computedScale = (wire.flags >> COMPUTED_SCALE_SHIFT) & 31;
   return {
     ...fieldTypes.bigint(),
     name,
@@ -137,7 +136,7 @@ export function fieldTypeFromWire(wire: WireType): FieldType {
     nullable: (wire.flags & NOT_NULL) === 0,
     length: wire.length,
     scale: wire.scale,
-    ...((wire.flags & COMPUTED_SCALE) === 0 ? {} : { computedScale: MAX_DECIMAL_SCALE }),
+    ...(computedScale === 0 ? {} : { computedScale }),
     collation,
     charset: defined(findCharset(collation.charset), `collation ${collation.name} has a character set`),
     elements: wire.elements,
