@@ -2,11 +2,16 @@
 
 import { type Connection, createConnection, type FieldPacket, type ResultSetHeader } from 'mysql2/promise';
 
+/** Each value has one character per byte. */
+export type Row = readonly (string | null)[];
+
 export interface Answer {
   readonly error?: string;
   /** Name and kind of type of each column. */
   readonly columns: readonly string[];
-  readonly rows: readonly (readonly (string | null)[])[];
+  /** The exact type of each column, such as `DATETIME` or `BIGINT UNSIGNED`. */
+  readonly types: readonly string[];
+  readonly rows: readonly Row[];
   readonly outcome?: string;
   readonly warnings: readonly string[];
 }
@@ -17,15 +22,21 @@ export interface Difference {
   readonly aspect: Aspect;
   readonly ours: string;
   readonly theirs: string;
+  /** For a difference in rows: all rows of both servers. `ours` and `theirs` show only the first that differs. */
+  readonly rows?: { readonly ours: readonly Row[]; readonly theirs: readonly Row[]; readonly isOrdered: boolean };
 }
-
-/** More are counted, but not listed by either server. */
-const MAX_WARNINGS = 64;
 
 export interface Server {
   readonly name: string;
   ask(sql: string): Promise<Answer>;
+  /** Like `ask`, without the round trip for the warnings. */
+  run(sql: string): Promise<Answer>;
   close(): Promise<void>;
+}
+
+export interface Servers {
+  readonly ours: Server;
+  readonly theirs: Server;
 }
 
 function isServerError(error: unknown): error is { readonly errno: number; readonly sqlMessage: string } {
@@ -49,38 +60,73 @@ function columnText(field: FieldPacket): string {
   return `${name}: ${familyOf(columnType)}`;
 }
 
+const TYPE_NAMES: Readonly<Record<number, string>> = {
+  1: 'TINYINT',
+  2: 'SMALLINT',
+  3: 'INT',
+  4: 'FLOAT',
+  5: 'DOUBLE',
+  6: 'NULL',
+  7: 'TIMESTAMP',
+  8: 'BIGINT',
+  9: 'MEDIUMINT',
+  10: 'DATE',
+  11: 'TIME',
+  12: 'DATETIME',
+  13: 'YEAR',
+  16: 'BIT',
+  245: 'JSON',
+  246: 'DECIMAL',
+};
+const BINARY_CHARSET = 63;
+const UNSIGNED_FLAG = 32;
+
+function typeName({ columnType = 0, characterSet, flags }: FieldPacket): string {
+  const name = TYPE_NAMES[columnType] ?? (characterSet === BINARY_CHARSET ? 'VARBINARY' : 'VARCHAR');
+  return name.endsWith('INT') && (Number(flags) & UNSIGNED_FLAG) !== 0 ? `${name} UNSIGNED` : name;
+}
+
 export async function openServer(name: string, url: string): Promise<Server> {
   const connection: Connection = await createConnection({
     uri: url,
     charset: 'UTF8MB4_0900_AI_CI',
     flags: ['-FOUND_ROWS'],
+    rowsAsArray: true,
+    // Nearly every result has new columns, so generating a row parser for each would cost more than it saves.
+    disableEval: true,
+    trace: false,
   });
   const typeCast = (field: { buffer(): Buffer | null }): string | null => field.buffer()?.toString('latin1') ?? null;
+  const empty: Answer = { columns: [], types: [], rows: [], warnings: [] };
 
-  async function warnings(): Promise<string[]> {
-    const [rows] = await connection.query({ sql: 'SHOW WARNINGS', rowsAsArray: true });
-    const lines = (rows as unknown as [string, number, string][]).slice(0, MAX_WARNINGS).map((line) => line.join(' '));
-    return [...new Set(lines)].sort();
+  async function run(sql: string): Promise<Answer> {
+    try {
+      const [result, fields] = await connection.query({ sql, typeCast });
+      if (Array.isArray(result)) {
+        return {
+          ...empty,
+          columns: fields.map(columnText),
+          types: fields.map(typeName),
+          rows: result as unknown as Row[],
+        };
+      }
+      const { affectedRows, info } = result as ResultSetHeader;
+      return { ...empty, outcome: `${affectedRows} ${info}` };
+    } catch (error) {
+      if (!isServerError(error)) throw error;
+      return { ...empty, error: `${error.errno} ${error.sqlMessage}` };
+    }
   }
 
-  return {
-    name,
-    async ask(sql) {
-      try {
-        const [result, fields] = await connection.query({ sql, rowsAsArray: true, typeCast });
-        if (Array.isArray(result)) {
-          const rows = result as unknown as (string | null)[][];
-          return { columns: fields.map(columnText), rows, warnings: await warnings() };
-        }
-        const { affectedRows, info } = result as ResultSetHeader;
-        return { columns: [], rows: [], outcome: `${affectedRows} ${info}`, warnings: await warnings() };
-      } catch (error) {
-        if (!isServerError(error)) throw error;
-        return { error: `${error.errno} ${error.sqlMessage}`, columns: [], rows: [], warnings: [] };
-      }
-    },
-    close: () => connection.end(),
-  };
+  async function ask(sql: string): Promise<Answer> {
+    const answer = await run(sql);
+    if (answer.error !== undefined) return answer;
+    const [rows] = await connection.query('SHOW WARNINGS');
+    const lines = (rows as unknown as [string, number, string][]).map((line) => line.join(' '));
+    return { ...answer, warnings: [...new Set(lines)].sort() };
+  }
+
+  return { name, ask, run, close: () => connection.end() };
 }
 
 const NUMBER = /-?\d+(?:\.\d+)?(?:e[+-]?\d+)?/g;
@@ -92,7 +138,7 @@ function isClose(left: string, right: string): boolean {
   return left === right || (left.length > 14 && Math.abs(a - b) <= CLOSE_ENOUGH * Math.max(Math.abs(a), Math.abs(b)));
 }
 
-function isSame(left: string | null, right: string | null): boolean {
+export function isSameValue(left: string | null, right: string | null): boolean {
   if (left === right) return true;
   if (left === null || right === null || left.replace(NUMBER, '') !== right.replace(NUMBER, '')) return false;
   const others = right.match(NUMBER) ?? [];
@@ -105,14 +151,22 @@ function rowText(row: readonly (string | null)[]): string {
     .join(', ');
 }
 
+export function sortedRows(rows: readonly Row[]): readonly Row[] {
+  const keyed = rows.map((row) => [JSON.stringify(row), row] as const);
+  return keyed.sort(([a], [b]) => (a < b ? -1 : a > b ? 1 : 0)).map(([, row]) => row);
+}
+
 function firstDifferentRow(ours: Answer['rows'], theirs: Answer['rows'], isOrdered: boolean): Difference | undefined {
-  const sorted = (rows: Answer['rows']): Answer['rows'] =>
-    isOrdered ? rows : [...rows].sort((a, b) => (rowText(a) < rowText(b) ? -1 : 1));
-  const [left, right] = [sorted(ours), sorted(theirs)];
+  const [left, right] = isOrdered ? [ours, theirs] : [sortedRows(ours), sortedRows(theirs)];
   for (let i = 0; i < Math.max(left.length, right.length); i++) {
     const [own, other] = [left[i], right[i]];
-    if (own !== undefined && other?.every((value, at) => isSame(own[at] ?? null, value))) continue;
-    return { aspect: 'rows', ours: own ? rowText(own) : 'no row', theirs: other ? rowText(other) : 'no row' };
+    if (own !== undefined && other?.every((value, at) => isSameValue(own[at] ?? null, value))) continue;
+    return {
+      aspect: 'rows',
+      ours: own ? rowText(own) : 'no row',
+      theirs: other ? rowText(other) : 'no row',
+      rows: { ours: left, theirs: right, isOrdered },
+    };
   }
   return undefined;
 }
@@ -126,11 +180,18 @@ function differenceIn(aspect: Aspect, ours: Answer, theirs: Answer, isOrdered: b
       return { aspect, ours: ours.error ?? 'no error', theirs: theirs.error ?? 'no error' };
     case 'rows':
       return firstDifferentRow(ours.rows, theirs.rows, isOrdered);
-    case 'outcome':
-      if (ours.outcome === theirs.outcome) return undefined;
-      return { aspect, ours: ours.outcome ?? '', theirs: theirs.outcome ?? '' };
+    case 'outcome': {
+      // If the warnings differ, then that is reported, not their number.
+      const isCounted = ours.warnings.join() === theirs.warnings.join();
+      const compared = ({ outcome = '' }: Answer): string =>
+        isCounted ? outcome : outcome.replace(/Warnings: \d+/, '');
+      if (compared(ours) === compared(theirs)) return undefined;
+      return { aspect, ours: compared(ours), theirs: compared(theirs) };
+    }
     case 'columns': {
-      const column = ours.columns.findIndex((text, i) => text !== theirs.columns[i]);
+      const column = (ours.columns.length > theirs.columns.length ? ours : theirs).columns.findIndex(
+        (_, i) => ours.columns[i] !== theirs.columns[i],
+      );
       if (column < 0) return undefined;
       return { aspect, ours: ours.columns[column] ?? '', theirs: theirs.columns[column] ?? '' };
     }
@@ -143,11 +204,13 @@ function differenceIn(aspect: Aspect, ours: Answer, theirs: Answer, isOrdered: b
   }
 }
 
-/** Each aspect of an answer has to be as one of the others has it; told is the difference to the first. */
-export function difference(ours: Answer, others: readonly Answer[], isOrdered: boolean): Difference | undefined {
-  for (const aspect of ASPECTS) {
-    const differences = others.map((theirs) => differenceIn(aspect, ours, theirs, isOrdered));
-    if (!differences.includes(undefined)) return differences[0];
-  }
-  return undefined;
+/** Returns the differences between two answers, the gravest first. A difference in the error is the only one. */
+export function differences(ours: Answer, theirs: Answer, isOrdered: boolean): readonly Difference[] {
+  const found = ASPECTS.flatMap((aspect) => differenceIn(aspect, ours, theirs, isOrdered) ?? []);
+  return found[0]?.aspect === 'error' ? found.slice(0, 1) : found;
+}
+
+/** Returns true if the messages include 1105, which Shoal raises for its own defects. MySQL uses it for one warning about casts. */
+export function isInternalError(messages: string): boolean {
+  return /(^| \/ )(1105 |(Error|Note) 1105 |Warning 1105 (?!Cast to (un)?signed converted))/.test(messages);
 }

@@ -1,14 +1,16 @@
 /**
- * Random statements on Shoal and on a real MySQL: rows, types, errors and warnings have to be the same. What differs is made as
- * small as it gets and told once for each kind.
+ * Runs random statements on Shoal and on MySQL 8.0. Rows, types, errors and warnings have to be the same. A statement whose answers differ
+ * is shrunk, and fails unless `explained.ts` excuses each of its differences.
  */
 
 import { Alterations } from './alterations.ts';
-import { type Answer, type Aspect, type Difference, difference, type Server } from './answers.ts';
+import { type Answer, type Difference, differences, isInternalError, type Server, type Servers } from './answers.ts';
 import { Changes } from './changes.ts';
 import { Choices } from './choices.ts';
+import { type Evidence, evaluateSubexpressions } from './evidence.ts';
 import { explanation } from './explained.ts';
 import { Expressions } from './expressions.ts';
+import { largeQuery, largeTables } from './large-tables.ts';
 import { type Piece, print, smaller } from './piece.ts';
 import { Queries } from './queries.ts';
 import { randomTable, type Table } from './tables.ts';
@@ -16,193 +18,269 @@ import { randomTable, type Table } from './tables.ts';
 export interface Finding {
   readonly sql: string;
   readonly difference: Difference;
-  /** Of the tables that it names. */
+  /** The definitions of the tables that the statement names. */
   readonly definitions: readonly string[];
-  /** Where it was met: the same seed and round meet it again. */
+  /** The same seed and round find it again. */
   readonly round: number;
+  /** The kind of known difference that it is, if any. */
+  readonly excuse: string | undefined;
 }
 
+/** Counts of statements. Each statement passes, fails, or is excused as one kind of difference. */
 export interface Progress {
   statements: number;
-  errors: number;
-  explained: Map<string, number>;
-  findings: Finding[];
+  failed: number;
+  readonly excused: Map<string, number>;
+  /** MySQL returned an error. */
+  refused: number;
+  /** These are among the failed ones. */
+  internalErrors: number;
 }
 
-export interface Servers {
-  readonly ours: Server;
-  /** MySQLs of several versions, the deciding one first: what any of them answers is right. */
-  readonly theirs: readonly Server[];
-}
-
-/** Each with new tables. */
+/** Each round has new tables. */
 const STATEMENTS_PER_ROUND = 300;
 /** At the end of a round. */
 const ALTERATIONS_PER_TABLE = 8;
+/** One round in so many uses a table that ANALYZE TABLE has to sample. */
+const LARGE_ROUND_INTERVAL = 16;
+const ANALYSES_PER_LARGE_ROUND = 4;
+const QUERIES_PER_ANALYSIS = 10;
 const MAX_SHRINKING_STEPS = 300;
 const DATABASE = 'fuzz';
 
 interface Statement {
   readonly sql: Piece;
   readonly isOrdered: boolean;
-  /** Whose rows are compared behind it; a statement that changes nothing has none. */
+  /** The table whose rows are compared afterwards. A query has none. */
   readonly changed?: Table;
 }
+
+type Answers = readonly [ours: Answer, theirs: Answer];
 
 export class Differ {
   readonly #servers: Servers;
   readonly #oddness: number;
-  readonly #seen = new Set<string>();
-  #tables: readonly Table[] = [];
-  readonly progress: Progress = { statements: 0, errors: 0, explained: new Map(), findings: [] };
+  readonly #report: (finding: Finding) => void;
+  #round = 0;
+  /** By table name. */
+  #definitions: ReadonlyMap<string, string> = new Map();
+  /** The first internal error since the last statement was counted, even if only a shrunk statement or a subexpression raised it. */
+  #internalError: Finding | undefined;
+  readonly progress: Progress = { statements: 0, failed: 0, excused: new Map(), refused: 0, internalErrors: 0 };
 
-  constructor(servers: Servers, oddness: number) {
-    this.#servers = servers;
+  constructor({ ours, theirs }: Servers, oddness: number, report: (finding: Finding) => void) {
+    const watched: Server = {
+      ...ours,
+      ask: async (sql) => this.#watch(sql, await ours.ask(sql)),
+      run: async (sql) => this.#watch(sql, await ours.run(sql)),
+    };
+    this.#servers = { ours: watched, theirs };
     this.#oddness = oddness;
+    this.#report = report;
   }
 
   async round(seed: number, round: number, isOver: () => boolean): Promise<void> {
+    this.#round = round;
     const choices = new Choices(seed * 1_000_003 + round);
-    await this.#everywhere(`DROP DATABASE IF EXISTS ${DATABASE}`);
-    await this.#everywhere(`CREATE DATABASE ${DATABASE}`);
-    await this.#everywhere(`USE ${DATABASE}`);
+    for (const sql of [`DROP DATABASE IF EXISTS ${DATABASE}`, `CREATE DATABASE ${DATABASE}`, `USE ${DATABASE}`])
+      await this.#run(sql);
+    const isLarge = round % LARGE_ROUND_INTERVAL === LARGE_ROUND_INTERVAL / 2;
+    await (isLarge ? this.#largeRound(choices, isOver) : this.#smallRound(choices, isOver));
+  }
+
+  async #smallRound(choices: Choices, isOver: () => boolean): Promise<void> {
     const tables = choices.some(choices.between(1, 3), (i) => randomTable(`r${i + 1}`, choices, this.#oddness));
-    this.#tables = tables;
-    for (const { definition } of tables) {
-      const answers = await this.#everywhere(definition);
-      const found = differenceToAll(answers, true);
-      if (found !== undefined) this.#report(definition, found, round);
-      if (answers.some(({ error }) => error !== undefined)) return;
-    }
+    this.#definitions = new Map(tables.map(({ name, definition }) => [name, definition]));
+    if (!(await this.#setUp([...this.#definitions.values()]))) return;
     const expressions = new Expressions(choices, this.#oddness);
     const queries = new Queries(choices, expressions, tables);
     const changes = new Changes(choices, expressions, tables);
     for (let i = 0; i < STATEMENTS_PER_ROUND && !isOver(); i++) {
-      const isChange = i < 30 || choices.once(5);
-      const change = isChange ? changes.next() : undefined;
-      const statement: Statement =
-        change === undefined ? queries.next() : { sql: change.sql, isOrdered: true, changed: change.table };
-      await this.#compare(statement, round);
+      const change = i < 30 || choices.once(5) ? changes.next() : undefined;
+      await this.#compare(
+        change === undefined ? queries.next() : { sql: change.sql, isOrdered: true, changed: change.table },
+      );
     }
-    for (const table of tables) await this.#alter(table, new Alterations(choices, this.#oddness, table), round);
+    for (const table of tables) await this.#alter(table, new Alterations(choices, this.#oddness, table), isOver);
   }
 
-  /** Until the servers differ: what a change of the schema did cannot be rolled back. */
-  async #alter({ name }: Table, alterations: Alterations, round: number): Promise<void> {
-    const look = (): Promise<Answer[]> => this.#everywhere(`SHOW CREATE TABLE ${name}`);
-    const read = (): Promise<Answer[]> => this.#everywhere(`SELECT * FROM ${name} ORDER BY id`);
+  async #largeRound(choices: Choices, isOver: () => boolean): Promise<void> {
+    const { definitions, inserts } = largeTables(choices);
+    this.#definitions = definitions;
+    if (!(await this.#setUp([...definitions.values(), ...inserts]))) return;
+    for (let analysis = 0; analysis < ANALYSES_PER_LARGE_ROUND && !isOver(); analysis++) {
+      await this.#setUp(['ANALYZE TABLE r1, r2']);
+      for (let i = 0; i < QUERIES_PER_ANALYSIS && !isOver(); i++)
+        await this.#compare({ sql: largeQuery(choices), isOrdered: true });
+    }
+  }
+
+  /** Returns false if a server refuses one of the statements. */
+  async #setUp(statements: readonly string[]): Promise<boolean> {
+    for (const sql of statements) {
+      const answers = await this.#ask(sql);
+      this.#count(
+        differences(...answers, true).map((difference) => this.#finding(sql, difference)),
+        answers,
+      );
+      if (answers.some(({ error }) => error !== undefined)) return false;
+    }
+    return true;
+  }
+
+  /** Stops once the tables differ, because a schema change cannot be rolled back. */
+  async #alter({ name }: Table, alterations: Alterations, isOver: () => boolean): Promise<void> {
+    const look = (): Promise<Answers> => this.#run(`SHOW CREATE TABLE ${name}`);
+    const read = (): Promise<Answers> => this.#run(`SELECT * FROM ${name} ORDER BY id`);
     let [definitions, rows] = [await look(), await read()];
-    for (let i = 0; i < ALTERATIONS_PER_TABLE; i++) {
-      const sql = alterations.next(rows[1]?.columns.map((column) => column.replace(/:.*/, '')) ?? []);
-      const before = definitions[1]?.rows[0]?.[1]?.replace(/\s+/g, ' ') ?? '';
-      const answers = await this.#everywhere(sql);
-      this.progress.statements++;
-      if (answers[1]?.error !== undefined) this.progress.errors++;
+    for (let i = 0; i < ALTERATIONS_PER_TABLE && !isOver(); i++) {
+      const sql = alterations.next(rows[1].columns.map((column) => column.replace(/:.*/, '')));
+      const before = definitions[1].rows[0]?.[1]?.replace(/\s+/g, ' ') ?? '';
+      const answers = await this.#ask(sql);
       [definitions, rows] = [await look(), await read()];
-      const found = [answers, definitions, rows].map((each) => differenceToAll(each, true)).find(Boolean);
-      if (found !== undefined) this.#report(sql, found, round, [before]);
-      if (!areAllAlike(definitions) || !areAllAlike(rows)) return;
+      const effects = [...differences(...definitions, true), ...differences(...rows, true)];
+      const found = withEffects(answers, true, effects);
+      this.#count(
+        found.map((difference) => this.#finding(sql, difference, [before])),
+        answers,
+      );
+      if (effects.length > 0) return;
     }
   }
 
-  async #compare(statement: Statement, round: number): Promise<void> {
-    this.progress.statements++;
-    const found = await this.#differ(statement, statement.sql, 'COMMIT');
-    if (found === undefined) return;
-    const { sql, found: reason } = await this.#shrink(statement, found);
-    this.#report(print(sql), reason, round);
-  }
-
-  #definitionsFor(text: string): readonly string[] {
-    return this.#tables.filter(({ name }) => text.includes(name)).map(({ definition }) => definition);
-  }
-
-  #report(text: string, reason: Difference, round: number, definitions = this.#definitionsFor(text)): void {
-    const why = explanation(text, reason, definitions.join('\n'));
-    if (why !== undefined) {
-      this.progress.explained.set(why, (this.progress.explained.get(why) ?? 0) + 1);
-      return;
+  async #compare(statement: Statement): Promise<void> {
+    const { answers, found } = await this.#differ(statement, statement.sql, 'COMMIT');
+    const findings: Finding[] = [];
+    for (const difference of found) {
+      const finding = await this.#investigate(statement, difference);
+      findings.push(finding);
+      // The other differences of a statement with other rows follow from them.
+      if (finding.excuse === undefined || difference.aspect === 'rows') break;
     }
-    const kind = kindOf(text, reason);
-    if (this.#seen.has(kind)) return;
-    this.#seen.add(kind);
-    this.progress.findings.push({ sql: text, difference: reason, definitions, round });
+    this.#count(findings, answers);
+  }
+
+  /** Tries the cheap ways to an excuse first. */
+  async #investigate(statement: Statement, difference: Difference): Promise<Finding> {
+    const plain = this.#finding(print(statement.sql), difference);
+    if (plain.excuse !== undefined) return plain;
+    if (difference.aspect === 'warnings' || difference.aspect === 'error') {
+      const whole = await this.#findingWithEvidence(statement.sql, difference, { isShrunk: false });
+      if (whole.excuse !== undefined) return whole;
+    }
+    const shrunk = await this.#shrink(statement, difference);
+    return this.#findingWithEvidence(shrunk.sql, shrunk.difference, { isShrunk: true });
+  }
+
+  #finding(sql: string, difference: Difference, definitions = this.#definitionsFor(sql)): Finding {
+    return {
+      sql,
+      difference,
+      definitions,
+      round: this.#round,
+      excuse: explanation(sql, difference, definitions.join('\n')),
+    };
+  }
+
+  async #findingWithEvidence(
+    statement: Piece,
+    difference: Difference,
+    { isShrunk }: Pick<Evidence, 'isShrunk'>,
+  ): Promise<Finding> {
+    const subexpressions = await evaluateSubexpressions(this.#servers, statement, this.#definitions);
+    const sql = print(statement);
+    const definitions = this.#definitionsFor(sql);
+    return {
+      sql,
+      difference,
+      definitions,
+      round: this.#round,
+      excuse: explanation(sql, difference, definitions.join('\n'), { subexpressions, isShrunk }),
+    };
+  }
+
+  #definitionsFor(sql: string): readonly string[] {
+    return [...this.#definitions].filter(([name]) => sql.includes(name)).map(([, definition]) => definition);
+  }
+
+  #watch(sql: string, answer: Answer): Answer {
+    const ours = answer.error ?? answer.warnings.join(' / ');
+    if (isInternalError(ours))
+      this.#internalError ??= this.#finding(sql, { aspect: 'error', ours, theirs: 'not compared' });
+    return answer;
+  }
+
+  #count(findings: readonly Finding[], [, theirs]: Answers): void {
+    const { progress } = this;
+    progress.statements++;
+    if (theirs.error !== undefined) progress.refused++;
+    if (this.#internalError !== undefined) progress.internalErrors++;
+    const finding = this.#internalError ?? findings.find(({ excuse }) => excuse === undefined) ?? findings[0];
+    this.#internalError = undefined;
+    if (finding === undefined) return;
+    if (finding.excuse === undefined) progress.failed++;
+    else progress.excused.set(finding.excuse, (progress.excused.get(finding.excuse) ?? 0) + 1);
+    this.#report(finding);
   }
 
   /** Replaces parts by simpler ones while the servers still differ in the same way. */
-  async #shrink(statement: Statement, first: Difference): Promise<{ readonly sql: Piece; readonly found: Difference }> {
-    let [sql, found, steps] = [statement.sql, first, 0];
+  async #shrink(
+    statement: Statement,
+    first: Difference,
+  ): Promise<{ readonly sql: Piece; readonly difference: Difference }> {
+    let [sql, difference, steps] = [statement.sql, first, 0];
     for (let isSmaller = true; isSmaller; ) {
       isSmaller = false;
       for (const candidate of smaller(sql)) {
-        if (++steps > MAX_SHRINKING_STEPS) return { sql, found };
-        const still = await this.#differ(statement, candidate, 'ROLLBACK');
-        if (still?.aspect !== first.aspect || !isAlike(still, first)) continue;
-        [sql, found, isSmaller] = [candidate, still, true];
+        if (++steps > MAX_SHRINKING_STEPS) return { sql, difference };
+        const { found } = await this.#differ(statement, candidate, 'ROLLBACK');
+        const still = found.find((other) => isAlike(other, first));
+        // Shrinking must not turn an unknown difference into one that is excused at first sight.
+        if (still === undefined || this.#finding(print(candidate), still).excuse !== undefined) continue;
+        [sql, difference, isSmaller] = [candidate, still, true];
         break;
       }
     }
-    return { sql, found };
+    return { sql, difference };
   }
 
-  /** A change is kept where the servers agree on it, so that one difference does not lead to others. */
+  /** A change is only kept if the servers agree on it, so that it can be repeated and one difference does not lead to others. */
   async #differ(
     { isOrdered, changed }: Statement,
     sql: Piece,
     end: 'COMMIT' | 'ROLLBACK',
-  ): Promise<Difference | undefined> {
-    const text = print(sql);
+  ): Promise<{ readonly answers: Answers; readonly found: readonly Difference[] }> {
     if (changed === undefined) {
-      const { ours, theirs } = this.#servers;
-      const answers = await askAll([ours, ...theirs.slice(0, 1)], text);
-      if (answers[1]?.error !== undefined) this.progress.errors++;
-      if (differenceToAll(answers, isOrdered) === undefined) return undefined;
-      return differenceToAll([...answers, ...(await askAll(theirs.slice(1), text))], isOrdered);
+      const answers = await this.#ask(print(sql));
+      return { answers, found: differences(...answers, isOrdered) };
     }
-    await this.#everywhere('START TRANSACTION');
-    const answers = await this.#everywhere(text);
-    if (answers[1]?.error !== undefined) this.progress.errors++;
-    const rows = await this.#everywhere(`SELECT * FROM ${changed.name} ORDER BY id`);
-    await this.#everywhere(areAllAlike(rows) ? end : 'ROLLBACK');
-    return differenceToAll(answers, isOrdered) ?? differenceToAll(rows, true);
+    await this.#run('START TRANSACTION');
+    const answers = await this.#ask(print(sql));
+    const rows = await this.#run(`SELECT * FROM ${changed.name} ORDER BY id`);
+    const found = withEffects(answers, isOrdered, differences(...rows, true));
+    await this.#run(found.length === 0 ? end : 'ROLLBACK');
+    return { answers, found };
   }
 
-  #everywhere(sql: string): Promise<Answer[]> {
-    return askAll([this.#servers.ours, ...this.#servers.theirs], sql);
+  #ask(sql: string): Promise<Answers> {
+    return Promise.all([this.#servers.ours.ask(sql), this.#servers.theirs.ask(sql)]);
+  }
+
+  #run(sql: string): Promise<Answers> {
+    return Promise.all([this.#servers.ours.run(sql), this.#servers.theirs.run(sql)]);
   }
 }
 
-function askAll(servers: readonly Server[], sql: string): Promise<Answer[]> {
-  return Promise.all(servers.map((server) => server.ask(sql)));
+/** Returns the differences of a change. What it did to the table comes first, unless only one server refused it. */
+function withEffects(answers: Answers, isOrdered: boolean, effects: readonly Difference[]): readonly Difference[] {
+  const own = differences(...answers, isOrdered);
+  return answers.filter(({ error }) => error !== undefined).length === 1 ? own : [...effects, ...own];
 }
 
-const NOTHING: Answer = { columns: [], rows: [], warnings: [] };
-
-function differenceToAll([ours = NOTHING, ...theirs]: readonly Answer[], isOrdered: boolean): Difference | undefined {
-  return difference(ours, theirs, isOrdered);
-}
-
-function areAllAlike([ours = NOTHING, ...theirs]: readonly Answer[]): boolean {
-  return theirs.every((other) => difference(ours, [other], true) === undefined);
-}
-
-/** An error stays that error, and its absence its absence. */
+/** An error has to stay that error, and its absence its absence. */
 function isAlike(now: Difference, first: Difference): boolean {
+  if (now.aspect !== first.aspect) return false;
   if (now.aspect !== 'error') return true;
   const code = (text: string): string => text.split(' ', 1)[0] ?? '';
   return code(now.ours) === code(first.ours) && code(now.theirs) === code(first.theirs);
-}
-
-const SHORT: Readonly<Record<Aspect, (text: string) => string>> = {
-  error: (text) => text.split(' ', 1)[0] ?? '',
-  columns: (text) => text.replace(/^.*: /s, ''),
-  rows: () => '',
-  outcome: () => '',
-  warnings: (text) => text.split(' ').slice(0, 2).join(' '),
-};
-
-/** Statements that differ in names and constants alone are of one kind. */
-function kindOf(sql: string, { aspect, ours, theirs }: Difference): string {
-  const shape = sql.replace(/'[^']*'|\b\d[\d.e+-]*\b/g, '?').replace(/\b[rt]\d+(\.\w+)?/g, 't');
-  return [aspect, SHORT[aspect](ours), SHORT[aspect](theirs), shape].join('|');
 }

@@ -10,6 +10,30 @@ export interface Planted {
 
 export const PLANTED: readonly Planted[] = [
   {
+    name: 'a hash join throws',
+    module: 'engine/operator/hash-join.js',
+    from: '    open() {',
+    to: "    open() { throw new TypeError('planted');",
+  },
+  {
+    name: 'IN is wrong',
+    module: 'engine/expression/functions/comparison.js',
+    from: "call('in', listComparable(args, ' IN ', options))",
+    to: "call('in', listComparable(args, ' IN ', options).slice(0, -1))",
+  },
+  {
+    name: 'string = is wrong',
+    module: 'engine/expression/functions/comparison.js',
+    from: 'const compare = comparatorOf(call.args[0].type);\n    return lift2(',
+    to: "const compare = name === '=' && call.args[0].type.class === 'string' ? () => 1 : comparatorOf(call.args[0].type);\n    return lift2(",
+  },
+  {
+    name: 'a quotient is rounded at once',
+    module: 'engine/types/decimal-division.js',
+    from: 'type.computedScale === undefined',
+    to: 'true',
+  },
+  {
     name: 'LIMIT lets one row more through',
     module: 'engine/operator/limit.js',
     from: 'Math.min(batch.length, start + this.#left)',
@@ -23,13 +47,13 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: 'IN forgets the NULL in its list',
-    module: 'engine/expression/functions/comparison.js',
+    module: 'engine/expression/functions/in-list.js',
     from: 'return sawNull ? null : 0;',
     to: 'return 0;',
   },
   {
     name: 'LIKE takes _ for a letter',
-    module: 'engine/expression/functions/like.js',
+    module: 'engine/expression/text/wildcards.js',
     from: 'current === ANY_CHARACTER ||',
     to: '',
   },

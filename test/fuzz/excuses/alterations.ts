@@ -1,0 +1,71 @@
+/** Known differences of ALTER TABLE. */
+
+import { declaredType } from '../evidence.ts';
+import { type Case, type Excuse, numberOf } from './excuse.ts';
+
+/** Returns the old and the new type of each column that the statement redefines. */
+function typeChanges({ sql, tables }: Case): readonly (readonly [from: string, to: string])[] {
+  return [...sql.matchAll(/(?:MODIFY (\w+)|CHANGE (\w+) \w+) (\w+)/g)].map(([, modified, changed, to = '']) => [
+    declaredType(tables, modified ?? changed ?? '') ?? '',
+    to,
+  ]);
+}
+
+function bothRefuse({ aspect, ours, theirs }: Case): boolean {
+  return aspect === 'error' && ours !== 'no error' && theirs !== 'no error';
+}
+
+/** Errors about a value that does not fit its new column. */
+const CONVERSION_ERRORS: ReadonlySet<number> = new Set([1138, 1264, 1265, 1292, 1366, 1406, 3140, 3156]);
+/** Errors about a definition. */
+const DEFINITION_ERRORS: ReadonlySet<number> = new Set([
+  1054, 1060, 1062, 1067, 1072, 1089, 1091, 1101, 1170, 3106, 3108, 3152, 3959,
+]);
+
+function excuse(kind: string, holds: Excuse['holds']): Excuse {
+  return { kind, holds: (found) => found.sql.startsWith('ALTER TABLE ') && holds(found) };
+}
+
+export const ALTERATION_EXCUSES: readonly Excuse[] = [
+  excuse(
+    'alter-row-count',
+    ({ aspect, ours, theirs }) =>
+      aspect === 'outcome' &&
+      ours.startsWith('0 Records: 0 ') &&
+      ours.replace(/^.*?Dup/, '') === theirs.replace(/^.*?Dup/, ''),
+  ),
+  excuse('alter-message', (found) => {
+    const withoutValues = (message: string): string =>
+      message.replace(/'.*?' for (?=key|column)|'[^']*'\.$|-?\d+$/gs, '');
+    return bothRefuse(found) && withoutValues(found.ours) === withoutValues(found.theirs);
+  }),
+  excuse('alter-first-of-two-errors', (found) => {
+    const isKnown = (message: string): boolean =>
+      CONVERSION_ERRORS.has(numberOf(message)) || DEFINITION_ERRORS.has(numberOf(message));
+    const hasTwoFaults = /, (MODIFY|CHANGE|ADD|DROP|ALTER) /.test(found.sql) || [1060, 3959].includes(numberOf(found.theirs));
+    return bothRefuse(found) && hasTwoFaults && isKnown(found.ours) && isKnown(found.theirs);
+  }),
+  excuse(
+    'alter-virtual-column',
+    ({ theirs, tables }) => theirs.startsWith("3106 'Changing the STORED status'") && tables.includes(' VIRTUAL'),
+  ),
+  excuse(
+    'alter-from-json',
+    (found) =>
+      bothRefuse(found) &&
+      CONVERSION_ERRORS.has(numberOf(found.ours)) &&
+      CONVERSION_ERRORS.has(numberOf(found.theirs)) &&
+      typeChanges(found).some(([from]) => from === 'JSON'),
+  ),
+  excuse('alter-time-to-year', (found) =>
+    typeChanges(found).some(([from, to]) => /^TIME\b/.test(from) && to === 'YEAR'),
+  ),
+  excuse(
+    'alter-decimal-message', ({ ours, theirs }) => [1067, 1366].includes(numberOf(ours)) && /^1366 Incorrect decimal/i.test(theirs)),
+  excuse(
+    'alter-prefix-of-number',
+    ({ sql, ours, tables }) =>
+      numberOf(ours) === 1089 &&
+      [...sql.matchAll(/(\w+)\(2\)/g)].some(([, column = '']) => /^SMALLINT/.test(declaredType(tables, column) ?? '')),
+  ),
+];

@@ -1,0 +1,28 @@
+/** What an excuse is, and what it can look at. */
+
+import type { Difference } from '../answers.ts';
+import type { Evidence } from '../evidence.ts';
+
+export interface Case extends Difference, Evidence {
+  readonly sql: string;
+  /** The definitions of the tables that the statement names. */
+  readonly tables: string;
+}
+
+export interface Excuse {
+  /** The name under which `docs/mysql.md` lists it. */
+  readonly kind: string;
+  readonly holds: (found: Case) => boolean;
+}
+
+/** Returns the errors or warnings in one side of a difference, each starting with its number. */
+export function messagesIn(side: string): readonly string[] {
+  if (side === 'none' || side === 'no error') return [];
+  return side
+    .split(/ \/ (?=(?:Warning|Note|Error) \d)/)
+    .map((message) => message.replace(/^(Warning|Note|Error) /, ''));
+}
+
+export function numberOf(message: string): number {
+  return Number.parseInt(message, 10);
+}

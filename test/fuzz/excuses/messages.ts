@@ -1,0 +1,159 @@
+/** Known differences in errors and warnings. */
+
+import type { Answer } from '../answers.ts';
+import { type Case, type Excuse, messagesIn, numberOf } from './excuse.ts';
+
+function raises({ error, warnings }: Answer, number: number): boolean {
+  return messagesIn(error ?? warnings.join(' / ')).some((message) => numberOf(message) === number);
+}
+
+/** MySQL warns of deprecated syntax, and that it compares or tests JSON values in a way that may surprise. */
+const ADVICE = /^(1287|1681|3986|4095|4096|1235 .*JSON\b.*) /;
+
+/** Errors and warnings about a value, which only come up if an expression is evaluated for it. */
+const DATA_ERRORS: ReadonlySet<number> = new Set([
+  1105, 1260, 1264, 1292, 1301, 1365, 1366, 1411, 1441, 1525, 1690, 3020, 3141, 3143, 3144, 3146, 3156, 3158, 3854,
+]);
+
+/** Errors of a row on its way into a table. */
+const ROW_ERRORS: ReadonlySet<number> = new Set([1048, 1062, 1264, 1265, 1292, 1364, 1366, 1406, 3140]);
+
+/** Returns true if both servers raise such a message for some subexpression, once they have to evaluate it for all rows. */
+function isRaisedByBoth({ subexpressions }: Case, message: string): boolean {
+  const number = numberOf(message);
+  return (
+    DATA_ERRORS.has(number) && subexpressions.some(({ ours, theirs }) => raises(ours, number) && raises(theirs, number))
+  );
+}
+
+function isNumeric(text: string): boolean {
+  return /^ *[+-]?(\d+\.?\d*|\.\d+)(e[+-]?\d+)? *$/i.test(text);
+}
+
+/** Returns the string of which a message says that it is no number, if that is true. */
+function truncatedNumber(message: string): string | undefined {
+  const text = /^1292 Truncated incorrect (?:DOUBLE|DECIMAL|INTEGER) value: '(.*)'$/s.exec(message)?.[1];
+  return text === undefined || isNumeric(text) ? undefined : text;
+}
+
+/** Returns the value of which a message says that it is no date or time, if that is true. */
+function invalidTemporal(message: string): string | undefined {
+  const [, type, text] =
+    /^(?:1292|1525) (?:Truncated i|I)ncorrect (date|datetime|timestamp|time) value: '(.*?)'(?: for column .*)?$/is.exec(
+      message,
+    ) ?? [];
+  const valid =
+    type?.toLowerCase() === 'time'
+      ? /^-?\d{1,3}:[0-5]\d:[0-5]\d(\.\d+)?$/
+      : /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])( \d\d:\d\d:\d\d(\.\d+)?)?$/;
+  return text === undefined || valid.test(text) ? undefined : text;
+}
+
+const NO_DECIMAL = "1366 Incorrect DECIMAL value: '0' for column '' at row -1";
+
+type Side = 'ours' | 'theirs';
+
+/** A rule for one error or warning that only one server has. */
+interface MessageRule {
+  readonly kind: string;
+  readonly covers: (message: string, side: Side, found: Case) => boolean;
+}
+
+const RULES: readonly MessageRule[] = [
+  {
+    kind: 'advice-warnings',
+    covers: (message, side, { aspect }) => aspect === 'warnings' && side === 'theirs' && ADVICE.test(message),
+  },
+  { kind: 'evaluation-order', covers: (message, _side, found) => isRaisedByBoth(found, message) },
+  {
+    kind: 'first-of-two-errors',
+    covers: (message, _side, { aspect, sql, ours, theirs }) =>
+      aspect === 'error' &&
+      /^(INSERT|REPLACE|UPDATE) /.test(sql) &&
+      ROW_ERRORS.has(numberOf(message)) &&
+      // The other server has stopped at an expression.
+      [ours, theirs].some(
+        (other) => other !== message && DATA_ERRORS.has(numberOf(other)) && !/ at row \d/.test(other),
+      ),
+  },
+  {
+    kind: 'non-numeric-string',
+    covers: (message, side, { isShrunk, subexpressions }) => {
+      if (!isShrunk) return false;
+      if (side === 'ours') return truncatedNumber(message) !== undefined;
+      if (message === NO_DECIMAL || truncatedNumber(message) === '') return true;
+      return truncatedNumber(message) !== undefined && subexpressions.some(({ shape, type }) => /^(MIN|MAX|IF|NULLIF)\(|^CASE /.test(shape) && type === 'VARCHAR');
+    },
+  },
+  {
+    kind: 'time-dropped-note',
+    covers: (message, side, { aspect, sql, ours, theirs }) => {
+      const isNote = aspect === 'warnings' && /^1292 Incorrect date value: '[\d-]{10} [\d:.]+' for column/.test(message);
+      const other = side === 'ours' ? theirs : ours;
+      return isNote && (other.startsWith('Note 1292 Incorrect date value') || (side === 'theirs' && / (IN|ANY) \(SELECT /.test(sql)));
+    },
+  },
+  {
+    kind: 'invalid-temporal-operand',
+    covers: (message, _side, { isShrunk, sql, subexpressions }) =>
+      isShrunk &&
+      invalidTemporal(message) !== undefined &&
+      (/ for column '(min|max)\(/i.test(message) ||
+        (/ (WHERE|ON|HAVING|ORDER BY) |^SELECT /.test(sql) &&
+          subexpressions.some(
+            ({ operands }) => operands.length > 1 && (operands.some(({ type }) => /^(DATE|TIME)/.test(type)) || operands.some(({ type }) => type === 'NULL')),
+          ))),
+  },
+  {
+    kind: 'null-json-into-not-null',
+    covers: (message, side, { tables, theirs }) => {
+      const column = (side === 'ours' ? /^1048 Column '(\w+)'/ : /^1265 Data truncated for column '(\w+)'/).exec(
+        message,
+      )?.[1];
+      return (
+        tables.includes(`${column} JSON NOT NULL`) && theirs.includes(`1265 Data truncated for column '${column}'`)
+      );
+    },
+  },
+  {
+    kind: 'expression-in-message',
+    covers: (message, side, found) => {
+      const withoutExpression = (text: string): string =>
+        text.replace(/^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column) .*/is, '$1');
+      const others = messagesIn(found[side === 'ours' ? 'theirs' : 'ours']);
+      return (
+        withoutExpression(message) !== message &&
+        others.some((other) => withoutExpression(other) === withoutExpression(message))
+      );
+    },
+  },
+];
+
+/** Returns the messages of a difference that no rule covers. */
+export function uncoveredMessages(found: Case): readonly string[] {
+  return (['ours', 'theirs'] as const).flatMap((side) =>
+    messagesIn(found[side]).filter((message) => !RULES.some(({ covers }) => covers(message, side, found))),
+  );
+}
+
+/** A difference is excused if rules cover all its messages. It counts as the kind of the last rule that covers one. */
+export const MESSAGE_EXCUSES: readonly Excuse[] = [
+  ...RULES.toReversed().map(
+    ({ kind, covers }): Excuse => ({
+      kind,
+      holds: (found) =>
+        (found.aspect === 'error' || found.aspect === 'warnings') &&
+        (['ours', 'theirs'] as const).some((side) =>
+          messagesIn(found[side]).some((message) => covers(message, side, found)),
+        ) &&
+        uncoveredMessages(found).length === 0,
+    }),
+  ),
+  {
+    kind: 'repeated-warnings',
+    holds: ({ aspect, sql, ours, theirs }) => {
+      const withoutCount = (text: string): string => text.replace(/Warnings: [1-9]\d*$/, '');
+      return aspect === 'outcome' && / WHERE /.test(sql) && withoutCount(ours) === withoutCount(theirs);
+    },
+  },
+];

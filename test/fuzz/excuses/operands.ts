@@ -1,0 +1,233 @@
+/**
+ * Known differences of operators and functions for certain types of operands. These excuses apply to shrunk statements only. If the servers
+ * already differ on a subexpression alone, then the excuse has to fit the innermost such subexpression.
+ */
+
+import { differences } from '../answers.ts';
+import type { Subexpression } from '../evidence.ts';
+import type { Case, Excuse } from './excuse.ts';
+
+type Family = 'integer' | 'fraction' | 'year' | 'bit' | 'string' | 'binary' | 'date' | 'time' | 'json' | 'null';
+
+const FAMILIES: readonly (readonly [RegExp, Family])[] = [
+  [/^\w*INT\b/, 'integer'],
+  [/^(DECIMAL|DOUBLE|FLOAT)/, 'fraction'],
+  [/^YEAR/, 'year'],
+  [/^BIT/, 'bit'],
+  [/^(VARBINARY|BINARY|BLOB)/, 'binary'],
+  [/^(DATE|TIMESTAMP)/, 'date'],
+  [/^TIME/, 'time'],
+  [/^JSON/, 'json'],
+  [/^NULL/, 'null'],
+];
+
+function familyOf({ type }: Subexpression): Family {
+  return FAMILIES.find(([pattern]) => pattern.test(type))?.[1] ?? 'string';
+}
+
+function is(...families: readonly Family[]): (operand: Subexpression | undefined) => boolean {
+  return (operand) => operand !== undefined && families.includes(familyOf(operand));
+}
+
+function valuesOf({ ours, theirs }: Subexpression): readonly string[] {
+  return [...ours.rows, ...theirs.rows].flatMap(([value]) => value ?? []);
+}
+
+const DATE = /^\d{4}-(0[1-9]|1[0-2])-(0[1-9]|[12]\d|3[01])( \d\d:\d\d:\d\d(\.\d+)?)?$/;
+const TIME = /^-?\d{2,3}:\d\d:\d\d(\.\d+)?$/;
+
+/** Returns true if the operand has a value that is neither of the temporal family nor a valid string for it. */
+function isForeignTo(family: 'date' | 'time', operand: Subexpression): boolean {
+  if (is(family, 'null')(operand)) return false;
+  return !is('string')(operand) || valuesOf(operand).some((value) => !(family === 'date' ? DATE : TIME).test(value));
+}
+
+function differs({ ours, theirs }: Subexpression, inValues: boolean): boolean {
+  return differences(ours, theirs, true).some(({ aspect }) => !inValues || aspect === 'rows' || aspect === 'error');
+}
+
+/** Returns the subexpressions that may be the cause of the difference. */
+function suspects({ subexpressions, isShrunk, aspect }: Case): readonly Subexpression[] {
+  if (!isShrunk) return [];
+  const hasDifference = (one: Subexpression): boolean => differs(one, aspect === 'rows' || aspect === 'outcome');
+  const hasOneBelow = ({ operands }: Subexpression): boolean =>
+    operands.some((one) => hasDifference(one) || hasOneBelow(one));
+  const innermost = subexpressions.filter((one) => hasDifference(one) && !hasOneBelow(one));
+  return innermost.length > 0 ? innermost : subexpressions;
+}
+
+function excuse(kind: string, fits: (suspect: Subexpression, found: Case) => boolean): Excuse {
+  return { kind, holds: (found) => suspects(found).some((suspect) => fits(suspect, found)) };
+}
+
+/** Operators and functions that bring their operands to a common type. */
+const COMPARING = /[<>=] (\?|A(NY|LL) )| IN \(|BETWEEN|^(GREATEST|LEAST|NULLIF)\(|^CASE \? WHEN/;
+const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
+
+function mixes({ operands }: Subexpression, family: 'date' | 'time'): boolean {
+  return operands.some(is(family)) && operands.some((operand) => isForeignTo(family, operand));
+}
+
+/** Returns true for the suspect itself and for each of its operands that `fits`. */
+function atOrBelow(suspect: Subexpression, fits: (one: Subexpression) => boolean): boolean {
+  return fits(suspect) || suspect.operands.some(fits);
+}
+
+export const OPERAND_EXCUSES: readonly Excuse[] = [
+  excuse('date-string-as-time', ({ shape, operands }) => {
+    const hasBareDate = operands.some(
+      (one) => is('string')(one) && valuesOf(one).some((value) => /^\d{4}-\d\d-\d\d$/.test(value)),
+    );
+    const types = new Set(operands.map(({ type }) => type === 'DATE'));
+    return (
+      /^(ADDTIME|SUBTIME|TIMEDIFF|TIME)\(/.test(shape) &&
+      (hasBareDate || (shape.startsWith('TIMEDIFF') && types.size > 1))
+    );
+  }),
+  excuse('nullif-of-temporal', (suspect) =>
+    atOrBelow(suspect, (one) => {
+      const isReadAsTemporal =
+        one !== suspect &&
+        (is('date', 'time')(suspect) || valuesOf(one).some((value) => DATE.test(value) || TIME.test(value)));
+      return one.shape.startsWith('NULLIF(') && (is('date', 'time')(one.operands[0]) || isReadAsTemporal);
+    }),
+  ),
+  excuse(
+    'row-in-with-fractions',
+    ({ shape, operands }) =>
+      shape.startsWith('(?, ?) IN') && operands.some(is('integer', 'year')) && operands.some(is('fraction', 'string')),
+  ),
+  excuse(
+    'temporal-beside-other-type',
+    (suspect) =>
+      (COMPARING.test(suspect.shape) && (mixes(suspect, 'date') || mixes(suspect, 'time'))) ||
+      atOrBelow(
+        suspect,
+        (one) =>
+          CHOOSING.test(one.shape) &&
+          [one.operands.slice(/^(IF\(|CASE WHEN)/.test(one.shape) ? 1 : 0)].some(
+            (operands) => mixes({ ...one, operands }, 'date') || mixes({ ...one, operands }, 'time'),
+          ),
+      ),
+  ),
+  excuse(
+    'invalid-string-as-time',
+    ({ shape, operands: [operand] }) =>
+      /^CAST\(\? AS (TIME|DATE)/.test(shape) &&
+      operand !== undefined &&
+      is('string', 'binary')(operand) &&
+      isForeignTo('time', operand) &&
+      isForeignTo('date', operand),
+  ),
+  excuse(
+    'json-in-list',
+    ({ shape, operands }) => /BETWEEN| IN \(\?|^(GREATEST|LEAST)\(/.test(shape) && operands.some(is('json')),
+  ),
+  excuse(
+    'year-column-conversion',
+    ({ shape, operands }) =>
+      operands.some(is('year')) &&
+      (/ AS (DATE|TIME)/.test(shape) ||
+        (COMPARING.test(shape) &&
+          operands.some(
+            (one) => !is('year', 'null')(one) && !valuesOf(one).every((value) => /^(19|20)\d\d$/.test(value)),
+          ))),
+  ),
+  excuse(
+    'bit-column',
+    ({ shape, operands }) =>
+      operands.some(is('bit')) && (CHOOSING.test(shape) || /^M(IN|AX)\(|^JSON_| AS (JSON|CHAR|BINARY)/.test(shape)),
+  ),
+  excuse(
+    'year-beside-unsigned',
+    (suspect, { aspect, theirs }) => aspect === 'columns' && is('year')(suspect) && theirs.endsWith(': decimal'),
+  ),
+  excuse(
+    'dayname-as-number',
+    ({ type, operands }) =>
+      !/CHAR/.test(type) && operands.some((one) => one.shape.startsWith('DAYNAME(') && is('string')(one)),
+  ),
+  excuse(
+    'metadata-functions',
+    (suspect, { aspect, theirs }) =>
+      atOrBelow(suspect, ({ shape }) => /^(CHARSET|COLLATION|GET_FORMAT)\(/.test(shape)) &&
+      (aspect === 'rows'
+        ? /'(binary|latin1|utf8mb[34])\w*'/.test(theirs)
+        : /^12(53|67|70|71) .*(utf8mb3|latin1|operation)/.test(theirs)),
+  ),
+  excuse(
+    'count-distinct-of-null-subquery',
+    ({ shape, operands }) =>
+      shape.startsWith('COUNT(DISTINCT') &&
+      operands.some((one) => one.sql.startsWith('(SELECT') && valuesOf(one).length === 0),
+  ),
+  excuse(
+    'union-of-character-sets',
+    (suspect, { sql, tables, aspect, ours, theirs }) =>
+      sql.includes(' UNION ') &&
+      (aspect === 'error'
+        ? ours === 'no error' && /^12(67|71) .*'UNION'/.test(theirs)
+        : aspect === 'rows' && is('binary')(suspect) && /latin1/.test(sql + tables) && /[^ -~]/.test(ours + theirs)),
+  ),
+  excuse(
+    'logarithm-of-null',
+    ({ shape, operands: [, value] }, { theirs }) =>
+      shape === 'LOG(?, ?)' &&
+      /^(Warning )?3020 /.test(theirs) &&
+      value?.theirs.rows.some(([one]) => one === null) === true,
+  ),
+  excuse(
+    'type-of-constant',
+    ({ isConstant, operands }, { aspect, ours, theirs }) =>
+      aspect === 'columns' &&
+      isConstant &&
+      operands.some((one) => valuesOf(one).every((value) => value.startsWith('-'))) &&
+      [ours, theirs].every((column) => /: (integer|decimal|floating-point)$/.test(column)),
+  ),
+  excuse(
+    'json-valid-of-other-type',
+    ({ shape, operands: [operand] }) =>
+      shape.startsWith('JSON_VALID(') && operand !== undefined && !/^(VARCHAR|CHAR|TEXT|JSON)/.test(operand.type),
+  ),
+  excuse(
+    'multibyte-positions',
+    ({ shape, operands }) =>
+      /^(LOCATE|INSTR|POSITION|INSERT)\(/.test(shape) &&
+      operands.some((one) => valuesOf(one).some((value) => /[\x80-\xff]/.test(value))),
+  ),
+  excuse(
+    'zero-date',
+    ({ shape, operands }) =>
+      /^(EXTRACT|WEEK|YEARWEEK|DATE_FORMAT|TO_DAYS|TO_SECONDS|DAYOFYEAR|UNIX_TIMESTAMP|CAST|DATE|TIMESTAMP|TIMEDIFF)\(/.test(
+        shape,
+      ) &&
+      operands.some((one) =>
+        valuesOf(one).some((value) => value.startsWith('0000-00-00') || (value === '0' && !shape.startsWith('CAST'))),
+      ),
+  ),
+  excuse(
+    'condition-beside-json',
+    ({ shape, operands }, { sql }) =>
+      / (WHERE|ON) /.test(sql) &&
+      COMPARING.test(shape) &&
+      operands.some(is('json')) &&
+      operands.some(
+        (one) => one.isConstant && is('integer')(one) && valuesOf(one).every((value) => value === '0' || value === '1'),
+      ),
+  ),
+  excuse(
+    'binary-string-in-regexp',
+    ({ shape, operands }, { theirs }) =>
+      shape.includes('REGEXP') && operands.some(is('binary')) && theirs.startsWith('3995 '),
+  ),
+  excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {
+    const number = (text: string | null | undefined): number => Number(text?.replace(/[,:]/g, ''));
+    const areNear = ours.rows.every(
+      ([value], i) => Math.abs(number(value) - number(theirs.rows[i]?.[0])) <= 1.5e-4 || value === theirs.rows[i]?.[0],
+    );
+    const isInexact = shape.startsWith('FORMAT(')
+      ? /^(DOUBLE|FLOAT)/.test(operand?.type ?? '')
+      : shape === 'SEC_TO_TIME(?)' && operand?.sql.includes(' / ') === true;
+    return isInexact && areNear && differences(ours, theirs, true)[0]?.aspect === 'rows';
+  }),
+];
