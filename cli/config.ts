@@ -53,6 +53,8 @@ const server = z.strictObject({
   'max-connections': z.number().int().min(1).max(100_000).default(1000),
   /** MySQL's option: the folder for files that statements read and write on this machine; NULL: none are; empty: anywhere. */
   'secure-file-priv': path.default('NULL'),
+  /** The initial value of shoal_strict_compatibility. */
+  'strict-compatibility': z.boolean().default(false),
   /** Stores with the same `zone` are the closest ones (tidb_replica_read = 'closest-replicas'). */
   labels,
 });

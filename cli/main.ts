@@ -33,6 +33,7 @@ interface SqlFlags extends CommonFlags, LabelFlags {
   readonly memory?: boolean;
   readonly init?: string;
   readonly secureFilePriv?: string;
+  readonly strictCompatibility?: boolean;
   readonly stores?: number;
   readonly gateways?: number;
 }
@@ -100,6 +101,7 @@ function sqlTable(flags: SqlFlags): Readonly<Record<string, unknown>> {
     memory,
     init,
     'secure-file-priv': secureFilePriv,
+    'strict-compatibility': flags.strictCompatibility,
     stores,
     gateways,
   };
@@ -131,6 +133,8 @@ async function orExplain(action: () => Promise<void>): Promise<void> {
 }
 
 const HELPER_HELP = 'heavy queries in a process of their own: auto or off (default: auto)';
+
+const STRICT_HELP = 'refuse statements that have no effect or that a MySQL replica cannot follow (default: warn)';
 
 const FILES_FLAG = '--secure-file-priv <dir>';
 const FILES_HELP =
@@ -170,6 +174,7 @@ role('start', 'run an embedded durable cluster in this process', { dataDir: 'sho
   .option('--host <address>', 'address to listen on (default: 127.0.0.1)')
   .option('--helper <mode>', HELPER_HELP)
   .option(FILES_FLAG, FILES_HELP)
+  .option('--strict-compatibility', STRICT_HELP)
   .option('--memory', 'keep everything in memory until the process ends; without a binary log unless --binlog on')
   .option('--init <file>', 'SQL that a server without databases begins with')
   .option('--binlog <mode>', 'the binary log for replicas and CDC tools: on or off (default: on)')
@@ -237,6 +242,7 @@ withSecurity(role('sql', 'run a MySQL gateway on a cluster', { dataDir: 'shoal-d
   .option('--host <address>', 'address to listen on (default: 127.0.0.1)')
   .option('--helper <mode>', HELPER_HELP)
   .option(FILES_FLAG, FILES_HELP)
+  .option('--strict-compatibility', STRICT_HELP)
   .option('--labels <key=value,…>', "where it stands; the zone is for tidb_replica_read = 'closest-replicas'")
   .action((flags: SqlFlags & ClusterFlags) =>
     run(async () => (await import('./roles/sql.ts')).openSqlRole, flags, {

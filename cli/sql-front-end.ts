@@ -146,6 +146,7 @@ async function openLayer(
     systemTimeZone: Intl.DateTimeFormat().resolvedOptions().timeZone,
     variables: {
       max_connections: maxConnections,
+      shoal_strict_compatibility: Number(config.server['strict-compatibility']),
       port: config.server['sql-port'],
       datadir: `${config.server['data-dir']}/`,
       bind_address: config.server.host,

@@ -4,6 +4,7 @@ import type { AccountName } from './ast-ddl.ts';
 import type {
   AlterUser,
   CreateUser,
+  GrantPrivileges,
   Privilege,
   PrivilegeLevel,
   RoleSelection,
@@ -64,8 +65,10 @@ export abstract class AccountParser extends DdlParser {
 
   /** 'user'@'host', user@host, user, CURRENT_USER. */
   protected accountName(): AccountName {
+    const from = this.index;
     if (this.accept('CURRENT_USER')) {
       if (this.accept('(')) this.expect(')');
+      this.clause(from, 'current-user');
       return { kind: 'current-user' };
     }
     const user = this.identifierOrText();
@@ -129,13 +132,16 @@ export abstract class AccountParser extends DdlParser {
       replace: undefined,
       retainCurrent: false,
       discardOld: false,
+      hasMoreFactors: false,
     };
     for (;;) {
-      if (this.accept('IDENTIFIED')) this.#identified(user);
+      // What identifies a further factor must not take the place of the first one.
+      if (this.accept('IDENTIFIED')) this.#identified(user.hasMoreFactors ? { ...user } : user);
       else if (this.accept('REPLACE')) user.replace = this.stringText();
       else if (this.acceptAll('RETAIN', 'CURRENT', 'PASSWORD')) user.retainCurrent = true;
       else if (this.acceptAll('DISCARD', 'OLD', 'PASSWORD')) user.discardOld = true;
-      else if (!this.#additionalFactor()) return user;
+      else if (this.#additionalFactor()) user.hasMoreFactors = true;
+      else return user;
     }
   }
 
@@ -310,8 +316,7 @@ export abstract class AccountParser extends DdlParser {
     const on = this.#privilegeLevel();
     this.expect('TO');
     const to = this.#userSpecifications();
-    const grantOption = this.#grantTail();
-    return { kind: 'grant', privileges, on, to, grantOption, start, end: this.end };
+    return { kind: 'grant', privileges, on, to, ...this.#grantTail(), start, end: this.end };
   }
 
   /** ON at the statement's top level tells privileges from roles. */
@@ -319,19 +324,20 @@ export abstract class AccountParser extends DdlParser {
     return this.tokens.symbols.includes('ON', this.index);
   }
 
-  #grantTail(): boolean {
+  #grantTail(): Pick<GrantPrivileges, 'grantOption' | 'accountClauses'> {
     let grantOption = false;
-    if (this.accept('REQUIRE')) this.#require();
+    const accountClauses: string[] = [];
+    if (this.accept('REQUIRE') && this.#require() !== 'none') accountClauses.push('REQUIRE');
     while (this.accept('WITH')) {
       if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
-      else this.#resources();
+      else accountClauses.push(...this.#resources().map(({ name }) => name.toUpperCase()));
       if (this.acceptAll('GRANT', 'OPTION')) grantOption = true;
     }
     if (this.accept('AS')) {
       this.accountName();
       if (this.acceptAll('WITH', 'ROLE')) this.roleSelection();
     }
-    return grantOption;
+    return { grantOption, accountClauses };
   }
 
   #grantRoles(start: number): UtilityStatement {
@@ -386,10 +392,9 @@ export abstract class AccountParser extends DdlParser {
       this.index++;
       return [{ name: this.accept('PRIVILEGES') ? 'ALL PRIVILEGES' : 'ALL', columns: [] }];
     }
-    return this.commaList(() => ({
-      name: this.#privilegeName(),
-      columns: this.optionalIdentifiersInParentheses(),
-    }));
+    return this.commaList(() =>
+      this.clause(this.index, { name: this.#privilegeName(), columns: this.optionalIdentifiersInParentheses() }),
+    );
   }
 
   #privilegeName(): string {

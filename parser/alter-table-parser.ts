@@ -15,7 +15,9 @@ export class AlterTableParser extends DefinitionParser {
 
   protected alterTable(start: number): AlterTable | AnalyzeTable | TableMaintenance {
     this.expect('TABLE');
+    const from = this.index;
     const table = this.tableName();
+    this.clause(from, 'altered-table');
     this.#algorithm = undefined;
     this.#lock = undefined;
     const actions: AlterTableAction[] = [];
@@ -57,6 +59,14 @@ export class AlterTableParser extends DefinitionParser {
 
   #element(actions: AlterTableAction[]): void {
     if (this.#modifier()) return;
+    const from = this.index;
+    const count = actions.length;
+    this.#actions(actions);
+    if (actions.length === count + 1) this.clause(from, actions[count]);
+  }
+
+  /** One action, or several for ADD with parentheses. */
+  #actions(actions: AlterTableAction[]): void {
     switch (this.symbol) {
       case 'ADD':
         this.index++;
@@ -93,13 +103,16 @@ export class AlterTableParser extends DefinitionParser {
     let algorithm: AlterTable['algorithm'];
     let lock: AlterTable['lock'];
     for (;;) {
+      const from = this.index;
       if (this.accept('ALGORITHM')) {
         this.accept('=');
         algorithm = this.#choice(ALGORITHMS);
+        this.clause(from, 'algorithm');
       } else if (this.is('LOCK')) {
         this.index++;
         this.accept('=');
         lock = this.#choice(LOCKS);
+        this.clause(from, 'lock');
       } else return { algorithm, lock };
     }
   }
@@ -129,22 +142,24 @@ export class AlterTableParser extends DefinitionParser {
       return;
     }
     this.accept('COLUMN');
-    const ifNotExists = this.ifNotExists();
+    const ifNotExists = this.condition('not-exists');
     if (!this.accept('(')) {
       const column = this.columnDefinition();
       actions.push({ kind: 'add-column', ifNotExists, column, position: this.#position() });
       return;
     }
     do {
+      const from = this.index;
       if (this.isConstraint) actions.push({ kind: 'add-constraint', constraint: this.constraint() });
       else actions.push({ kind: 'add-column', ifNotExists, column: this.columnDefinition(), position: undefined });
+      this.clause(from, actions.at(-1));
     } while (this.accept(','));
     this.expect(')');
   }
 
   #addPartition(): AlterTableAction {
     this.expect('PARTITION');
-    const ifNotExists = this.ifNotExists();
+    const ifNotExists = this.condition('not-exists');
     this.accept('NO_WRITE_TO_BINLOG');
     if (this.accept('PARTITIONS')) {
       return { kind: 'add-partition', ifNotExists, definitions: [], count: this.integer() };
@@ -164,13 +179,13 @@ export class AlterTableParser extends DefinitionParser {
         return { kind: 'drop-primary-key' };
       case 'FOREIGN': {
         this.expect('FOREIGN', 'KEY');
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         return { kind: 'drop-foreign-key', ifExists, name: this.identifier() };
       }
       case 'INDEX':
       case 'KEY': {
         this.index++;
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         return { kind: 'drop-index', ifExists, name: this.indexName() };
       }
       case 'CHECK':
@@ -181,14 +196,14 @@ export class AlterTableParser extends DefinitionParser {
       }
       case 'PARTITION': {
         this.index++;
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         return { kind: 'drop-partition', ifExists, partitions: this.identifierList() };
       }
       case 'STATS_EXTENDED':
         return this.#asWritten();
       default: {
         this.accept('COLUMN');
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         const name = this.identifier();
         this.acceptOneOf('RESTRICT', 'CASCADE');
         return { kind: 'drop-column', ifExists, name };
@@ -203,14 +218,14 @@ export class AlterTableParser extends DefinitionParser {
       case 'MODIFY': {
         this.index++;
         this.accept('COLUMN');
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         const column = this.columnDefinition();
         return { kind: 'modify-column', ifExists, column, position: this.#position() };
       }
       case 'CHANGE': {
         this.index++;
         this.accept('COLUMN');
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         const from = this.columnName();
         const column = this.columnDefinition();
         return { kind: 'change-column', ifExists, from, column, position: this.#position() };

@@ -167,6 +167,8 @@ export interface CreateTable extends Span {
   readonly constraints: readonly TableConstraint[];
   readonly options: readonly TableOption[];
   readonly partitioning: Partitioning | undefined;
+  /** ON COMMIT DELETE ROWS (TiDB). */
+  readonly deletesRowsOnCommit: boolean;
   readonly as: CreateTableSelect | undefined;
 }
 
@@ -354,8 +356,8 @@ export interface CreateIndex extends Span {
   readonly table: TableName;
   readonly parts: readonly KeyPart[];
   readonly options: IndexOptions;
-  readonly algorithm: string | undefined;
-  readonly lock: string | undefined;
+  readonly algorithm: AlterTable['algorithm'];
+  readonly lock: AlterTable['lock'];
 }
 
 export interface DropIndex extends Span {
@@ -363,8 +365,8 @@ export interface DropIndex extends Span {
   readonly ifExists: boolean;
   readonly name: Identifier;
   readonly table: TableName;
-  readonly algorithm: string | undefined;
-  readonly lock: string | undefined;
+  readonly algorithm: AlterTable['algorithm'];
+  readonly lock: AlterTable['lock'];
 }
 
 export interface CreateView extends Span {

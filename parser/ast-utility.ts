@@ -448,6 +448,8 @@ export interface UserSpecification {
   readonly replace: string | undefined;
   readonly retainCurrent: boolean;
   readonly discardOld: boolean;
+  /** It names a second or third authentication factor, which is not in the tree. */
+  readonly hasMoreFactors: boolean;
 }
 
 export interface UserOptions {
@@ -515,6 +517,8 @@ export interface GrantPrivileges extends Span {
   readonly on: PrivilegeLevel;
   readonly to: readonly UserSpecification[];
   readonly grantOption: boolean;
+  /** The keywords of MySQL 5.7's clauses that also changed the accounts: REQUIRE and resource limits. */
+  readonly accountClauses: readonly string[];
 }
 
 export interface RevokePrivileges extends Span {

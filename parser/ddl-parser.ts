@@ -54,6 +54,7 @@ export abstract class DdlParser extends AlterTableParser {
     if (this.is('TABLE') || (this.is('TEMPORARY') && this.peekIs(1, 'TABLE'))) return this.#createTable(start);
     if (this.is('GLOBAL') && this.peekIs(1, 'TEMPORARY')) {
       this.index++;
+      this.clause(this.index - 1, 'extension');
       return this.#createTable(start);
     }
     if (this.isAny('INDEX', 'UNIQUE', 'FULLTEXT', 'SPATIAL') && !this.#isSpatialReference)
@@ -81,6 +82,7 @@ export abstract class DdlParser extends AlterTableParser {
       placementPolicy: undefined,
     };
     for (;;) {
+      const from = this.index;
       this.accept('DEFAULT');
       if (this.acceptCharset()) {
         this.accept('=');
@@ -91,11 +93,13 @@ export abstract class DdlParser extends AlterTableParser {
       } else if (this.accept('ENCRYPTION')) {
         this.accept('=');
         options.encryption = this.stringText().toLowerCase() === 'y';
+        this.clause(from, 'encryption');
       } else if (this.acceptAll('READ', 'ONLY')) {
         this.accept('=');
         options.readOnly = this.accept('DEFAULT') ? false : this.integer() !== 0;
+        this.clause(from, 'read-only');
       } else if (this.is('PLACEMENT')) {
-        options.placementPolicy = this.placementPolicy();
+        options.placementPolicy = this.clause(from, this.placementPolicy());
       } else return options;
     }
   }
@@ -119,10 +123,7 @@ export abstract class DdlParser extends AlterTableParser {
     const { columns, constraints } = this.is('(') && !this.isQueryAt(this.index) ? this.#elements() : NO_ELEMENTS;
     const options = this.tableOptions();
     const partitioning = this.is('PARTITION') ? this.partitioning() : undefined;
-    if (this.acceptAll('ON', 'COMMIT')) {
-      this.expectOneOf('DELETE', 'PRESERVE');
-      this.expect('ROWS');
-    }
+    const deletesRowsOnCommit = this.#onCommit() === 'DELETE';
     const as = this.#tableSelect();
     if (columns.length === 0 && as === undefined) throw this.unexpected();
     return {
@@ -134,10 +135,21 @@ export abstract class DdlParser extends AlterTableParser {
       constraints,
       options,
       partitioning,
+      deletesRowsOnCommit,
       as,
       start,
       end: this.end,
     };
+  }
+
+  /** TiDB's ON COMMIT DELETE ROWS or ON COMMIT PRESERVE ROWS. */
+  #onCommit(): 'DELETE' | 'PRESERVE' | undefined {
+    const from = this.index;
+    if (!this.acceptAll('ON', 'COMMIT')) return undefined;
+    const word = this.expectOneOf('DELETE', 'PRESERVE');
+    this.expect('ROWS');
+    this.clause(from, 'extension');
+    return word;
   }
 
   /** LIKE t or ( LIKE t ). */
@@ -174,7 +186,7 @@ export abstract class DdlParser extends AlterTableParser {
     const types = { UNIQUE: 'unique', FULLTEXT: 'fulltext', SPATIAL: 'spatial' } as const;
     const word = this.acceptOneOf('UNIQUE', 'FULLTEXT', 'SPATIAL');
     this.expect('INDEX');
-    const ifNotExists = this.ifNotExists();
+    const ifNotExists = this.condition('not-exists');
     const name = this.identifier();
     const using = this.indexUsing();
     this.expect('ON');
@@ -338,7 +350,7 @@ export abstract class DdlParser extends AlterTableParser {
       }
       case 'INDEX': {
         this.index++;
-        const ifExists = this.ifExists();
+        const ifExists = this.condition('exists');
         const name = this.indexName();
         this.expect('ON');
         const table = this.tableName();

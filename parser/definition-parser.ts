@@ -63,7 +63,47 @@ const PLAIN_OPTIONS: readonly (readonly string[])[] = [
   ['TTL_JOB_INTERVAL'],
 ];
 
+/** A node of the syntax tree, or the name of a clause that has none. 'extension' is syntax that MySQL 8.0 does not have. */
+export type ClauseKey =
+  | object
+  | 'extension'
+  | 'altered-table'
+  | 'algorithm'
+  | 'lock'
+  | 'encryption'
+  | 'read-only'
+  | 'obsolete-engine'
+  | 'current-user';
+
+/** The tokens of a clause: `from` is the index of its first one, `to` the index after its last. */
+export interface Clause {
+  readonly key: ClauseKey;
+  readonly from: number;
+  readonly to: number;
+}
+
 export class DefinitionParser extends DmlParser {
+  #clauses: Clause[] | undefined;
+
+  /** Makes the parser add the position of each clause to `clauses`, for `DefinitionEditor`. */
+  recordClauses(clauses: Clause[]): void {
+    this.#clauses = clauses;
+  }
+
+  /** Records the tokens from `from` up to the cursor as the clause `key`, and returns `key`. */
+  protected clause<Key extends ClauseKey | undefined>(from: number, key: Key): Key {
+    if (key !== undefined && from < this.index) this.#clauses?.push({ key, from, to: this.index });
+    return key;
+  }
+
+  /** MariaDB's IF EXISTS or IF NOT EXISTS, in a place where MySQL has none. */
+  protected condition(kind: 'exists' | 'not-exists'): boolean {
+    const from = this.index;
+    const isGiven = kind === 'exists' ? this.ifExists() : this.ifNotExists();
+    this.clause(from, 'extension');
+    return isGiven;
+  }
+
   /* ------------------------------------------------------------------ columns */
 
   protected columnDefinition(): ColumnDefinition {
@@ -82,7 +122,8 @@ export class DefinitionParser extends DmlParser {
     const options: ColumnOption[] = isSerial
       ? [{ kind: 'not-null' }, { kind: 'auto-increment' }, { kind: 'unique' }]
       : [];
-    for (let option = this.#columnOption(); option !== undefined; option = this.#columnOption()) options.push(option);
+    const next = (): ColumnOption | undefined => this.clause(this.index, this.#columnOption());
+    for (let option = next(); option !== undefined; option = next()) options.push(option);
     const last = options.findLast((option) => option.kind === 'collate');
     return { name, type: last === undefined ? type : { ...type, collation: last.collation }, options };
   }
@@ -199,7 +240,9 @@ export class DefinitionParser extends DmlParser {
 
   #clustered(): boolean | undefined {
     const word = this.acceptOneOf('CLUSTERED', 'NONCLUSTERED');
-    return word === undefined ? undefined : word === 'CLUSTERED';
+    if (word === undefined) return undefined;
+    this.clause(this.index - 1, 'extension');
+    return word === 'CLUSTERED';
   }
 
   #columnCheck(): ColumnOption {
@@ -280,7 +323,7 @@ export class DefinitionParser extends DmlParser {
     type: 'primary' | 'unique' | 'index' | 'fulltext' | 'spatial',
     symbol: Identifier | undefined,
   ): TableConstraint {
-    const ifNotExists = this.ifNotExists();
+    const ifNotExists = this.condition('not-exists');
     const isNamed = this.isIdentifier() && !(this.is('TYPE') && !this.peekIs(1, '('));
     const name = isNamed ? this.identifier() : undefined;
     const using = this.acceptOneOf('USING', 'TYPE') === undefined ? undefined : this.#indexMethod();
@@ -328,6 +371,7 @@ export class DefinitionParser extends DmlParser {
   }
 
   #indexOption(options: Mutable<IndexOptions>): boolean {
+    const from = this.index;
     const word = this.acceptOneOf(
       'USING',
       'TYPE',
@@ -358,12 +402,13 @@ export class DefinitionParser extends DmlParser {
       else if (word === 'ENGINE_ATTRIBUTE') options.engineAttribute = this.stringText();
       else options.secondaryEngineAttribute = this.stringText();
     }
+    if (/CLUSTERED|GLOBAL|LOCAL/.test(word)) this.clause(from, 'extension');
     return true;
   }
 
   #foreignKey(symbol: Identifier | undefined): TableConstraint {
     this.expect('FOREIGN', 'KEY');
-    this.ifNotExists();
+    this.condition('not-exists');
     const indexName = this.is('(') ? undefined : this.identifier();
     const columns = this.identifiersInParentheses();
     const references = this.#references();
@@ -415,6 +460,10 @@ export class DefinitionParser extends DmlParser {
   }
 
   protected tableOption(): TableOption | undefined {
+    return this.clause(this.index, this.#tableOption());
+  }
+
+  #tableOption(): TableOption | undefined {
     const before = this.index;
     const isDefault = this.accept('DEFAULT');
     if (this.acceptCharset()) {
@@ -431,10 +480,14 @@ export class DefinitionParser extends DmlParser {
     }
     switch (this.symbol) {
       case 'ENGINE':
-      case 'TYPE':
+      case 'TYPE': {
+        const isObsolete = this.is('TYPE');
         this.index++;
         this.accept('=');
-        return { kind: 'engine', name: this.identifierOrText() };
+        const name = this.identifierOrText();
+        if (isObsolete) this.clause(before, 'obsolete-engine');
+        return { kind: 'engine', name };
+      }
       case 'COMMENT':
         this.index++;
         this.accept('=');
@@ -477,8 +530,7 @@ export class DefinitionParser extends DmlParser {
 
   /** PLACEMENT POLICY [=] name | 'name' | DEFAULT, or SET DEFAULT. */
   protected placementPolicy(): PolicyReference {
-    const comment = this.source.lastIndexOf('/*T!', this.start);
-    const isInComment = comment >= 0 && comment > this.source.lastIndexOf('*/', this.start);
+    const isInComment = isInTidbComment(this.source, this.start);
     this.expect('PLACEMENT', 'POLICY');
     this.accept('=');
     this.accept('SET');
@@ -626,4 +678,10 @@ function problemOf({ method, count, subpartition, definitions }: Partitioning): 
     if (width > 1 && rows.includes(false)) return 'Inconsistency in usage of column lists for partitioning';
   }
   return undefined;
+}
+
+/** Whether the offset `at` is inside a comment that only TiDB and Shoal execute. */
+export function isInTidbComment(source: string, at: number): boolean {
+  const comment = source.lastIndexOf('/*T!', at);
+  return comment >= 0 && comment > source.lastIndexOf('*/', at);
 }

@@ -39,11 +39,14 @@ export abstract class MaintenanceParser extends PlacementParser {
     const { start } = this;
     this.expect('ANALYZE');
     const isLocal = this.#isLocal();
-    this.accept('INCREMENTAL');
+    if (this.accept('INCREMENTAL')) this.clause(this.index - 1, 'extension');
     this.expectOneOf('TABLE', 'TABLES');
     const tables = this.tableNames();
+    let from = this.index;
     const partitions = this.accept('PARTITION') ? this.identifierList() : [];
+    this.clause(from, 'extension');
     const histogram = this.#histogram();
+    from = this.index;
     let columns: Identifier[] = [];
     let indexes: Identifier[] = [];
     if (this.accept('COLUMNS')) columns = this.identifierList();
@@ -51,6 +54,7 @@ export abstract class MaintenanceParser extends PlacementParser {
     else if (this.accept('INDEX'))
       indexes = this.isIdentifier() || this.is('PRIMARY') ? this.commaList(() => this.indexName()) : [];
     const options = this.accept('WITH') ? this.#analyzeOptions() : [];
+    this.clause(from, 'extension');
     return {
       kind: 'analyze-table',
       isLocal,

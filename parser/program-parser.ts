@@ -110,12 +110,13 @@ export abstract class ProgramParser extends ResourceParser {
   }
 
   #schedule(): EventSchedule {
-    if (this.accept('AT')) return { kind: 'at', at: this.expression() };
+    const part = () => this.clause(this.index, this.expression());
+    if (this.accept('AT')) return { kind: 'at', at: part() };
     this.expect('EVERY');
-    const amount = this.expression();
+    const amount = part();
     const unit = this.intervalUnit();
-    const starts = this.accept('STARTS') ? this.expression() : undefined;
-    const ends = this.accept('ENDS') ? this.expression() : undefined;
+    const starts = this.accept('STARTS') ? part() : undefined;
+    const ends = this.accept('ENDS') ? part() : undefined;
     return { kind: 'every', amount, unit, starts, ends };
   }
 

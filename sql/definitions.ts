@@ -4,10 +4,18 @@
  */
 
 import { sqlErrors } from '../engine/index.ts';
-import type { BaseTable, CreateTable, CreateTableLike, DropTable, TableName } from '../parser/index.ts';
+import {
+  type BaseTable,
+  type CreateTable,
+  type CreateTableLike,
+  type DropTable,
+  statementSource,
+  type TableName,
+} from '../parser/index.ts';
 import { tellText } from './catalog/binlog-records.ts';
 import type { Catalog } from './catalog/catalog.ts';
 import { changeKeys } from './catalog/change-keys.ts';
+import { reportIgnoredClauses } from './ddl/compatibility/ignored-clauses.ts';
 import type { FilledTable, RowCopier } from './ddl/create-table-select.ts';
 import { type DefinitionContext, databaseFor, qualify } from './ddl/definition-context.ts';
 import { withDefinitionLocks } from './ddl/definition-locks.ts';
@@ -21,6 +29,7 @@ import { okOutcome } from './executor/write-outcome.ts';
 import { quoteIdentifier } from './planner/quoting.ts';
 import type { SchemaChange } from './statement/schema-changes.ts';
 import type { StatementOutcome } from './statement/statement-context.ts';
+import { tableInZone } from './table/zoned-default.ts';
 import { RoutedStorage } from './temporary/routed-storage.ts';
 import type { TemporaryTables } from './temporary/temporary-tables.ts';
 
@@ -35,6 +44,7 @@ export interface DefinitionRun {
 
 export async function runDefinition(statement: SchemaChange, run: DefinitionRun): Promise<StatementOutcome> {
   const { temporary } = run;
+  reportIgnoredClauses(run.definition.statement, statement);
   const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);
   if (isOwn) return defineTemporary(statement, temporary ?? (await run.openTemporary()), run);
   const rest = statement.kind === 'drop-table' ? await dropTemporary(statement, run) : statement;
@@ -55,7 +65,8 @@ export async function runDefinition(statement: SchemaChange, run: DefinitionRun)
     );
   });
   // IF EXISTS and its like: what is as it was here may be otherwise elsewhere.
-  const tell = job.job === undefined ? tellText(context.changeNotes, job.text) : undefined;
+  const text = job.job === undefined ? job.text : undefined;
+  const tell = text && tellText(context.changeNotes, text);
   if (tell !== undefined) await changeKeys(run.catalog.storage, [], tell);
   return outcome;
 }
@@ -70,7 +81,10 @@ function recorded(
     const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
     const like = temporary?.catalog.snapshot().table(from as string, rest.like.name.name);
     if (like !== undefined) {
-      const shown = showTableLike(like, catalog.snapshot().database(to as string)?.info);
+      const shown = showTableLike(
+        tableInZone(like, context.evaluation.timeZone),
+        catalog.snapshot().database(to as string)?.info,
+      );
       const exists = rest.ifNotExists ? 'IF NOT EXISTS ' : '';
       const name = [rest.table.schema, rest.table.name].flatMap((part) => (part ? [quoteIdentifier(part.name)] : []));
       const text = Buffer.from(`CREATE TABLE ${exists}${name.join('.')} ${shown}`);
@@ -88,7 +102,7 @@ function recorded(
         ? undefined
         : routineInfo(definition, name.name.name, database.info.collation);
     const definer = definerOf(rest.definer, context.evaluation.session.currentUser());
-    const written = Buffer.from(source.subarray(rest.start, rest.end)).toString('utf8');
+    const written = statementSource(source, rest, context.evaluation.sqlMode);
     const text = Buffer.from(loggedDefinition(rest, definer, written, routine));
     return [
       { ...rest, start: 0, end: text.length },

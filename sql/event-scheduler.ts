@@ -6,9 +6,11 @@
 import { type Env, Rounds } from '../base/index.ts';
 import { findTimeZone, SqlError } from '../engine/index.ts';
 import { TransactionError } from '../tikv-lite/index.ts';
+import { writeBinlogNote } from './catalog/binlog-records.ts';
 import type { Catalog } from './catalog/catalog.ts';
 import { encodeCounter, parseCounter } from './catalog/id-allocator.ts';
 import { eventTimeKey } from './catalog/meta-keys.ts';
+import { quoteIdentifier } from './planner/quoting.ts';
 import { dueAt, isOver } from './program/event-times.ts';
 import { openOwnSession } from './session/own-session.ts';
 import { runEvent } from './session/programs/run-event.ts';
@@ -129,6 +131,10 @@ export class EventScheduler {
         } else {
           schema.dropProgram(owner.info, event);
           schema.transaction.delete(eventTimeKey(id));
+          // A replica does not run the event, so it would never drop it.
+          const text = `DROP EVENT IF EXISTS ${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+          if (this.#server.globals.number('log_bin') === 1)
+            writeBinlogNote(schema.transaction, 1, { kind: 'query', text, database });
         }
       });
     } catch (error) {

@@ -23,15 +23,17 @@ export {
   type PlacedNote,
   PROGRAM_FORMAT,
   placeOfBinlogNote,
+  REPLICA_FORMAT,
   type SideLog,
   type TextNote,
+  WRITES_FORMAT,
   type XaNote,
 } from './catalog/binlog-records.ts';
 export { type BinlogSlot, readSlots } from './catalog/binlog-slots.ts';
 export { databasesAt } from './catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
 export { inTransaction } from './catalog/change-keys.ts';
-export { type DdlJob, decodeJob } from './catalog/ddl-job.ts';
+export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
 export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
 export { type DefinitionKey, definitionOf } from './catalog/meta-keys.ts';
 export {

@@ -4,6 +4,7 @@
  */
 
 import { atOnce, type Steps, type TableId, type Ts } from '../base/index.ts';
+import type { TimeZone } from '../engine/index.ts';
 import { type FieldType, sqlErrors, type TableInfo } from '../engine/index.ts';
 import type { LoadData, QueryExpression, Statement } from '../parser/index.ts';
 import type { Catalog } from './catalog/catalog.ts';
@@ -28,6 +29,7 @@ import { pointSelect } from './executor/point-select.ts';
 import { ReplayPlan, type ReplaySettings } from './executor/replay-plan.ts';
 import { SelectPlan } from './executor/select-plan.ts';
 import { bindUpdate, UpdatePlan } from './executor/update.ts';
+import { reportIgnoredHints } from './ignored-hints.ts';
 import { type InsertBatch, loadAside } from './load-aside.ts';
 import type { BindContext, PlanEnvironment } from './planner/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from './planner/bind-insert.ts';
@@ -48,6 +50,7 @@ import type { StatementValues } from './statistics/plan-values.ts';
 import type { StatisticsKeeper } from './statistics/statistics-keeper.ts';
 import type { TableFigures } from './statistics/table-figures.ts';
 import { RowChangers, type WrittenTable } from './table/row-changer.ts';
+import { tableInZone } from './table/zoned-default.ts';
 import type { TemporaryTables } from './temporary/temporary-tables.ts';
 
 /** Another plan is made where this one no longer suits. */
@@ -185,6 +188,7 @@ export class SqlPlanner implements StatementPlanner {
     const values = this.statistics.valuesOf(request);
     try {
       const plan = yield* this.#planWith(values, statement, source, request, catalog);
+      if (plan !== undefined) reportIgnoredHints(statement, plan);
       if (plan !== undefined && statement.kind !== 'explain' && !isSchemaChange(statement) && catalog.hasPrograms)
         plan.lockedTables = lockedTables(statement, request.currentDatabase, catalog);
       return plan;
@@ -376,7 +380,12 @@ export class SqlPlanner implements StatementPlanner {
   }
 
   /** Throws 1146. */
-  async showCreateTable(database: string, name: string, currentDatabase: string | null): Promise<CreateText> {
+  async showCreateTable(
+    database: string,
+    name: string,
+    currentDatabase: string | null,
+    zone: TimeZone,
+  ): Promise<CreateText> {
     const table = this.schema().table(database, name);
     if (table === undefined) {
       // None of `mysql`: whoever loads a dump with its tables would lose the accounts of his own server.
@@ -395,10 +404,10 @@ export class SqlPlanner implements StatementPlanner {
       return { kind: 'view', text, characterSetClient, collationConnection };
     }
     if (!table.columns.some((column) => column.autoIncrement)) {
-      return { kind: 'table', text: showPlacedTable(database, table, 1n) };
+      return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), 1n) };
     }
     const nextId = this.#catalogOf(table).ids.peek(autoIncrementKey(table.databaseId, table.id));
-    return { kind: 'table', text: showPlacedTable(database, table, await nextId) };
+    return { kind: 'table', text: showPlacedTable(database, tableInZone(table, zone), await nextId) };
   }
 
   /** Throws 1049. */

@@ -25,7 +25,7 @@ import {
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
 import type { QueryEvent } from '../format/events.ts';
-import { definerOf, dropText, filledTableText, type Place, tableText, viewText } from './definition-text.ts';
+import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './definition-text.ts';
 import { type FollowedSchema, hasTransactions, type TableNames } from './followed-schema.ts';
 import { isNothingToMysql, withoutConditions } from './plain-mysql.ts';
 import { clientCollation, collationId, sessionParts } from './session-parts.ts';
@@ -70,6 +70,10 @@ export interface Telling {
   readonly hasChanged: boolean;
   /** CREATE TABLE … SELECT: the rows follow in the same transaction. */
   readonly hasRows?: boolean;
+  /** The result depends on the session's time zone and on the statement's exact time. */
+  readonly usesClock?: boolean | undefined;
+  /** The account, as `user@host`, that stands for the current user. */
+  readonly invoker?: string | undefined;
 }
 
 /** `schema` has the change already. */
@@ -106,6 +110,10 @@ export function tellDefinition(
     ...(statement === undefined || isUnknown(statement, telling)
       ? {}
       : partsOf(statement, { job, database, schema }, telling)),
+    ...(telling.invoker === undefined ? {} : { invoker: accountOf(telling.invoker) }),
+    ...(telling.usesClock === true
+      ? { timeZone: String(session['time_zone']), microseconds: microsecondsOf(job) }
+      : {}),
   };
   if (isExact) return { event: exactly(event, statement, { job, database, schema }, telling), renaming: renamed };
   return { event, renaming: renamed };

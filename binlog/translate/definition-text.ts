@@ -69,7 +69,7 @@ interface Account {
   readonly host: string;
 }
 
-function accountOf(account: string): Account {
+export function accountOf(account: string): Account {
   const at = account.lastIndexOf('@');
   return { user: account.slice(0, at), host: account.slice(at + 1) };
 }

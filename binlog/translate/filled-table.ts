@@ -4,7 +4,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
-import { recordRange } from '../../engine/index.ts';
+import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import type { Turns } from '../turns.ts';
@@ -13,7 +13,7 @@ import type { TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
 /** As if they were the first statement. */
-const ORDER = 2 ** 28;
+export const FILLING_ORDER = 2 ** 28;
 
 /** The table that `definitions` put in the place of the empty one, or of none; `schema` has them. */
 export function filledTable(
@@ -40,16 +40,16 @@ export async function writeRows(
   { storage, turns }: { readonly storage: Pick<Storage, 'snapshot'>; readonly turns: Turns },
   commitTs: Ts,
 ): Promise<void> {
-  const scanner = storage.snapshot(commitTs, { isWaitedFor: true }).scan(recordRange(table.info.id), {});
-  try {
-    for (;;) {
-      const page = await scanner.next(PAGE_ROWS);
-      if (page.length === 0) return;
-      for (const { key, value } of page)
-        events.change(ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
-      await (events.whenWritten() ?? turns.next());
+  for (const range of recordRanges(table.info)) {
+    const scanner = storage.snapshot(commitTs, { isWaitedFor: true }).scan(range, {});
+    try {
+      for (let page = await scanner.next(PAGE_ROWS); page.length > 0; page = await scanner.next(PAGE_ROWS)) {
+        for (const { key, value } of page)
+          events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
+        await (events.whenWritten() ?? turns.next());
+      }
+    } finally {
+      scanner.close();
     }
-  } finally {
-    scanner.close();
   }
 }

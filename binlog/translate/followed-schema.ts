@@ -11,6 +11,7 @@ import {
   decodeDatabase,
   decodeTable,
   definitionOf,
+  REPLICA_FORMAT,
 } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import type { Images } from '../format/rows-event.ts';
@@ -56,7 +57,7 @@ export class FollowedTable {
     this.database = database;
     this.info = info;
     this.format = tableFormat(database, info, schema.isForMariaDb);
-    this.rows = new StoredRows(info, this.format);
+    this.rows = new StoredRows(schema.hasJsonDefaults ? info : withoutJsonDefaults(info), this.format);
     this.hasTransactions = hasTransactions(info);
     this.number = numberOf(database, info);
     const all = this.format.columns.map((_, i) => i);
@@ -101,6 +102,17 @@ export class FollowedTable {
     }
     return map;
   }
+}
+
+/**
+ * Formats before `REPLICA_FORMAT` took the text of the value that older rows have in an added JSON column for the value itself.
+ * The image is wrong, but every node has to write the same bytes until the format changes.
+ */
+function withoutJsonDefaults(table: TableInfo): TableInfo {
+  const columns = table.columns.map((column) =>
+    column.type.class === 'json' && column.originDefault !== undefined ? { ...column, originDefault: 'null' } : column,
+  );
+  return { ...table, columns };
 }
 
 const WITHOUT_TRANSACTIONS: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
@@ -168,12 +180,25 @@ export class FollowedSchema {
   /** Tables are told as MariaDB has them. */
   readonly isForMariaDb: boolean;
 
+  #hasJsonDefaults = true;
+
   constructor(databases: Iterable<CatalogDatabase>, isForMariaDb = false) {
     this.isForMariaDb = isForMariaDb;
     for (const { info, tables } of databases) {
       this.#databases.set(info.id, info.name);
       for (const table of tables.values()) this.#tables.set(table.id, { info: table, followed: undefined });
     }
+  }
+
+  get hasJsonDefaults(): boolean {
+    return this.#hasJsonDefaults;
+  }
+
+  /** Applies to the tables that are looked up from now on. */
+  useFormat(eventFormat: number): void {
+    if (this.#hasJsonDefaults === eventFormat >= REPLICA_FORMAT) return;
+    this.#hasJsonDefaults = eventFormat >= REPLICA_FORMAT;
+    for (const known of this.#tables.values()) known.followed = undefined;
   }
 
   /** Undefined for what has no rows to tell of: views, copies under way, notes, what was dropped. `id` may be a partition's. */

@@ -19,11 +19,13 @@ import {
   decodeBinlogStart,
   decodeJob,
   decodeSessionKind,
-  EVENT_FORMAT,
   EXACT_FORMAT,
+  type LoggedForm,
+  REPLICA_FORMAT,
   type SessionSettings,
   type SideLog,
   sessionKindOfKey,
+  WRITES_FORMAT,
   type XaNote,
 } from '../../sql/index.ts';
 import { type Storage, sessionKindOf, statementOf } from '../../tikv-lite/index.ts';
@@ -34,7 +36,7 @@ import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/
 import type { Turns } from '../turns.ts';
 import { noteOf, recordOf, type StatementRecord, tellDefinition } from './definition-query.ts';
 import { EntryPieces } from './entry-pieces.ts';
-import { filledTable, writeRows } from './filled-table.ts';
+import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
 import { type DefinitionChange, definitionChange, FollowedSchema, type FollowedTable } from './followed-schema.ts';
 import type { LogEntry, Translation } from './log-entry.ts';
 import { type StatementSettings, type StoredChange, TransactionEvents } from './transaction-events.ts';
@@ -147,7 +149,9 @@ export class Translator {
     if (definitions.length > 0) {
       this.#schema.apply(definitions);
       const isRead = reading.isHidden || reading.hasToldRows;
-      const filled = isRead ? undefined : filledTable(definitions, this.#schema, reading.job);
+      const filled = isRead
+        ? undefined
+        : (reading.refilledTable() ?? filledTable(definitions, this.#schema, reading.job));
       if (filled !== undefined && reading.beginFilling() && reading.has(filled)) {
         const written = writeRows(
           reading.events,
@@ -209,6 +213,7 @@ class Reading {
     this.#parts = parts;
     this.settings = parts.settings;
     this.#format = parts.settings.eventFormat ?? 1;
+    parts.schema.useFormat(this.#format);
   }
 
   /** As MySQL 9.7 has it, and not as earlier versions of ours. */
@@ -236,7 +241,7 @@ class Reading {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
       isExact: this.#isExact(),
-      knowsUniqueKeys: this.#format >= EVENT_FORMAT,
+      knowsUniqueKeys: this.#format >= WRITES_FORMAT,
       frameOf: (order) => this.#frameOf(order),
     });
   }
@@ -315,7 +320,7 @@ class Reading {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
     });
-    if (!isNew || this.#format < EVENT_FORMAT) return undefined;
+    if (!isNew || this.#format < WRITES_FORMAT) return undefined;
     this.#parts.schema.apply(this.definitions);
     this.hasToldRows = true;
     return this.beginFilling() ? this.#parts.schema.table(id) : undefined;
@@ -374,7 +379,7 @@ class Reading {
   }
 
   #settingsOf({ locked, given = {}, inserts = false, ...rest }: Note<'statement'>): StatementSettings {
-    const written = this.#format >= EVENT_FORMAT ? new WrittenColumns(given, inserts) : undefined;
+    const written = this.#format >= WRITES_FORMAT ? new WrittenColumns(given, inserts) : undefined;
     const note = { ...rest, written };
     if (locked === undefined) return note;
     const tables = locked.flatMap((id) => this.#parts.schema.table(id) ?? []);
@@ -386,7 +391,10 @@ class Reading {
     if (this.#apart?.statement !== statement) {
       this.#finishApart();
       const events = this.#newEvents(new EventBuffer());
-      if (this.#settings !== undefined) events.set(this.#settings.order, this.#settingsOf(this.#settings.note));
+      // A replica refuses a statement that maps tables with and without transactions (1785).
+      const mapped = this.#format >= REPLICA_FORMAT ? { tables: undefined } : {};
+      if (this.#settings !== undefined)
+        events.set(this.#settings.order, { ...this.#settingsOf(this.#settings.note), ...mapped });
       this.#apart = { statement, events };
     }
     this.#apart.events.change(order, table, change);
@@ -412,16 +420,18 @@ class Reading {
     this.#passHalf();
     this.#finishApart();
     const entry = this.#last();
-    if (entry === undefined) return this.#done;
-    const end = this.#endOfBranch();
-    this.#done.push(entry, ...(end === undefined ? [] : [end]));
-    return this.#done;
+    const end = entry && this.#endOfBranch();
+    const entries = [...this.#done, entry, end].filter((each) => each !== undefined);
+    if (this.#loggedForm(this.job) === undefined) return entries;
+    // The GTID that the client chose can stand for only one transaction.
+    return entries.map((each, i) => (i === entries.length - 1 ? each : { ...each, gtid: undefined }));
   }
 
   /** Everything but what stands apart. */
   #last(): LogEntry | undefined {
     const { commitTs } = this.transaction;
     const { job } = this;
+    if (this.#loggedForm(job) !== undefined && !this.#hasToldJob) this.beginFilling();
     if (job !== undefined && !this.#hasToldJob) {
       this.#about ??= noteOf(job);
       const { event, renaming } = tellDefinition(job, commitTs, this.#parts.schema, {
@@ -474,9 +484,39 @@ class Reading {
     if (job === undefined) return true;
     this.#about ??= noteOf(job);
     if (this.isHidden) return false;
-    this.#define(job);
+    if (this.#hasToldJob) return true;
+    const logged = this.#loggedForm(job);
+    if (logged === undefined) this.#define(job);
+    else this.#addStatements(job, logged);
     this.#hasToldJob = true;
     return true;
+  }
+
+  #loggedForm(job: DdlJob | undefined): LoggedForm | undefined {
+    return this.#format >= REPLICA_FORMAT ? job?.logged : undefined;
+  }
+
+  /** Returns the table whose rows all follow the statements of the job, under the name that these give it. */
+  refilledTable(): FollowedTable | undefined {
+    const { job } = this;
+    if (job === undefined || this.#loggedForm(job)?.hasRows !== true) return undefined;
+    const id = this.#parts.schema.tableNamed(job.database, job.table)?.id;
+    return id !== undefined && this.beginFilling() ? this.#parts.schema.table(id) : undefined;
+  }
+
+  /** Each statement is a transaction of its own. */
+  #addStatements(job: DdlJob, { statements, hasRows, usesClock, invoker }: LoggedForm): void {
+    // Rows of other tables may refer to the table while it is empty.
+    const session = hasRows === true ? { ...job.session, foreign_key_checks: 0 } : job.session;
+    for (const text of statements) {
+      const record = { ...job, query: text, session };
+      const telling = { eventFormat: this.#format, hasChanged: true, usesClock, invoker };
+      const { event, renaming } = tellDefinition(record, this.transaction.commitTs, this.#parts.schema, telling);
+      if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
+      const formed = this.#formed(event);
+      if (formed !== undefined) this.#done.push(this.#statementEntry(formed, record));
+    }
+    if (hasRows === true) this.events.set(FILLING_ORDER, { skipsForeignKeys: true });
   }
 
   /** CREATE TABLE … START TRANSACTION. */

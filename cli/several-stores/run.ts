@@ -61,6 +61,7 @@ function layOut({ server, binlog, helper }: Config, stores: number): readonly Pl
   const labels = Object.entries(server.labels).map(([key, value]) => `${key}=${value}`);
   const gateway = [
     ...['--helper', helper.mode, '--secure-file-priv', server['secure-file-priv']],
+    ...(server['strict-compatibility'] ? ['--strict-compatibility'] : []),
     ...(labels.length === 0 ? [] : ['--labels', labels.join(',')]),
   ];
   return [

@@ -7,14 +7,41 @@ function error(errno: number, message: string): SqlError {
 }
 
 export const definitionErrors = {
+  unknownEngineError: () => error(1030, "Got error -1 - 'Unknown error -1' from storage engine"),
+  illegalHa: (table: string) => error(1031, `Table storage engine for '${table}' doesn't have this option`),
+  /** What MySQL says of syntax that only Shoal, TiDB or MariaDB has. */
+  syntaxOfShoalOnly: (near: string) =>
+    new SqlError(
+      1064,
+      '42000',
+      `You have an error in your SQL syntax; check the manual that corresponds to your MySQL server version for the right syntax to use near '${near}'`,
+    ),
+  tooBigRecord: (maxBytes: number, prefixBytes: number) =>
+    new SqlError(
+      1118,
+      '42000',
+      `Row size too large (> ${maxBytes}). Changing some columns to TEXT or BLOB ${prefixBytes > 0 ? 'or using ROW_FORMAT=DYNAMIC or ROW_FORMAT=COMPRESSED ' : ''}may help. In current row format, BLOB prefix of ${prefixBytes} bytes is stored inline.`,
+    ),
+  tableCantHandleBlob: () => new SqlError(1163, '42000', "The used table type doesn't support BLOB/TEXT columns"),
   usingOtherEngine: (engine: string, table: string) =>
     error(1266, `Using storage engine ${engine} for table '${table}'`),
   noDefaultForViewField: (database: string, view: string) =>
     error(1423, `Field of view '${database}.${view}' underlying table doesn't have a default value`),
+  /** A warning with the number of MySQL's "option ignored". */
+  hasNoEffect: (what: string, instead: string) => error(1618, `<${what}> option ignored, it has no effect: ${instead}`),
   generatedColumnFunctionIsNotAllowed: (column: string) =>
     error(3102, `Expression of generated column '${column}' contains a disallowed function.`),
   wrongFkOptionForGeneratedColumn: (clause: string) =>
     error(3104, `Cannot define foreign key with ${clause} clause on a generated column.`),
+  unknownDataDirectory: () => error(3121, 'The DATA DIRECTORY location must be in a known directory.'),
+  cannotFindKeyInKeyring: () =>
+    error(
+      3185,
+      "Can't find master key from keyring, please check in the server log if a keyring is loaded and initialized successfully.",
+    ),
+  tablespaceMissing: (name: string) => error(3510, `Tablespace ${name} doesn't exist.`),
+  fkCannotChangeEngine: () =>
+    error(3776, "Cannot change table's storage engine because the table participates in a foreign key constraint."),
   fkCannotUseVirtualColumn: (constraint: string, column: string) =>
     error(3733, `Foreign key '${constraint}' uses virtual column '${column}' which is not supported.`),
   functionalIndexTruncated: (index: string, row: number) =>

@@ -1,8 +1,13 @@
 /** MySQL's errors about the binary log and its readers; as in `sql-errors.ts`. */
 
-import { cut, error } from './sql-error.ts';
+import { cut, error, type SqlError } from './sql-error.ts';
 
 export const replicationErrors = {
+  /** A warning with the number of the error that MySQL gives. */
+  replicasCannotFollow: ({ errno, message }: SqlError) =>
+    error(errno, 'HY000', `MySQL replicas cannot follow this statement: ${message}`),
+  binlogEncryptionKeyMissing: () =>
+    error(3794, 'HY000', 'Unable to recover binlog encryption master key, please check if keyring is loaded.'),
   badSlave: () =>
     error(
       1200,

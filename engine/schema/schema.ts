@@ -4,6 +4,7 @@
  */
 
 import type { ColumnId, DatabaseId, IndexId, TableId } from '../../base/index.ts';
+import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { PartitioningInfo } from './partitioning.ts';
@@ -94,7 +95,8 @@ export type ColumnDefault =
       /** ALTER COLUMN … DROP DEFAULT: must be given in strict mode, NULL allowed or not. */
       readonly dropped?: boolean | undefined;
     }
-  | { readonly kind: 'value'; readonly value: Datum }
+  /** `utc`: the point in time that the default of a TIMESTAMP stands for. `value` is its local time where it was defined. */
+  | { readonly kind: 'value'; readonly value: Datum; readonly utc?: DateTime | undefined }
   /** An expression or CURRENT_TIMESTAMP[(n)], as SQL text. */
   | { readonly kind: 'expression'; readonly text: string };
 

@@ -70,10 +70,15 @@ export interface BinlogSettings {
 }
 
 /**
+ * 6: with the `LoggedForm` of DDL jobs, and tables without transactions in statements of their own.
  * 5: as MySQL 9.7 writes them. 4: but for partial images, and branches that are rolled back behind XA PREPARE. 3: and for rows in partitions. 2: and for those of stored programs. Absent, as in logs of
  * earlier versions: BEGIN says the same for all sessions, CREATE TABLE … SELECT is two transactions, XA transactions are ordinary ones.
  */
-export const EVENT_FORMAT = 5;
+export const EVENT_FORMAT = 6;
+/** From this format on, statements are normalized for MySQL replicas. */
+export const REPLICA_FORMAT = 6;
+/** From this format on, it knows which columns a statement writes. */
+export const WRITES_FORMAT = 5;
 export const PARTITION_FORMAT = 4;
 /** From this one on it knows stored programs. */
 export const PROGRAM_FORMAT = 3;

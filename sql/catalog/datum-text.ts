@@ -5,9 +5,11 @@ import {
   type Datum,
   Decimal,
   type FieldType,
+  Json,
   parseDateTime,
   parseTime,
   textFunction,
+  tryParseJson,
 } from '../../engine/index.ts';
 
 export function datumToText(value: Datum, type: FieldType): string | null {
@@ -36,6 +38,8 @@ export function datumFromText(text: string | null, type: FieldType): Datum {
       return type.elements.indexOf(text) + 1;
     case 'set':
       return setFromText(text, type.elements);
+    case 'json':
+      return new Json(tryParseJson(text) ?? null);
     default:
       return text;
   }

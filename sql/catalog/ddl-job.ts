@@ -22,6 +22,18 @@ export interface JobWork {
   readonly handlesId?: TableId | undefined;
 }
 
+/** What the binlog has in place of a statement that a MySQL replica could not run as it was written. */
+export interface LoggedForm {
+  /** Empty where the statement means nothing to a replica. */
+  readonly statements: readonly string[];
+  /** The statements leave the table empty, and all of its rows follow as row events. */
+  readonly hasRows?: boolean | undefined;
+  /** The result depends on the session's time zone and on the statement's exact time. */
+  readonly usesClock?: boolean | undefined;
+  /** The account, as `user@host`, that stands for the current user on a replica. */
+  readonly invoker?: string | undefined;
+}
+
 export interface DdlJob {
   readonly id: number;
   /** 'add index', 'create table' … */
@@ -34,6 +46,8 @@ export interface DdlJob {
   readonly tableId: number;
   readonly table: string;
   readonly query: string;
+  /** Absent: the binlog has `query`. */
+  readonly logged?: LoggedForm | undefined;
   /** By name: the system variables that the statement's meaning depends on, `database` and `timestamp` among them. */
   readonly session: Readonly<Record<string, string | number | null>>;
   /** Schema versions: the last one without anything of the change, the newest one with it. */

@@ -6,7 +6,7 @@
 import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import type { TextNote } from './binlog-records.ts';
-import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState } from './ddl-job.ts';
+import { type DdlJob, decodeJob, encodeJob, hasEnded, type JobState, type LoggedForm } from './ddl-job.ts';
 import { endedJobKey, runningJobKey } from './meta-keys.ts';
 import type { TouchedSchema } from './schema-history.ts';
 
@@ -36,6 +36,7 @@ export class JobNote {
   #job: DdlJob | undefined;
   #pending: DdlJob | undefined;
   #ownId: number | undefined;
+  #logged: LoggedForm | undefined;
   #progress: JobProgress = { state: 'synced', schemaState: 'public' };
 
   constructor(statement: Statement) {
@@ -46,9 +47,20 @@ export class JobNote {
     return this.#statement.query;
   }
 
-  /** For the binlog, where the statement has changed nothing. */
-  get text(): TextNote {
-    const { query: text, session: variables, connectionId } = this.#statement;
+  /** Sets what the binlog has in place of the statement's text. Call it before the change that makes the job public. */
+  logAs(logged: LoggedForm | undefined): void {
+    this.#logged = logged;
+  }
+
+  get logged(): LoggedForm | undefined {
+    return this.#logged;
+  }
+
+  /** For the binlog, where the statement has changed nothing. Undefined where there is nothing to log. */
+  get text(): TextNote | undefined {
+    const { query, session: variables, connectionId } = this.#statement;
+    const text = this.#logged === undefined ? query : this.#logged.statements[0];
+    if (text === undefined || this.#logged?.hasRows === true) return undefined;
     const { database } = variables;
     return { kind: 'query', text, database: database == null ? undefined : String(database), variables, connectionId };
   }
@@ -93,6 +105,7 @@ export class JobNote {
     const job: DdlJob = {
       ...(known ?? { ...this.#statement, id, ...subjectOf(change), versionBefore, rowCount: 0 }),
       ...progress,
+      logged: this.#logged,
       state,
       schemaState: this.#progress.schemaState ?? 'public',
       versionAfter: version,

@@ -9,6 +9,7 @@ import {
   type ColumnDefault,
   type ColumnInfo,
   type DatabaseInfo,
+  DateTime,
   type Datum,
   type FieldType,
   type ForeignKeyInfo,
@@ -42,6 +43,8 @@ interface ColumnJson {
   readonly offset: number;
   readonly origin_default: string | null;
   readonly default: string | null;
+  /** Only for TIMESTAMP, and absent in columns of earlier versions. */
+  readonly default_utc?: string | null;
   readonly default_is_expr: boolean;
   readonly has_default: boolean;
   readonly generated_expr_string: string;
@@ -298,6 +301,7 @@ function encodeColumn(column: ColumnInfo): ColumnJson {
     offset: column.offset,
     origin_default: column.originDefault === undefined ? null : datumToText(column.originDefault, type),
     default: given.kind === 'expression' ? given.text : text,
+    ...(given.kind === 'value' && given.utc !== undefined ? { default_utc: datumToText(given.utc, type) } : {}),
     default_is_expr: given.kind === 'expression',
     has_default: given.kind !== 'none',
     generated_expr_string: column.generated?.text ?? '',
@@ -335,7 +339,8 @@ function decodeColumn(json: ColumnJson, isIndexExpression: boolean): ColumnInfo 
 function decodeDefault(json: ColumnJson, type: ColumnInfo['type']): ColumnDefault {
   if (!json.has_default) return hasNoDefault(json.type) ? { kind: 'none', dropped: true } : { kind: 'none' };
   if (json.default_is_expr) return { kind: 'expression', text: json.default ?? '' };
-  return { kind: 'value', value: datumFromText(json.default, type) };
+  const utc = datumFromText(json.default_utc ?? null, type);
+  return { kind: 'value', value: datumFromText(json.default, type), ...(utc instanceof DateTime ? { utc } : {}) };
 }
 
 function encodeIndex(table: TableInfo, index: IndexInfo): IndexJson {

@@ -17,11 +17,11 @@ import {
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { withColumnarReplicas } from '../catalog/columnar-replicas.ts';
-import { checkedCollation, collationForCharset } from '../planner/column-type.ts';
+import { checkedCollation } from '../planner/column-type.ts';
 import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';
-import { columnCollation, type DefinitionContext } from './definition-context.ts';
+import { charsetCollation, columnCollation, type DefinitionContext } from './definition-context.ts';
 import {
   buildForeignKey,
   type ForeignKeyRequest,
@@ -82,6 +82,12 @@ export function applyActions(
   addKeys(environment, draft, actions, built);
 }
 
+/** Notes an action that does nothing because of IF EXISTS or IF NOT EXISTS. */
+function skip(draft: TableDraft, action: ddl.AlterTableAction): undefined {
+  draft.skipped.add(action);
+  return undefined;
+}
+
 /** Everything that is neither column nor key. */
 function applyOption(context: DefinitionContext, draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
@@ -132,7 +138,7 @@ function addColumn(
 ): BuiltColumn | undefined {
   const name = action.column.name.name;
   if (draft.find(name) !== undefined) {
-    if (action.ifNotExists) return undefined;
+    if (action.ifNotExists) return skip(draft, action);
     throw sqlErrors.dupFieldName(name);
   }
   const place = { id: draft.nextColumnId++, offset: draft.columns.length };
@@ -144,8 +150,9 @@ function addColumn(
 function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
   const column = draft.findOriginal(action.name.name);
   if (column === undefined) {
-    if (action.ifExists) return;
-    throw sqlErrors.cantDropFieldOrKey(action.name.name);
+    if (!action.ifExists) throw sqlErrors.cantDropFieldOrKey(action.name.name);
+    skip(draft, action);
+    return;
   }
   for (const key of byName(draft.foreignKeys)) {
     if (key.columns.some((name) => name.toLowerCase() === column.name.toLowerCase())) {
@@ -201,9 +208,9 @@ function defineAnew(
   context: DefinitionContext,
   draft: TableDraft,
   from: string,
-  action: { readonly ifExists: boolean; readonly column: ddl.ColumnDefinition },
+  action: ActionOf<'modify-column' | 'change-column'>,
 ): BuiltColumn | undefined {
-  if (action.ifExists && draft.findOriginal(from) === undefined) return undefined;
+  if (action.ifExists && draft.findOriginal(from) === undefined) return skip(draft, action);
   const old = draft.original(from);
   const place = { id: old.id, offset: old.offset };
   const built = buildColumn(context, action.column, { collation: tableCollation(draft) }, place);
@@ -239,7 +246,7 @@ function checkDependents(draft: TableDraft): void {
 function convertCharset(context: DefinitionContext, draft: TableDraft, action: ActionOf<'convert-charset'>): void {
   const collation =
     action.collation === undefined
-      ? collationForCharset(action.charset ?? draft.table.charset)
+      ? charsetCollation(context, action.charset ?? draft.table.charset)
       : checkedCollation(action.collation, action.charset);
   draft.table = { ...draft.table, charset: collation.charset, collation: collation.name };
   draft.columns = draft.columns.map((column): ColumnInfo => {
@@ -266,13 +273,15 @@ const LARGER_TEXTS: Readonly<Record<string, (collation: Collation) => FieldType>
 function dropConstraints(draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
     case 'drop-index':
-      dropIndex(draft, action.name.name, action.ifExists);
+      if (action.ifExists && draft.findIndex(action.name.name) === undefined) skip(draft, action);
+      else dropIndex(draft, action.name.name);
       return;
     case 'drop-primary-key':
-      dropIndex(draft, 'PRIMARY', false);
+      dropIndex(draft, 'PRIMARY');
       return;
     case 'drop-foreign-key':
-      dropForeignKey(draft, action.name.name, action.ifExists);
+      if (action.ifExists && !draft.foreignKeys.some(isNamed(action.name.name))) skip(draft, action);
+      else dropForeignKey(draft, action.name.name);
       return;
     case 'drop-constraint':
       if (action.check) dropCheck(draft, action.name.name);
@@ -287,18 +296,15 @@ function isNamed(name: string): (item: { readonly name: string }) => boolean {
   return (item) => item.name.toLowerCase() === name.toLowerCase();
 }
 
-function dropIndex(draft: TableDraft, name: string, ifExists: boolean): void {
+function dropIndex(draft: TableDraft, name: string): void {
   const index = draft.findIndex(name);
-  if (index === undefined) {
-    if (ifExists) return;
-    throw sqlErrors.cantDropFieldOrKey(name);
-  }
+  if (index === undefined) throw sqlErrors.cantDropFieldOrKey(name);
   draft.indexes = draft.indexes.filter((other) => other !== index);
 }
 
-function dropForeignKey(draft: TableDraft, name: string, ifExists: boolean): void {
+function dropForeignKey(draft: TableDraft, name: string): void {
   const found = draft.foreignKeys.find(isNamed(name));
-  if (found === undefined && !ifExists) throw sqlErrors.cantDropFieldOrKey(name);
+  if (found === undefined) throw sqlErrors.cantDropFieldOrKey(name);
   draft.foreignKeys = draft.foreignKeys.filter((key) => key !== found);
 }
 
@@ -311,8 +317,8 @@ function dropCheck(draft: TableDraft, name: string): void {
 function dropConstraint(draft: TableDraft, name: string): void {
   const index = draft.findIndex(name);
   const drops = [
-    ...(index !== undefined && (index.info.unique || index.info.primary) ? [() => dropIndex(draft, name, false)] : []),
-    ...(draft.foreignKeys.some(isNamed(name)) ? [() => dropForeignKey(draft, name, false)] : []),
+    ...(index !== undefined && (index.info.unique || index.info.primary) ? [() => dropIndex(draft, name)] : []),
+    ...(draft.foreignKeys.some(isNamed(name)) ? [() => dropForeignKey(draft, name)] : []),
     ...(draft.checks.some(isNamed(name)) ? [() => dropCheck(draft, name)] : []),
   ];
   const [drop] = drops;
@@ -384,7 +390,8 @@ function addKeys(
     } else {
       const name = constraint.name?.name;
       const isThere = constraint.ifNotExists && name !== undefined && draft.findIndex(name) !== undefined;
-      if (!isThere) indexes.push({ ...constraint, name });
+      if (isThere) skip(draft, action);
+      else indexes.push({ ...constraint, name });
     }
   }
   const { name } = draft.table;

@@ -34,6 +34,9 @@ import { applyActions } from './alter-actions.ts';
 import { checkPartitionedChange, withPartitioning } from './alter-partitioning.ts';
 import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyTable } from './backfill.ts';
+import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
+import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
+import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DefinitionContext, databaseFor, qualify } from './definition-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
 import { checkExistingRows } from './existing-rows.ts';
@@ -51,6 +54,7 @@ import {
   checkColumns,
   checkPromotedKey,
   checkRequiredKey,
+  promotedKey,
 } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
@@ -73,7 +77,36 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   const draft = new TableDraft(before);
   applyActions({ context, database }, draft, node.actions);
   const partitioned = await withPartitioning(context, draft.finish(), node.actions);
-  const after = withOriginDefaults(context, before, partitioned);
+  const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
+  await checkAltered(context, node, before, drafted);
+  // A job that is taken over has passed these checks under the settings of its own session.
+  if (resumed === undefined) checkAlgorithm(context, node, before, drafted);
+  const after = resumed === undefined ? checkedForReplicas(context, database, drafted, before) : drafted;
+  const rename = node.actions.findLast((action) => action.kind === 'rename-table');
+  const named = rename && qualify(context, rename.to);
+  const target = named?.name === name && named.database === database ? undefined : named;
+  if (target !== undefined) checkNewName(context, before, target);
+  const place = { database, name };
+  const skipped = new Set(node.actions.flatMap((action, i) => (draft.skipped.has(action) ? [i] : [])));
+  const log: LogChange = (rows) =>
+    logAlteredTable(context, { place, target: target ?? place, before, after, skipped, rows });
+  log();
+  if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
+  const rows = await apply(context, database, before, after, log).catch(explainLostJob);
+  warnOfTwins(context, database, after, before.indexes);
+  if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
+    await restartAutoIncrement(context, currentTable(context, database, name));
+  }
+  if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
+  return rows;
+}
+
+async function checkAltered(
+  context: DefinitionContext,
+  node: ddl.AlterTable,
+  before: TableInfo,
+  after: TableInfo,
+): Promise<void> {
   if (after.columns.length === 0) throw sqlErrors.cantRemoveAllFields();
   checkColumns(after.columns);
   checkAutoIncrement(after);
@@ -84,18 +117,10 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   checkPartitionedChange(before, after);
   checkColumnarReplicas(context, before, after);
   await checkZeroDates(context, before, after);
-  const rename = node.actions.findLast((action) => action.kind === 'rename-table');
-  const named = rename && qualify(context, rename.to);
-  const target = named?.name === name && named.database === database ? undefined : named;
-  if (target !== undefined) checkNewName(context, before, target);
-  const rows = await apply(context, database, before, after).catch(explainLostJob);
-  warnOfTwins(context, database, after, before.indexes);
-  if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
-    await restartAutoIncrement(context, currentTable(context, database, name));
-  }
-  if (target !== undefined) await renameTables(context, [{ from: { database, name }, to: target }]);
-  return rows;
 }
+
+/** Updates what the binlog has of the statement. */
+type LogChange = (rows?: AlteredTable['rows']) => void;
 
 function isOfPartitions(action: ddl.AlterTableAction): boolean {
   return isPartitionAction(action) || action.kind === 'exchange-partition';
@@ -113,11 +138,18 @@ async function changePartitions(
     throw sqlErrors.notSupportedYet('ALTER TABLE of partitions together with other changes');
   }
   const table = currentTable(context, database, name);
-  if (isPartitionAction(action)) return managePartitions(context, database, table, action);
+  if (isPartitionAction(action)) {
+    logPartitionChange(context, table);
+    return managePartitions(context, database, table, action);
+  }
   if (action.kind !== 'exchange-partition') return;
   const place = qualify(context, action.table);
   const other = { place, table: currentTable(context, place.database, place.name) };
-  await exchangePartition(context, database, table, action, other);
+  logPartitionChange(context, table, [{ place: { database, name }, table }, other]);
+  await exchangePartition(context, database, withoutInstantChanges(table), action, {
+    place,
+    table: withoutInstantChanges(other.table),
+  });
 }
 
 /** The job that has the table, where this is its statement again and nobody is at it. Throws TableIsChanging for another one. */
@@ -136,6 +168,7 @@ async function apply(
   database: string,
   before: TableInfo,
   after: TableInfo,
+  log: LogChange,
 ): Promise<number> {
   const replace = (schema: SchemaEdit, from: TableInfo, to: TableInfo): void =>
     replaceTable(context, schema, database, from, to);
@@ -152,7 +185,9 @@ async function apply(
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
-    if (needsCopy(before, after)) return copyAltered(context, database, before, after);
+    const { hasRows = false, usesClock = false } = context.job?.logged ?? {};
+    if ((hasRows || usesClock) && (await isEmpty(context, before))) log('none');
+    if (needsCopy(before, after)) return copyAltered(context, database, before, after, log);
     return alterInPlace(context, database, before, after);
   });
 }
@@ -313,6 +348,7 @@ async function copyAltered(
   database: string,
   before: TableInfo,
   draft: TableInfo,
+  log: LogChange,
 ): Promise<number> {
   const { storage } = context.catalog;
   const copyIds: number[] = [];
@@ -332,14 +368,16 @@ async function copyAltered(
   const evaluation = strictInsert(context.statement.evaluation);
   try {
     const mapping = rowMapping(context, before, after, evaluation);
-    const rows = await copyTable(storage, before, after, mapping.map, evaluation.timeZone);
+    const order = mapping.numbering.column && promotedKey(before);
+    const rows = await copyTable(storage, before, after, mapping.map, evaluation.timeZone, order);
+    if (mapping.numbering.hasGenerated) log('numbered');
     // The copy has tested all checks itself.
     await checkExistingRows(context, database, { ...before, checks: after.checks }, after);
     await changeSchema(context, async (schema) => {
       replaceUnchanged(context, schema, database, before, after);
       endCopy(schema, ...copyIds);
       const handedOut = (await context.catalog.ids.peek(autoIncrementKey(before.databaseId, before.id))) - 1n;
-      const used = mapping.lastAutomatic() > handedOut ? mapping.lastAutomatic() : handedOut;
+      const used = mapping.numbering.last > handedOut ? mapping.numbering.last : handedOut;
       if (used > 0n) schema.transaction.put(autoIncrementKey(after.databaseId, after.id), encodeCounter(used));
       schema.discardTable(before);
     });

@@ -12,13 +12,22 @@ export class RowNumbering {
   /** Undefined: the table had its numbers before, or gets none. */
   readonly column: ColumnInfo | undefined;
   readonly #keepsZero: boolean;
-  #last = 0n;
+  /** Whether any row has got a new number. */
+  hasGenerated = false;
+  readonly #increment: bigint;
+  readonly #offset: bigint;
+  #last: bigint;
 
-  constructor(before: TableInfo, after: TableInfo, keepsZero: boolean) {
+  constructor({ statement }: DefinitionContext, before: TableInfo, after: TableInfo) {
     const column = after.columns.find(({ autoIncrement }) => autoIncrement);
     const isOld = before.columns.some(({ id, autoIncrement }) => autoIncrement && id === column?.id);
     this.column = isOld ? undefined : column;
-    this.#keepsZero = keepsZero;
+    this.#keepsZero = statement.evaluation.sqlMode.noAutoValueOnZero;
+    this.#increment = wholeNumber(statement.variable('auto_increment_increment').value);
+    const offset = wholeNumber(statement.variable('auto_increment_offset').value);
+    this.#offset = offset > this.#increment ? 1n : offset;
+    const isStartGiven = this.column !== undefined && after.autoIncrementStart !== before.autoIncrementStart;
+    this.#last = isStartGiven ? BigInt(after.autoIncrementStart - 1) : 0n;
   }
 
   /** The largest number in use so far. */
@@ -29,10 +38,16 @@ export class RowNumbering {
   /** `value`: what the row has in the column. */
   valueOf(value: Datum | undefined): Datum {
     const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#keepsZero);
-    const number = isMissing ? this.#last + 1n : wholeNumber(value);
+    const number = isMissing ? this.#next() : wholeNumber(value);
     if (number > this.#last) this.#last = number;
     if (!isMissing) return value;
+    this.hasGenerated = true;
     return number <= Number.MAX_SAFE_INTEGER ? Number(number) : number;
+  }
+
+  #next(): bigint {
+    if (this.#last < this.#offset) return this.#offset;
+    return this.#last + this.#increment - ((this.#last - this.#offset) % this.#increment);
   }
 }
 

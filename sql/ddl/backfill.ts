@@ -3,12 +3,13 @@
  * a column changed. Works through the records in batches, each its own transaction, so memory stays bounded.
  */
 
-import { type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, nextKey, prefixRange, type Ts } from '../../base/index.ts';
 import {
   type Datum,
   decodeIntHandle,
   type IndexInfo,
   recordRanges,
+  sqlErrors,
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
@@ -126,8 +127,9 @@ export function backfillIndexes(
 export type RowMapping = (row: readonly Datum[], rowNumber: number) => Datum[];
 
 /**
- * Copies all rows of `from`, or those in `ranges`, into `to`, a table with another id, with all index entries. Row ids of
- * hidden handles carry over. Throws 1062 for duplicates in the new keys.
+ * Copies all rows of `from`, or those in the key ranges `rows`, into `to`, a table with another id, with all index entries.
+ * Where `rows` is an index of `from`, all rows are copied in its order. Row ids of hidden handles carry over.
+ * Throws 1062 for duplicates in the new keys.
  */
 export function copyTable(
   storage: Storage,
@@ -135,15 +137,18 @@ export function copyTable(
   to: TableInfo,
   map: RowMapping,
   zone: TimeZone,
-  ranges = recordRanges(from),
+  rows: readonly KeyRange[] | IndexInfo = recordRanges(from),
 ): Promise<number> {
   const source = tableCodec(from);
   const target = new TableWriter(to);
   const decoder = source.rowDecoder();
   let number = 0;
   let lastRowId = 0n;
-  return forEachBatch(storage, ranges, async (transaction, records) => {
-    for (const { key, value } of records) {
+  const index = 'id' in rows && from.partitioning === undefined ? source.indexCodec(rows) : undefined;
+  const ranges = index === undefined ? ('id' in rows ? recordRanges(from) : rows) : [prefixRange(index.prefix)];
+  return forEachBatch(storage, ranges, async (transaction, page) => {
+    const keys = index && page.map(({ key, value }) => source.recordKey(index.decodeHandle(key, value)));
+    for (const { key, value } of keys === undefined ? page : await recordsAt(transaction, keys)) {
       const oldHandle = source.handleOf(key);
       number++;
       const values = map(decoder.decode(oldHandle, value, zone), number);
@@ -153,6 +158,16 @@ export function copyTable(
       const handle = target.codec.handle(values, rowId, zone);
       await target.copy(transaction, { handle, values }, zone);
     }
+  });
+}
+
+/** Returns the records in the order of `keys`. */
+async function recordsAt(transaction: Transaction, keys: readonly Key[]): Promise<readonly KvPair[]> {
+  const found = await transaction.batchGet(keys);
+  return keys.map((key) => {
+    const value = found.get(key);
+    if (value === undefined) throw sqlErrors.unknownError('an index has an entry without a row; run CHECK TABLE');
+    return { key, value };
   });
 }
 

@@ -5,6 +5,7 @@ import {
   type ColumnDefault,
   type ColumnInfo,
   convertForStore,
+  DateTime,
   type Datum,
   deriveEvaluation,
   type EvaluationContext,
@@ -13,13 +14,14 @@ import {
   SqlError,
   spatialErrors,
   sqlErrors,
+  timestampToUtc,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { type CharsetDefaults, columnType, isKeptAsBytes } from '../planner/column-type.ts';
 import { expressionText } from '../planner/expression-text.ts';
 import { bindRowExpression } from '../planner/table-expression.ts';
-import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
+import { charsetCollation, type DefinitionContext, evaluateConstant } from './definition-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -63,7 +65,12 @@ export function buildColumn(
   const { statement } = context;
   const note = ({ errno, message }: SqlError): void => statement.warn({ level: 'Note', errno, message });
   const tolerate = statement.evaluation.sqlMode.strict ? undefined : note;
-  const given = columnType(name, definition.type, { ...defaults, byLanguage: context.byLanguage }, tolerate);
+  const given = columnType(
+    name,
+    withCollation(context, definition.type),
+    { ...defaults, byLanguage: context.byLanguage },
+    tolerate,
+  );
   const plain = nullability(definition, given, primaryKey || autoIncrement);
   const type = withSrid(definition, plain);
   if (autoIncrement && type.class !== 'int' && type.class !== 'real') throw sqlErrors.wrongFieldSpec(name);
@@ -100,6 +107,12 @@ export function buildColumn(
       .filter((option) => option.kind === 'references')
       .map(({ references }) => ({ name: undefined, indexName: undefined, columns: [name], reference: references })),
   };
+}
+
+/** Applies default_collation_for_utf8mb4. */
+function withCollation(context: DefinitionContext, type: ast.DataType): ast.DataType {
+  if (type.charset?.toLowerCase() !== 'utf8mb4' || type.collation !== undefined || type.binaryCollation) return type;
+  return { ...type, collation: charsetCollation(context, type.charset).name };
 }
 
 /** Throws 1629 for one that is too long; without a strict mode that is a warning, and it is cut. */
@@ -194,7 +207,10 @@ export function defaultValue(
     if (type.class === 'time' && typeof datum === 'string' && datum.trim() === '') throw sqlErrors.invalidDefault(name);
     const strict = strictForDefault(context.statement.evaluation, type);
     if (type.class === 'enum' || type.class === 'set') refuseNumber(name, type, datum);
-    return { kind: 'value', value: convertForStore(datum, bound.type, { name, type }, strict) };
+    const stored = convertForStore(datum, bound.type, { name, type }, strict);
+    if (type.name !== 'timestamp' || !(stored instanceof DateTime) || stored.hasZeroPart)
+      return { kind: 'value', value: stored };
+    return { kind: 'value', value: stored, utc: timestampToUtc(stored, strict.timeZone) };
   } catch (error) {
     if (error instanceof SqlError) throw sqlErrors.invalidDefault(name);
     throw error;

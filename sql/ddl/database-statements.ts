@@ -3,14 +3,16 @@
 import type { DatabaseId } from '../../base/index.ts';
 import { type Collation, type DatabaseInfo, defaultCollation, findCollation, sqlErrors } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
-import { checkedCollation, collationForCharset } from '../planner/column-type.ts';
-import { changeSchema, type DefinitionContext, databaseFor } from './definition-context.ts';
+import { checkedCollation } from '../planner/column-type.ts';
+import { logDatabaseChange } from './compatibility/logged-table.ts';
+import { changeSchema, charsetCollation, type DefinitionContext, databaseFor } from './definition-context.ts';
 import { chosenPolicy } from './placement-options.ts';
 
 export async function createDatabase(context: DefinitionContext, node: ddl.CreateDatabase): Promise<number> {
   const name = node.name.name;
   checkDatabaseName(name);
-  const collation = databaseCollation(node.options, serverCollation(context));
+  logDatabaseChange(context);
+  const collation = databaseCollation(context, node.options, serverCollation(context));
   const chosen = node.options.placementPolicy && chosenPolicy(context, node.options.placementPolicy);
   await changeSchema(context, (schema) => {
     if (schema.snapshot.hasDatabase(name)) {
@@ -40,20 +42,21 @@ function serverCollation(context: DefinitionContext): Collation {
   return findCollation(String(value)) ?? defaultCollation;
 }
 
-function databaseCollation(options: ddl.DatabaseOptions, inherited: Collation): Collation {
+function databaseCollation(context: DefinitionContext, options: ddl.DatabaseOptions, inherited: Collation): Collation {
   if (options.collation !== undefined) return checkedCollation(options.collation, options.charset);
-  return options.charset === undefined ? inherited : collationForCharset(options.charset);
+  return options.charset === undefined ? inherited : charsetCollation(context, options.charset);
 }
 
 export async function alterDatabase(context: DefinitionContext, node: ddl.AlterDatabase): Promise<number> {
   const name = node.name?.name ?? context.statement.currentDatabase();
   if (name === null || name === undefined) throw sqlErrors.noDb();
   checkDatabaseName(name);
+  logDatabaseChange(context);
   const { placementPolicy } = node.options;
   const chosen = placementPolicy && chosenPolicy(context, placementPolicy);
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, name);
-    const collation = databaseCollation(node.options, findCollation(info.collation) ?? defaultCollation);
+    const collation = databaseCollation(context, node.options, findCollation(info.collation) ?? defaultCollation);
     const policy = chosen === undefined ? info.placement : chosen.policy;
     const placement = policy && { id: policy.id, name: policy.name };
     const changed: DatabaseInfo = { ...info, charset: collation.charset, collation: collation.name, placement };

@@ -6,6 +6,7 @@ import {
   compileExpression,
   type Datum,
   type Expression,
+  findCollation,
   sqlErrors,
   storedCollation,
 } from '../../engine/index.ts';
@@ -15,6 +16,7 @@ import type { CatalogDatabase } from '../catalog/catalog-snapshot.ts';
 import type { JobNote } from '../catalog/job-note.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import type { PlanEnvironment } from '../planner/bind-context.ts';
+import { collationForCharset } from '../planner/column-type.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
 export interface DefinitionContext {
@@ -38,6 +40,14 @@ export interface DefinitionContext {
 /** The collation as a new column has it. */
 export function columnCollation({ byLanguage }: DefinitionContext, collation: Collation): Collation {
   return byLanguage === true ? collation : storedCollation(collation);
+}
+
+/** The collation that a character set has where none is named. Throws 1115. */
+export function charsetCollation({ statement }: DefinitionContext, charset: string): Collation {
+  const collation = collationForCharset(charset);
+  if (collation.charset !== 'utf8mb4') return collation;
+  const chosen = findCollation(String(statement.variable('default_collation_for_utf8mb4').value));
+  return chosen?.charset === 'utf8mb4' ? chosen : collation;
 }
 
 /** One change of the schema, as part of the statement's job; see `Catalog.change`. */

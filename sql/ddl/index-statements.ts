@@ -19,13 +19,13 @@ export function dropIndex(context: DefinitionContext, node: DropIndex): Promise<
 }
 
 function alter(context: DefinitionContext, node: CreateIndex | DropIndex, action: AlterTableAction): Promise<number> {
-  const { table, start, end } = node;
+  const { table, algorithm, lock, start, end } = node;
   return alterTable(context, {
     kind: 'alter-table',
     table,
     actions: [action],
-    algorithm: undefined,
-    lock: undefined,
+    algorithm,
+    lock,
     start,
     end,
   });

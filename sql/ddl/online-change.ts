@@ -42,6 +42,6 @@ function kindOf(context: DefinitionContext, { before, after }: IndexChange): Job
   if (!needsCopy(before, after) && !addsIndexes) return undefined;
   // New parents are looked for, and numbers given, in all rows together.
   const isReferring = after.foreignKeys.some(({ name }) => before.foreignKeys.every((old) => old.name !== name));
-  const { column } = new RowNumbering(before, after, context.statement.evaluation.sqlMode.noAutoValueOnZero);
+  const { column } = new RowNumbering(context, before, after);
   return isReferring || column !== undefined ? undefined : 'copy';
 }

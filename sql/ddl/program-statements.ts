@@ -13,6 +13,7 @@ import {
   type RoutineInfo,
   type TriggerInfo,
 } from '../statement/program-info.ts';
+import { checkBodyForReplicas, logEvent } from './compatibility/logged-program.ts';
 import { changeSchema, type DefinitionContext, databaseFor, qualify } from './definition-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnsText } from './program-text.ts';
@@ -79,7 +80,12 @@ export async function createProgram(context: DefinitionContext, node: ast.Create
   if (kind !== 'procedure' && kind !== 'event') checkLogging(context, definition);
   const seconds = statement.evaluation.statementMicros / MICROS;
   const event = definition.kind === 'event' ? eventInfo(context, definition) : undefined;
-  if (definition.kind === 'event' && event === undefined) return;
+  if (definition.kind === 'event' && event === undefined) {
+    context.job?.logAs({ statements: [] });
+    return;
+  }
+  checkBodyForReplicas(context);
+  if (event !== undefined) logEvent(context, event, definer);
   const made: Omit<ProgramInfo, 'id'> = {
     ...common,
     definer,
@@ -214,6 +220,7 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
 export async function alterProgram(context: DefinitionContext, node: ast.AlterProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
+  checkBodyForReplicas(context);
   const alteredAt = Math.floor(context.statement.evaluation.statementMicros / MICROS);
   await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);
@@ -258,6 +265,7 @@ function alterEvent(
     sqlMode: String(statement.variable('sql_mode').value ?? ''),
     alteredAt: Math.floor(statement.evaluation.statementMicros / MICROS),
   };
+  if (event !== undefined) logEvent(context, event, altered.definer);
   if (changes.renameTo === undefined) {
     schema.putProgram(database, altered);
     return;

@@ -30,9 +30,9 @@ export function rowMapping(
   before: TableInfo,
   after: TableInfo,
   evaluation: EvaluationContext,
-): { readonly map: RowMapping; lastAutomatic(): bigint } {
+): { readonly map: RowMapping; readonly numbering: RowNumbering } {
   const rules = tableRules(after, rowBinder(context.environment));
-  const numbering = new RowNumbering(before, after, evaluation.sqlMode.noAutoValueOnZero);
+  const numbering = new RowNumbering(context, before, after);
   const sources = after.columns.map((column) => {
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
@@ -60,7 +60,7 @@ export function rowMapping(
     finishRow(rules, values, evaluation, number);
     return values;
   };
-  return { map, lastAutomatic: () => numbering.last };
+  return { map, numbering };
 }
 
 /** Unlike in an INSERT, where a number is the place of a member, a DOUBLE gives up digits, and JSON needs a CAST. */

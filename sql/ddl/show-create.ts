@@ -140,7 +140,7 @@ function width(type: FieldType): string {
   return type.zerofill ? `(${type.length})` : '';
 }
 
-function columnLine(table: TableInfo, column: ColumnInfo): string {
+export function columnLine(table: TableInfo, column: ColumnInfo): string {
   const { type } = column;
   const parts = [quoteIdentifier(column.name), type.geometry?.kind ?? column.declaredType ?? typeText(type)];
   if (type.class === 'string' || type.class === 'enum' || type.class === 'set')
@@ -185,7 +185,7 @@ const NO_DEFAULT: ReadonlySet<string> = new Set([
   'longblob',
 ]);
 
-function defaultParts(column: ColumnInfo): string[] {
+export function defaultParts(column: ColumnInfo): string[] {
   const { default: given, type } = column;
   if (column.generated !== undefined || column.autoIncrement) return [];
   if (given.kind === 'expression') return [`DEFAULT ${given.text}`];
@@ -232,11 +232,16 @@ function indexLine(table: TableInfo, index: IndexInfo): string {
 }
 
 function foreignKeyLine(database: string, key: ForeignKeyInfo): string {
+  return `CONSTRAINT ${quoteIdentifier(key.name)} ${foreignKeyClause(database, key)}`;
+}
+
+/** A foreign key without its name. */
+export function foreignKeyClause(database: string, key: ForeignKeyInfo): string {
   const list = (names: readonly string[]): string => names.map(quoteIdentifier).join(', ');
   const qualifier = key.referencedDatabase === database ? '' : `${quoteIdentifier(key.referencedDatabase)}.`;
   const onDelete = key.onDelete === 'NO ACTION' ? '' : ` ON DELETE ${key.onDelete}`;
   const onUpdate = key.onUpdate === 'NO ACTION' ? '' : ` ON UPDATE ${key.onUpdate}`;
-  return `CONSTRAINT ${quoteIdentifier(key.name)} FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}${quoteIdentifier(key.referencedTable)} (${list(key.referencedColumns)})${onDelete}${onUpdate}`;
+  return `FOREIGN KEY (${list(key.columns)}) REFERENCES ${qualifier}${quoteIdentifier(key.referencedTable)} (${list(key.referencedColumns)})${onDelete}${onUpdate}`;
 }
 
 /* ------------------------------------------------------------------ views */

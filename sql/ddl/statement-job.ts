@@ -1,6 +1,7 @@
 /** What the record of a job says of the statement behind it. */
 
 import type { Datum } from '../../engine/index.ts';
+import { statementSource, withoutVersionedComments } from '../../parser/index.ts';
 import { JobNote } from '../catalog/job-note.ts';
 import { CLIENT_COLLATION } from '../catalog/session-kinds.ts';
 import type { SchemaChange } from '../statement/schema-changes.ts';
@@ -61,7 +62,10 @@ export function noteOf(
     ...(usesOwnTables && context.changeNotes?.session?.tellsWrites === true ? { [OWN_TABLES]: 1 } : {}),
   };
   const createMs = Math.floor(micros / MICROS);
-  const query = Buffer.from(source.subarray(statement.start, statement.end)).toString('utf8');
+  const { sqlMode } = context.evaluation;
+  const written = statementSource(source, statement, sqlMode);
+  // The binlog gives a view a new head, which would cut through its comments.
+  const query = statement.kind === 'create-view' ? withoutVersionedComments(written, sqlMode) : written;
   return new JobNote({
     type: jobTypeOf(statement),
     query,

@@ -39,6 +39,8 @@ export class TableDraft {
   table: TableInfo;
   nextColumnId: number;
   nextIndexId: number;
+  /** The actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
+  readonly skipped = new Set<object>();
 
   constructor(table: TableInfo) {
     this.before = table;

@@ -4,7 +4,7 @@ import { type Collation, sqlErrors, type TableInfo } from '../../engine/index.ts
 import type * as ddl from '../../parser/index.ts';
 import { UNION_OPTION } from '../catalog/merged-tables.ts';
 import { checkedCollation, collationForCharset } from '../planner/column-type.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import { charsetCollation, type DefinitionContext } from './definition-context.ts';
 
 export interface TableOptions {
   readonly collation: Collation;
@@ -31,7 +31,7 @@ export function readOptions(
       case 'charset':
         if (charset !== undefined) refuseAnotherCharset(charset, option.charset);
         charset = option.charset;
-        collation = collationForCharset(option.charset);
+        collation = charsetCollation(context, option.charset);
         break;
       case 'collate':
         collation = checkedCollation(option.collation, charset);
@@ -153,6 +153,10 @@ function given({ options }: TableInfo, names: readonly string[]): readonly (read
     const value = options[name];
     return value === undefined || value.toLowerCase() === 'default' ? [] : [[name, value.toUpperCase()] as const];
   });
+}
+
+export function isShownOption(name: string): boolean {
+  return SHOWN.includes(name);
 }
 
 /** As SHOW CREATE TABLE lists them. */

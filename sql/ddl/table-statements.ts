@@ -21,6 +21,8 @@ import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { WrittenRow } from '../executor/written-rows.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
 import { countFromEmpty } from '../table/table-scan.ts';
+import { logCreatedTable } from './compatibility/logged-table.ts';
+import { checkedForReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
 import {
   changeSchema,
@@ -74,10 +76,11 @@ function newTable(
   const defined = complete(buildTable(context, node, place));
   const options = newOptionsPlaced(context, defined.options, node.options, info, isTemporaryTable(defined));
   const built = withPartitions(context, schema, node.partitioning, { ...defined, options });
-  const table = checkReferences(context, schema, database, built);
+  const table = checkedForReplicas(context, database, checkReferences(context, schema, database, built));
   if (isTemporaryTable(table) && table.indexes.some(({ kind }) => kind === 'fulltext'))
     throw sqlErrors.fulltextTempTable();
   checkWaitingReferences(schema, database, table);
+  logCreatedTable(context, database, table);
   return table;
 }
 
@@ -94,10 +97,12 @@ function withPartitions(
 
 function isTaken(context: DefinitionContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
   const { database, name } = qualify(context, node.table);
-  if (schema.table(database, name) === undefined) return false;
+  const found = schema.table(database, name);
+  if (found === undefined) return false;
   const error = sqlErrors.tableExists(name);
   if (!node.ifNotExists) throw error;
   context.statement.warn({ level: 'Note', errno: error.errno, message: error.message });
+  logCreatedTable(context, database, found);
   return true;
 }
 

@@ -7,6 +7,7 @@ import { VIEW_DATABASE_OPTION } from '../planner/bind-view.ts';
 import { prepareQuery } from '../planner/prepare-query.ts';
 import { isUpdatable } from '../planner/updatable-view.ts';
 import { checkName } from './column-definition.ts';
+import { checkBodyForReplicas } from './compatibility/logged-program.ts';
 import { changeSchema, type DefinitionContext, databaseFor, nowSeconds, qualify } from './definition-context.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
@@ -51,6 +52,7 @@ export async function createView(context: DefinitionContext, node: ddl.CreateVie
     throw sqlErrors.viewNonupdCheck(database, name);
   }
   const columns = viewColumns(catalog, output, names);
+  checkBodyForReplicas(context);
   await changeSchema(context, (schema) => {
     const { info, tables } = databaseFor(schema, context, database);
     const existing = tables.get(name);
@@ -58,6 +60,8 @@ export async function createView(context: DefinitionContext, node: ddl.CreateVie
       const exists = sqlErrors.tableExists(name);
       if (!node.ifNotExists) throw exists;
       context.statement.warn({ level: 'Note', errno: exists.errno, message: exists.message });
+      // MySQL has no CREATE VIEW IF NOT EXISTS.
+      context.job?.logAs({ statements: [] });
       return;
     }
     if (existing !== undefined && existing.view === undefined) throw sqlErrors.wrongObject(database, name, 'VIEW');

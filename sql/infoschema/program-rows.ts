@@ -1,6 +1,6 @@
 /** information_schema about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
-import { DateTime, type FieldType, identityOf, type TimeZone } from '../../engine/index.ts';
+import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
 import { returnsText } from '../ddl/program-text.ts';
 import { declaredType } from '../planner/bind-stored-call.ts';
 import { parsedProgram } from '../planner/parsed-program.ts';
@@ -198,6 +198,8 @@ function* events(context: VirtualContext): Generator<VirtualRow> {
   for (const program of programs(context, 'event')) {
     const { name, database, definer, body, comment, createdAt, alteredAt, event } = program;
     if (event === undefined) continue;
+    // The schedule is shown in the time zone of the event.
+    const ownZone = findTimeZone(event.timeZone) ?? context.server.systemTimeZone;
     yield {
       EVENT_CATALOG: CATALOG,
       EVENT_SCHEMA: database,
@@ -207,16 +209,16 @@ function* events(context: VirtualContext): Generator<VirtualRow> {
       EVENT_BODY: 'SQL',
       EVENT_DEFINITION: body,
       EVENT_TYPE: event.every === undefined ? 'ONE TIME' : 'RECURRING',
-      EXECUTE_AT: localTime(event.at, timeZone),
+      EXECUTE_AT: localTime(event.at, ownZone),
       INTERVAL_VALUE: event.every?.amount ?? null,
       INTERVAL_FIELD: event.every?.unit ?? null,
-      STARTS: localTime(event.starts, timeZone),
-      ENDS: localTime(event.ends, timeZone),
+      STARTS: localTime(event.starts, ownZone),
+      ENDS: localTime(event.ends, ownZone),
       STATUS: event.status,
       ON_COMPLETION: event.isPreserved ? 'PRESERVE' : 'NOT PRESERVE',
       CREATED: localTime(createdAt, timeZone),
       LAST_ALTERED: localTime(alteredAt, timeZone),
-      LAST_EXECUTED: localTime(event.lastExecuted, timeZone),
+      LAST_EXECUTED: localTime(event.lastExecuted, ownZone),
       EVENT_COMMENT: comment,
       ORIGINATOR: event.originator,
       ...settingsOf(program),

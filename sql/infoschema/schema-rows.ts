@@ -7,6 +7,7 @@ import { createOptions, engineOf, rowFormatOf } from '../ddl/table-options.ts';
 import { isViewValid, tablesOf } from '../ddl/view-references.ts';
 import { policyOf } from '../placement/placed-table.ts';
 import { isUpdatable } from '../planner/updatable-view.ts';
+import { columnInZone } from '../table/zoned-default.ts';
 import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
 import { partitionRows } from './partition-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
@@ -175,7 +176,7 @@ function* columns(context: VirtualContext): Generator<VirtualRow> {
         TABLE_NAME: table.name,
         COLUMN_NAME: column.name,
         ORDINAL_POSITION: position,
-        COLUMN_DEFAULT: defaultText(column),
+        COLUMN_DEFAULT: defaultText(columnInZone(column, context.statement.evaluation.timeZone)),
         IS_NULLABLE: type.nullable ? 'YES' : 'NO',
         DATA_TYPE: type.geometry?.kind ?? column.declaredType ?? type.name,
         CHARACTER_MAXIMUM_LENGTH: characters,

@@ -292,7 +292,7 @@ export class ExpressionBinder implements EnclosingClause {
     }
     const table = this.context.environment.catalog.table(origin.database, origin.table);
     const column = table?.columns.find(({ name }) => name === origin.column);
-    return columnDefault(column, reference.name.name);
+    return columnDefault(column, reference.name.name, this.context.environment);
   }
 
   #aliased(reference: ast.ColumnReference): Expression | undefined {

@@ -4,6 +4,7 @@ import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import { type CompatibilityHost, reportIgnored } from '../statement/compatibility.ts';
 import { arrayText } from '../table/array-index.ts';
 import { type BindContext, guardOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
@@ -141,6 +142,13 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   const lock = rowLock(alias, block.locking);
   context.needsTable(relation.guarded);
   if (lock?.kind === 'update') context.needsLock(relation.guarded);
+  if (reference.sample !== undefined) {
+    const host: CompatibilityHost = {
+      variable: (name) => context.environment.variable('session', name),
+      warn: (warning) => context.warnings.push(warning),
+    };
+    reportIgnored(host, { what: 'TABLESAMPLE', instead: 'all rows are read' });
+  }
   const bound =
     table.view === undefined
       ? bindStoredTable(context, table, relation, reference)

@@ -394,7 +394,7 @@ export function defaultsOf(
   return {
     defaultOf: (reference) => {
       if (reference === undefined) throw sqlErrors.badField('DEFAULT', 'field list');
-      return columnDefault(table.columns[reads(reference)], reference.name.name);
+      return columnDefault(table.columns[reads(reference)], reference.name.name, context.environment);
     },
     insertedValue: (reference) => {
       const offset = reads(reference);

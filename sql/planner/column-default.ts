@@ -1,10 +1,16 @@
 /** DEFAULT(c): the constant default of a column. */
 
-import { type ColumnInfo, type Expression, sqlErrors } from '../../engine/index.ts';
+import { type ColumnInfo, type Expression, findTimeZone, sqlErrors, timestampFromUtc } from '../../engine/index.ts';
+import type { PlanEnvironment } from './bind-context.ts';
 
 /** Throws 1364 where there is none, and 3773 for an expression. */
-export function columnDefault(column: ColumnInfo | undefined, name: string): Expression {
-  if (column?.default.kind === 'value') return { kind: 'constant', value: column.default.value, type: column.type };
+export function columnDefault(column: ColumnInfo | undefined, name: string, environment: PlanEnvironment): Expression {
+  if (column?.default.kind === 'value') {
+    const { value, utc } = column.default;
+    const zoneOf = (variable: string) => findTimeZone(String(environment.variable(undefined, variable).value));
+    const zone = utc && (zoneOf('time_zone') ?? zoneOf('system_time_zone'));
+    return { kind: 'constant', value: utc && zone ? timestampFromUtc(utc, zone) : value, type: column.type };
+  }
   if (column?.default.kind === 'expression') throw sqlErrors.defaultOfExpression();
   if (column?.type.nullable === true && column.default.dropped !== true)
     return { kind: 'constant', value: null, type: column.type };

@@ -67,7 +67,7 @@ export function* prepareInSteps(query: QueryExpression, environment: PlanEnviron
 }
 
 /** The first SELECT of a statement: SQL_CALC_FOUND_ROWS stands there or nowhere. */
-function leadingSelect(body: QueryBody): Select | undefined {
+export function leadingSelect(body: QueryBody): Select | undefined {
   if (body.kind === 'query') return leadingSelect(body.body);
   if (body.kind === 'set-operation') return leadingSelect(body.left);
   return body.kind === 'select' ? body : undefined;

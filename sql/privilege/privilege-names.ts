@@ -125,6 +125,10 @@ const FOREIGN_PRIVILEGES: readonly string[] = [
   'VERSION_TOKEN_ADMIN',
 ];
 
+export function isForeignPrivilege(name: string): boolean {
+  return FOREIGN_PRIVILEGES.includes(name);
+}
+
 /** The order of privileges in messages: GRANT OPTION stands between FILE and REFERENCES, as GRANT. */
 const IN_MESSAGES: readonly string[] = GLOBAL_PRIVILEGES.flatMap((name) =>
   name === 'REFERENCES' ? [GRANT_OPTION, name] : [name],

@@ -2,7 +2,7 @@
 
 import { findCharset, findCollation, textFunction } from '../../engine/index.ts';
 import type { Expression, ParameterMarker, Statement } from '../../parser/index.ts';
-import { EVENT_FORMAT, EXACT_FORMAT, PROGRAM_FORMAT } from '../catalog/binlog-records.ts';
+import { EXACT_FORMAT, PROGRAM_FORMAT, WRITES_FORMAT } from '../catalog/binlog-records.ts';
 import { CLIENT_COLLATION, type SessionKinds, type SessionSettings } from '../catalog/session-kinds.ts';
 import type { BoundParameter } from '../server/session-port.ts';
 import type { ChangeNotes, LoggedSession, NotedSession } from '../statement/change-notes.ts';
@@ -37,7 +37,7 @@ class OwnSession implements LoggedSession {
     const names = Object.keys(SESSION_VARIABLES).filter(
       (name) => variables.getByName(name) !== SESSION_VARIABLES[name],
     );
-    const client = kinds.eventFormat >= EVENT_FORMAT ? ownCollation(variables, clientCollation) : {};
+    const client = kinds.eventFormat >= WRITES_FORMAT ? ownCollation(variables, clientCollation) : {};
     this.#settings = {
       ...Object.fromEntries(names.map((name) => [name, variables.getByName(name) as string | number])),
       ...client,
@@ -59,7 +59,7 @@ class OwnSession implements LoggedSession {
   }
 
   get tellsWrites(): boolean {
-    return this.#kinds.eventFormat >= EVENT_FORMAT;
+    return this.#kinds.eventFormat >= WRITES_FORMAT;
   }
 
   get putsParentsFirst(): boolean {

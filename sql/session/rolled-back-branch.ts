@@ -8,9 +8,9 @@ import { isRecordKey, tableIdOfKey } from '../../engine/index.ts';
 import type { EarlierWrite, Transaction } from '../../tikv-lite/index.ts';
 import {
   binlogNotesOf,
-  EVENT_FORMAT,
   movedNoteKey,
   placeOfBinlogNote,
+  WRITES_FORMAT,
   writeBinlogNote,
   type XaNote,
 } from '../catalog/binlog-records.ts';
@@ -22,7 +22,7 @@ const ROWS_PER_READ = 256;
 
 /** Whether all who write the log know such branches. */
 export function isTold({ logSettings }: Pick<ServerContext, 'logSettings'>): boolean {
-  return (logSettings?.kinds.eventFormat ?? 1) >= EVENT_FORMAT;
+  return (logSettings?.kinds.eventFormat ?? 1) >= WRITES_FORMAT;
 }
 
 /** To be committed before the branch lets go of its locks; undefined where that changed nothing. */

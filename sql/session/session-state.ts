@@ -253,7 +253,12 @@ export class SessionState {
     if (this.warningCount > 0) this.diagnostics = new Diagnostics();
   }
 
+  variable(name: string): { readonly value: Datum } {
+    return { value: this.variables.getByName(name) };
+  }
+
   warn(warning: SqlWarning): void {
+    if (warning.level === 'Note' && this.number('sql_notes') === 0) return;
     this.diagnostics.add(warning, this.number('max_error_count'));
   }
 

@@ -1,7 +1,7 @@
 /** What the session asks of planner and catalog; `sql/executor` stands behind it. */
 
 import type { Steps, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Collation, Datum, FieldType, SqlMode, TableInfo, TypedValue } from '../../engine/index.ts';
+import type { Collation, Datum, FieldType, SqlMode, TableInfo, TimeZone, TypedValue } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
@@ -110,7 +110,12 @@ export interface StatementPlanner {
   /** A transaction that statements wrote in is over: it keeps no table from changing its schema any more. */
   transactionEnded(transaction: object): void;
   /** A view tells the database of its names where that is not the current one. Throws 1146. */
-  showCreateTable(database: string, table: string, currentDatabase: string | null): ValueOrPromise<CreateText>;
+  showCreateTable(
+    database: string,
+    table: string,
+    currentDatabase: string | null,
+    zone: TimeZone,
+  ): ValueOrPromise<CreateText>;
   /** Throws 1049. */
   showCreateDatabase(database: string, ifNotExists: boolean): string;
   /** Columns of a stored or virtual table, for COM_FIELD_LIST. Throws 1146. */

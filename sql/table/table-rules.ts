@@ -15,10 +15,12 @@ import {
   type SqlError,
   sqlErrors,
   type TableInfo,
+  timestampFromUtc,
   zeroValue,
 } from '../../engine/index.ts';
 import { arrayText, arrayValue } from './array-index.ts';
 import { indexExpression } from './index-expression.ts';
+import { hasZonedDefault } from './zoned-default.ts';
 
 /** Binds the text of an expression over one row of a table, as the schema keeps it; the planner's, which stands above. */
 export type RowBinder = (table: TableInfo, text: string) => Expression;
@@ -44,7 +46,7 @@ export interface TableRules {
   readonly defaults: readonly RowValue[];
   /** A row of constant defaults, and of zeros and empty texts where there is none. */
   readonly initial: readonly Datum[];
-  /** Columns whose defaults are expressions. */
+  /** Columns whose defaults are expressions, or depend on the time zone. */
   readonly computedDefaults: readonly number[];
   /** Columns that a statement has to give: their default is an error in strict mode, else a warning. */
   readonly required: readonly number[];
@@ -81,7 +83,7 @@ function compileRules(table: TableInfo, bind: RowBinder): TableRules {
   return {
     defaults,
     initial,
-    computedDefaults: offsetsOf(table, (column) => column.default.kind === 'expression'),
+    computedDefaults: offsetsOf(table, (column) => column.default.kind === 'expression' || hasZonedDefault(column)),
     required: offsetsOf(table, isRequired),
     missing: table.columns.map((column) => {
       if (column.type.name === 'timestamp' && !column.type.nullable) return fromText(nowText(column), column);
@@ -159,7 +161,10 @@ function nowText(column: ColumnInfo): string {
 
 function defaultOf(column: ColumnInfo, fromText: (text: string, column: ColumnInfo) => RowValue): RowValue {
   const given = column.default;
-  if (given.kind === 'value') return () => given.value;
+  if (given.kind === 'value') {
+    const { value, utc } = given;
+    return utc === undefined ? () => value : (_row, context) => timestampFromUtc(utc, context.timeZone);
+  }
   if (given.kind === 'expression') return fromText(given.text, column);
   if (column.type.nullable && given.dropped !== true) return () => null;
   const implicit = column.type.nullable ? null : implicitDefault(column.type);

@@ -53,5 +53,6 @@ export function specificationOf({ account, password, replace, retainCurrent }: S
     replace,
     retainCurrent,
     discardOld: false,
+    hasMoreFactors: false,
   };
 }

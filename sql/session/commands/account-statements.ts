@@ -23,6 +23,7 @@ import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routin
 import { grantedRoles, roleListText, withInherited } from '../../privilege/roles.ts';
 import { roleSettings } from '../role-settings.ts';
 import type { Answer, Session } from '../session.ts';
+import { reportIgnoredAccountClauses } from './account-compatibility.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 import {
   authenticationBy,
@@ -51,6 +52,7 @@ export async function runAccountStatement(
     session.ok(answer);
     return;
   }
+  reportIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
   await session.transaction.commit();

@@ -13,11 +13,12 @@ import type {
   UserOptions,
   UserSpecification,
 } from '../../../parser/index.ts';
+import { DefinitionEditor, statementSource } from '../../../parser/index.ts';
 import { quoteIdentifier } from '../../planner/quoting.ts';
 import { accountName } from '../../privilege/account-store.ts';
-import { type GrantLevel, levelOf } from '../../privilege/grants.ts';
-import { ALL, GLOBAL_PRIVILEGES } from '../../privilege/privilege-names.ts';
-import { escapedText, trimmedText } from '../change-notes.ts';
+import { type GrantLevel, levelOf, routineOf } from '../../privilege/grants.ts';
+import { ALL, GLOBAL_PRIVILEGES, isForeignPrivilege } from '../../privilege/privilege-names.ts';
+import { escapedText } from '../change-notes.ts';
 import type { Session } from '../session.ts';
 import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
 
@@ -40,7 +41,18 @@ export function accountText(session: Session, statement: AccountStatement, sourc
       return proxyText(session, statement);
     default:
   }
-  return trimmedText(source.subarray(statement.start, statement.end));
+  return editedText(session, statementSource(source, statement, session.state.sqlMode));
+}
+
+/** A replica has no current user, and refuses privileges that it does not know. */
+function editedText(session: Session, text: string): string {
+  const editor = new DefinitionEditor(text, session.state.sqlMode);
+  editor.replace('current-user', nameText(session, { kind: 'current-user' }));
+  const { statement } = editor;
+  for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
+    if (isForeignPrivilege(privilege.name.toUpperCase())) editor.replace(privilege, 'USAGE');
+  }
+  return editor.isEdited ? editor.toString() : text;
 }
 
 function tellsPassword({ password, replace }: UserSpecification): boolean {
@@ -125,7 +137,9 @@ function grantText(session: Session, { privileges, on, to, grantOption }: GrantP
   const level = levelOf(on, session.state.database);
   const texts = new Map<string, string[]>();
   for (const { name, columns } of privileges) {
-    const upper = name.toUpperCase() === 'ALL' ? ALL : name.toUpperCase();
+    const given = name.toUpperCase();
+    // A replica refuses privileges that it does not know.
+    const upper = given === 'ALL' ? ALL : isForeignPrivilege(given) ? 'USAGE' : given;
     const ofColumns = columns.map((column) => quoteIdentifier(column.name)).join(', ');
     texts.set(upper, [...(texts.get(upper) ?? []), columns.length === 0 ? upper : `${upper} (${ofColumns})`]);
   }
@@ -140,7 +154,7 @@ function grantText(session: Session, { privileges, on, to, grantOption }: GrantP
 
 function levelText({ schema, object }: GrantLevel): string {
   const part = (name: string): string => (name === '*' ? name : quoteIdentifier(name));
-  return `${part(schema)}.${part(object)}`;
+  return `${part(schema)}.${part(routineOf(object)?.name ?? object)}`;
 }
 
 function proxyText(session: Session, { proxied, accounts, grantOption }: ProxyStatement): string {

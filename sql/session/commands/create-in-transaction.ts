@@ -3,7 +3,7 @@
  * once, the rows are a transaction of their own, in which the binlog has both.
  */
 
-import type { CreateTable, Statement } from '../../../parser/index.ts';
+import { type CreateTable, type Statement, statementSource } from '../../../parser/index.ts';
 import type { Answer, Session } from '../session.ts';
 import { tellStatement } from './logged-statements.ts';
 import { hasExactLog } from './xa.ts';
@@ -37,7 +37,7 @@ export async function createInTransaction(
     state.variables.setByName('gtid_next', value);
     state.refresh();
   };
-  const text = source.toString('utf8', start, end);
+  const text = statementSource(source, { start, end }, state.sqlMode);
   const tell = hasExactLog(session) ? tellStatement(session, text, { opensTransaction: true }) : undefined;
   const isLogged = state.variables.getByName('sql_log_bin');
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);

@@ -1,12 +1,17 @@
 /** Statements that the binlog has as text, though they change no row and no definition. */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
-import type { AnalyzeTable, FlushStatement, TableMaintenance } from '../../../parser/index.ts';
+import {
+  type AnalyzeTable,
+  DefinitionEditor,
+  type FlushStatement,
+  statementSource,
+  type TableMaintenance,
+} from '../../../parser/index.ts';
 import type { Transaction } from '../../../tikv-lite/index.ts';
 import { type TextNote, tellText } from '../../catalog/binlog-records.ts';
 import { changeKeys } from '../../catalog/change-keys.ts';
 import { settingsOf } from '../../ddl/statement-job.ts';
-import { trimmedText } from '../change-notes.ts';
 import type { Session } from '../session.ts';
 
 /** For the transaction that does what the text says; undefined where the binlog does not hear of it. */
@@ -42,7 +47,10 @@ export async function logged(
 ): Promise<void> {
   await run;
   if (!isLogged(statement)) return;
-  const tell = tellStatement(session, trimmedText(source.subarray(statement.start, statement.end)));
+  const { sqlMode } = session.state;
+  const text = statementSource(source, statement, sqlMode);
+  const editor = new DefinitionEditor(text, sqlMode);
+  const tell = tellStatement(session, editor.isEdited ? editor.toString() : text);
   if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
 }
 

@@ -13,11 +13,13 @@ import {
 import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planner/read-engines.ts';
 import { mayClientSpeak } from '../../server/protocol/client-charset.ts';
+import { reportIgnored } from '../../statement/compatibility.ts';
 import { contradictsLog } from '../log-variables.ts';
 import { snapshotTimestamp } from '../past-reads.ts';
 import { checkSecuritySetting } from '../security-settings.ts';
 import type { Session } from '../session.ts';
 import { alsoSetGlobally } from '../variables/global-value.ts';
+import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
@@ -42,8 +44,7 @@ export async function assignSystemVariable(
   name: string,
   value: Datum,
 ): Promise<void> {
-  const definition = requireSettable(scope, name);
-  await store(session, scope, definition, convert(session, scope, definition, typedVariable(definition, value)));
+  await expressionAssignment(session, scope, name, typedVariable(requireSettable(scope, name), value))();
 }
 
 /** What is left of an assignment once its value is known and allowed. */
@@ -58,7 +59,7 @@ export function expressionAssignment(
 ): Assignment {
   const definition = requireSettable(scope, name);
   const converted = convert(session, scope, definition, value);
-  return () => store(session, scope, definition, converted);
+  return assignment(session, scope, definition, converted);
 }
 
 /** SET x = DEFAULT: the global value for a session, the built-in one globally. */
@@ -67,7 +68,28 @@ export function defaultAssignment(session: Session, scope: VariableScope | undef
   const { globals } = session.server;
   const isSession = scope === undefined || scope === 'session';
   const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
+  if (value === definition.default) return () => store(session, scope, definition, value);
+  return assignment(session, scope, definition, value);
+}
+
+/** Reports a value that would have no effect, before anything is assigned. */
+function assignment(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  value: Datum,
+): Assignment {
+  if (contradictsLog(session.server.binlog, definition.name, value)) {
+    reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
+    return async () => undefined;
+  }
+  reportIgnoredSetting(session, definition, value);
   return () => store(session, scope, definition, value);
+}
+
+export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
+  const ignored = ignoredSetting(definition, value);
+  if (ignored !== undefined) reportIgnored(state, ignored);
 }
 
 function requireSettable(scope: VariableScope | undefined, name: string): VariableDefinition {
@@ -180,11 +202,6 @@ async function store(
   definition: VariableDefinition,
   value: Datum,
 ): Promise<void> {
-  if (contradictsLog(session.server.binlog, definition.name, value)) {
-    const { errno, message } = sqlErrors.warnOptionIgnored(definition.name);
-    session.state.warn({ level: 'Warning', errno, message });
-    return;
-  }
   if (scope === undefined || scope === 'session') {
     await storeInSession(session, definition, value);
     return;

@@ -52,7 +52,9 @@ async function evaluated(session: Session, expression: Expression, source: Buffe
 
 function namesAssignment(session: Session, given: string | undefined, collation: string | undefined): Assignment {
   const charset = charsetOf(session, given);
-  const chosen = findCollation((collation ?? charset.defaultCollation).toLowerCase());
+  const ofUtf8mb4 = String(session.state.variables.getByName('default_collation_for_utf8mb4'));
+  const usual = findCollation(ofUtf8mb4)?.charset === charset.name ? ofUtf8mb4 : charset.defaultCollation;
+  const chosen = findCollation((collation ?? usual).toLowerCase());
   if (chosen === undefined) throw sqlErrors.unknownCollation(collation ?? '');
   if (chosen.charset !== charset.name) throw sqlErrors.collationCharsetMismatch(chosen.name, charset.name);
   return async () => {

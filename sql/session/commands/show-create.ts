@@ -112,7 +112,12 @@ function createTable(
 ): ValueOrPromise<void> {
   const database = table.schema?.name ?? session.state.database;
   if (database === null) throw sqlErrors.noDb();
-  const text = session.server.planner.showCreateTable(database, table.name.name, session.state.database);
+  const text = session.server.planner.showCreateTable(
+    database,
+    table.name.name,
+    session.state.database,
+    session.state.timeZone,
+  );
   const send = (create: CreateText): void => {
     if (create.kind === 'view') {
       session.access.check([{ kind: 'table', database, table: table.name.name, privileges: ['SHOW VIEW'] }]);

@@ -15,7 +15,8 @@ import { readOnlyServerError } from '../read-only-modes.ts';
 import type { Answer, Session } from '../session.ts';
 import type { IsolationLevel, TransactionCharacteristics } from '../transaction-control.ts';
 import { transactionFailure } from '../transaction-errors.ts';
-import { assignSystemVariable } from './set-variable.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 
 /** What MySQL's storage engine calls something it cannot do. */
 const HA_ERR_UNSUPPORTED = 138;
@@ -137,6 +138,7 @@ export async function setTransaction(
   const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
   const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
   if (statement.scope === undefined) {
+    if (isolation !== undefined) reportIgnoredSetting(session, requireVariable('transaction_isolation'), isolation);
     const characteristics = {
       ...(isolation === undefined ? {} : { isolation }),
       ...(readOnly === undefined ? {} : { readOnly }),

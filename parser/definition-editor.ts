@@ -1,0 +1,105 @@
+/**
+ * Edits the text of a DDL statement clause by clause. Everything that is not edited stays as it was written, including
+ * comments. Syntax that MySQL 8.0 does not have (TiDB's and MariaDB's extensions) is always taken out.
+ */
+
+import { type Clause, type ClauseKey, isInTidbComment } from './definition-parser.ts';
+import { tokenize } from './lexer.ts';
+import { decodeSource, sourceOf } from './source.ts';
+import type { ParserMode } from './sql-mode.ts';
+import type { Statement } from './statement.ts';
+import { StatementParser } from './statement-parser.ts';
+import { sourceText, type TokenList } from './tokens.ts';
+
+export class DefinitionEditor {
+  /** The nodes of this tree are the keys for `replace` and `append`. */
+  readonly statement: Statement;
+  /** The first piece of syntax at which MySQL 8.0 would stop with a syntax error, if there is any. */
+  readonly firstExtension: string | undefined;
+  readonly #tokens: TokenList;
+  readonly #clauses: Clause[] = [];
+  /** Indexes of the tokens that are left out. */
+  readonly #omitted = new Set<number>();
+  /** Text to write after a token, by the token's index. */
+  readonly #inserted = new Map<number, string>();
+
+  /** Throws what `parse` throws. */
+  constructor(text: string, mode: ParserMode) {
+    this.#tokens = tokenize(sourceOf(text), 0, mode);
+    const parser = new StatementParser(this.#tokens, mode, undefined);
+    parser.recordClauses(this.#clauses);
+    this.statement = parser.wholeStatement();
+    const { source, starts, ends } = this.#tokens;
+    const first = this.#find('extension').find(({ from }) => !isInTidbComment(source, starts[from] ?? 0));
+    this.firstExtension = first && sourceText(this.#tokens, starts[first.from] ?? 0, ends[first.to - 1] ?? 0);
+    this.omit('extension');
+  }
+
+  get isEdited(): boolean {
+    return this.#omitted.size > 0 || this.#inserted.size > 0;
+  }
+
+  omit(key: ClauseKey): void {
+    for (const { from, to } of this.#find(key)) {
+      for (let i = from; i < to; i++) this.#omitted.add(i);
+    }
+  }
+
+  replace(key: ClauseKey, text: string): void {
+    this.omit(key);
+    this.append(key, text);
+  }
+
+  append(key: ClauseKey, text: string): void {
+    for (const { to } of this.#find(key)) this.#inserted.set(to - 1, sourceOf(` ${text} `));
+  }
+
+  toString(): string {
+    const { source, starts, ends } = this.#tokens;
+    this.#omitLeftovers();
+    let text = '';
+    let from = 0;
+    const write = (part: string): void => {
+      text += text.endsWith(' ') ? part.replace(/^ +/, '') : part;
+    };
+    for (const [i, end] of ends.entries()) {
+      if (!this.#omitted.has(i) && !this.#inserted.has(i)) continue;
+      write(source.slice(from, this.#omitted.has(i) ? starts[i] : end));
+      write(this.#inserted.get(i) ?? ' ');
+      from = end;
+    }
+    write(source.slice(from));
+    return decodeSource(text).trim();
+  }
+
+  #find(key: ClauseKey): readonly Clause[] {
+    return this.#clauses.filter((clause) => clause.key === key);
+  }
+
+  /** Omits the commas that no longer separate anything, and `ADD [COLUMN] ( )`. */
+  #omitLeftovers(): void {
+    const { symbols } = this.#tokens;
+    const first = this.#find('altered-table')[0]?.to ?? 0;
+    const kept: number[] = [];
+    const last = (): string | undefined => (this.#inserted.has(kept.at(-1) ?? -1) ? '' : symbols[kept.at(-1) ?? -1]);
+    const dropLast = (): void => void this.#omitted.add(kept.pop() ?? -1);
+    for (let i = first; i < symbols.length; i++) {
+      const symbol = symbols[i];
+      if (this.#omitted.has(i)) {
+        if (this.#inserted.has(i)) kept.push(i);
+        continue;
+      }
+      const endsList =
+        i === symbols.length - 1 || symbol === ')' || symbols[i + 1] === 'PARTITIONING' || symbols[i + 1] === 'BY';
+      if (last() === ',' && endsList && symbol !== 'ORDER') dropLast();
+      const isEmptyAdd = symbol === ')' && last() === '(' && /^(ADD|COLUMN)$/.test(symbols[kept.at(-2) ?? -1] ?? '');
+      if (isEmptyAdd) {
+        while (last() !== 'ADD') dropLast();
+        dropLast();
+      }
+      const isStrayComma = symbol === ',' && (kept.length === 0 || last() === ',' || last() === '(');
+      if (isEmptyAdd || isStrayComma) this.#omitted.add(i);
+      else kept.push(i);
+    }
+  }
+}

@@ -1,0 +1,96 @@
+/** The clauses of DDL statements that affect security, durability or results in MySQL or TiDB, and have no effect in Shoal. */
+
+import { sqlErrors } from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { type CompatibilityHost, type Ignored, reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
+import type { SchemaChange } from '../../statement/schema-changes.ts';
+
+const NOT_ENCRYPTED = 'data is stored unencrypted';
+const NO_EXPIRY = 'rows never expire';
+const IN_DATA_DIRECTORY = 'all tables are stored in the data directory';
+const BUILT_IN_TABLESPACES = /^innodb_(file_per_table|system|temporary)$/i;
+
+export function reportIgnoredClauses(host: CompatibilityHost, statement: SchemaChange): void {
+  for (const ignored of ignoredClauses(statement)) reportIgnored(host, ignored);
+  if (statement.kind === 'alter-table' && statement.actions.some(({ kind }) => kind === 'order-by'))
+    warnOfIgnored(host, { what: 'ALTER TABLE ... ORDER BY', instead: 'rows keep their order' });
+}
+
+function ignoredClauses(statement: SchemaChange): readonly Ignored[] {
+  if (statement.kind === 'create-database' || statement.kind === 'alter-database') {
+    const { encryption, readOnly } = statement.options;
+    return [
+      ...(encryption === true ? [{ what: "ENCRYPTION='Y'", instead: NOT_ENCRYPTED }] : []),
+      ...(readOnly === true ? [{ what: 'READ ONLY = 1', instead: 'the database can still be written' }] : []),
+    ];
+  }
+  if (statement.kind !== 'create-table' && statement.kind !== 'alter-table') return [];
+  const isAutoRandom = columnsOf(statement).some(({ options }) => options.some(({ kind }) => kind === 'auto-random'));
+  const all = [
+    ...optionsOf(statement).flatMap((option) => ignoredOption(option) ?? []),
+    ...(isAutoRandom ? [{ what: 'AUTO_RANDOM', instead: 'no values are generated for the column' }] : []),
+    ...(statement.kind === 'create-table' && statement.deletesRowsOnCommit
+      ? [{ what: 'ON COMMIT DELETE ROWS', instead: 'rows stay after COMMIT' }]
+      : []),
+  ];
+  // Each partition may repeat an option.
+  return [...new Map(all.map((ignored) => [ignored.what, ignored])).values()];
+}
+
+function ignoredOption(option: ddl.TableOption): Ignored | undefined {
+  if (option.kind === 'ttl') return { what: 'TTL', instead: NO_EXPIRY };
+  if (option.kind === 'engine' && option.name.toLowerCase() === 'blackhole')
+    return { what: 'ENGINE=BLACKHOLE', instead: 'rows are stored, while a MySQL replica discards them' };
+  if (option.kind !== 'other' || option.value === undefined) return undefined;
+  const value = String(option.value);
+  switch (option.name) {
+    case 'encryption':
+      if (value.toUpperCase() === 'N' || value === '') return undefined;
+      return { what: `ENCRYPTION='${value}'`, instead: NOT_ENCRYPTED, refusal: sqlErrors.cannotFindKeyInKeyring() };
+    case 'ttl_enable':
+      return value.toUpperCase() === 'OFF' ? undefined : { what: 'TTL_ENABLE', instead: NO_EXPIRY };
+    case 'data_directory':
+      return { what: 'DATA DIRECTORY', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.unknownDataDirectory() };
+    case 'index_directory':
+      return { what: 'INDEX DIRECTORY', instead: IN_DATA_DIRECTORY };
+    case 'tablespace':
+      if (BUILT_IN_TABLESPACES.test(value)) return undefined;
+      return { what: 'TABLESPACE', instead: IN_DATA_DIRECTORY, refusal: sqlErrors.tablespaceMissing(value) };
+    default:
+      return undefined;
+  }
+}
+
+/** The columns that the statement defines or redefines. */
+export function columnsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.ColumnDefinition[] {
+  if (statement.kind === 'create-table') return statement.columns;
+  return statement.actions.flatMap((action) =>
+    action.kind === 'add-column' || action.kind === 'modify-column' || action.kind === 'change-column'
+      ? [action.column]
+      : [],
+  );
+}
+
+/** The options of the table and of its partitions. */
+export function optionsOf(statement: ddl.CreateTable | ddl.AlterTable): readonly ddl.TableOption[] {
+  if (statement.kind === 'create-table')
+    return [...statement.options, ...partitionOptions(statement.partitioning?.definitions ?? [])];
+  return statement.actions.flatMap((action) => {
+    switch (action.kind) {
+      case 'options':
+        return action.options;
+      case 'partition-by':
+        return partitionOptions(action.partitioning.definitions);
+      case 'add-partition':
+        return partitionOptions(action.definitions);
+      case 'reorganize-partition':
+        return partitionOptions(action.into);
+      default:
+        return [];
+    }
+  });
+}
+
+function partitionOptions(definitions: readonly ddl.PartitionDefinition[]): readonly ddl.TableOption[] {
+  return definitions.flatMap((partition) => [partition, ...partition.subpartitions]).flatMap(({ options }) => options);
+}

@@ -1,0 +1,221 @@
+/**
+ * Normalizes CREATE and ALTER of tables and databases for the binlog, so that a MySQL 8.0 replica can run them with the same
+ * result. A statement that needs no change is logged as it was written.
+ */
+
+import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
+import type * as ddl from '../../../parser/index.ts';
+import { DefinitionEditor } from '../../../parser/index.ts';
+import type { JobNote } from '../../catalog/job-note.ts';
+import { quoteIdentifier } from '../../planner/quoting.ts';
+import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
+import type { DefinitionContext, QualifiedName } from '../definition-context.ts';
+import { columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
+import { engineOf, isShownOption } from '../table-options.ts';
+import { columnsOf, optionsOf } from './ignored-clauses.ts';
+import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
+import { dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
+
+/** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
+const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
+  'set-tiflash-replica',
+  'partition-placement',
+  'remove-ttl',
+  'validation',
+  'other',
+]);
+
+/** Shoal does not store these, so a replica that did would show another definition. */
+const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
+  'auto-random',
+  'column-format',
+  'storage',
+  'engine-attribute',
+  // MySQL 8.0 ignores REFERENCES in a column definition. The foreign key is logged as a constraint instead.
+  'references',
+]);
+
+function editorOf({ statement }: DefinitionContext, job: JobNote): DefinitionEditor {
+  return new DefinitionEditor(job.query, statement.evaluation.sqlMode);
+}
+
+function nameText({ database, name }: QualifiedName): string {
+  return `${quoteIdentifier(database)}.${quoteIdentifier(name)}`;
+}
+
+function isLoggedOption(option: ddl.TableOption): boolean {
+  if (option.kind !== 'other') return option.kind !== 'ttl' && option.kind !== 'placement-policy';
+  return isShownOption(option.name) || (option.name === 'encryption' && String(option.value).toUpperCase() === 'N');
+}
+
+/** Without parentheses, MySQL takes only plain literals and CURRENT_TIMESTAMP as defaults. */
+function isMysqlDefault({
+  value,
+  parenthesised,
+}: Pick<Extract<ddl.ColumnOption, { kind: 'default' }>, 'value' | 'parenthesised'>): boolean {
+  return parenthesised || (value.kind === 'call' ? value.name === 'now' : value.kind !== 'temporal');
+}
+
+function columnNamed(table: TableInfo, { name }: ddl.Identifier): ColumnInfo | undefined {
+  return table.columns.find((column) => column.name.toLowerCase() === name.toLowerCase());
+}
+
+function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.AlterTable, table: TableInfo): void {
+  const engine = `ENGINE=${engineOf(table)}`;
+  editor.replace('obsolete-engine', engine);
+  for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
+  for (const { name, options } of columnsOf(node)) {
+    const column = columnNamed(table, name);
+    for (const option of options) {
+      if (UNLOGGED_COLUMN_OPTIONS.has(option.kind)) editor.omit(option);
+      if (option.kind === 'default' && !isMysqlDefault(option))
+        editor.replace(option, column === undefined ? '' : defaultParts(column).join(' '));
+    }
+  }
+}
+
+export function logDatabaseChange(context: DefinitionContext): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  const { kind, options } = editor.statement as ddl.CreateDatabase | ddl.AlterDatabase;
+  if (options.encryption === true) editor.omit('encryption');
+  editor.omit('read-only');
+  const policy = options.placementPolicy;
+  // Without the policy that MySQL skips as a comment, ALTER DATABASE might have no option left.
+  if (policy !== undefined && (!policy.isInComment || kind === 'alter-database')) editor.omit(policy);
+  if (!editor.isEdited) return;
+  const isEmpty = kind === 'alter-database' && (options.charset ?? options.collation) === undefined;
+  job.logAs({ statements: isEmpty ? [] : [editor.toString()] });
+}
+
+/** `table` is the new table, or the one that IF NOT EXISTS found. */
+export function logCreatedTable(context: DefinitionContext, database: string, table: TableInfo): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  const node = editor.statement;
+  if (node.kind !== 'create-table') return;
+  editOptions(editor, node, table);
+  const hasRows = node.as !== undefined;
+  if (!editor.isEdited && (!hasRows || fitsOneTransaction(table))) return;
+  if (table.view !== undefined) {
+    job.logAs({ statements: [] });
+    return;
+  }
+  const local = tableInZone(table, context.statement.evaluation.timeZone);
+  const shown = showCreateTable(database, local, BigInt(table.autoIncrementStart));
+  const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
+  const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
+  job.logAs({ statements: [head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length)], hasRows });
+}
+
+/** Whether CREATE TABLE … SELECT can be logged as CREATE TABLE … START TRANSACTION, which carries only part of a definition. */
+function fitsOneTransaction(table: TableInfo): boolean {
+  return (
+    engineOf(table) === 'InnoDB' &&
+    table.partitioning === undefined &&
+    table.foreignKeys.length === 0 &&
+    !table.columns.some(hasZonedDefault) &&
+    !Object.keys(table.options).some(isShownOption)
+  );
+}
+
+export interface AlteredTable {
+  readonly place: QualifiedName;
+  /** The table's name after the statement. */
+  readonly target: QualifiedName;
+  readonly before: TableInfo;
+  readonly after: TableInfo;
+  /** The positions of the actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
+  readonly skipped: ReadonlySet<number>;
+  /** Whether rows that exist get new AUTO_INCREMENT values, or whether there are none at all. */
+  readonly rows?: 'numbered' | 'none' | undefined;
+}
+
+/** For ALTER TABLE, CREATE INDEX and DROP INDEX. May be called again as more becomes known about the rows. */
+export function logAlteredTable(context: DefinitionContext, change: AlteredTable): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const { place, before, after, skipped, rows } = change;
+  const editor = editorOf(context, job);
+  const node = editor.statement;
+  const actions = node.kind === 'alter-table' ? node.actions : [];
+  const isUnlogged = (action: ddl.AlterTableAction, i: number): boolean =>
+    skipped.has(i) ||
+    UNLOGGED_ACTIONS.has(action.kind) ||
+    (action.kind === 'options' && !action.options.some(isLoggedOption));
+  if (actions.length === 0 ? skipped.size > 0 : actions.every(isUnlogged)) {
+    job.logAs({ statements: [] });
+    return;
+  }
+  editor.omit('lock');
+  if (node.kind !== 'alter-table' || node.algorithm !== 'instant' || !mayBeInstant(node, before, after))
+    editor.omit('algorithm');
+  const following: string[] = [];
+  if (node.kind === 'alter-table') {
+    const logged = { ...node, actions: actions.filter((action, i) => !isUnlogged(action, i)) };
+    for (const action of actions.filter(isUnlogged)) editor.omit(action);
+    editOptions(editor, logged, after);
+    following.push(
+      ...editActions(editor, logged, change).map((text) => `ALTER TABLE ${nameText(change.target)} ${text}`),
+    );
+  }
+  const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
+  const usesClock = rows !== 'none' && dependsOnClock(before, after);
+  const text = editor.isEdited ? editor.toString() : job.query;
+  const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following];
+  job.logAs(editor.isEdited || hasRows || usesClock ? { statements, hasRows, usesClock } : undefined);
+}
+
+/** Returns the actions that have to follow in statements of their own. */
+function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: AlteredTable): readonly string[] {
+  const { before, after, target } = change;
+  const following = node.actions.flatMap((action) => {
+    if (action.kind === 'add-column') return editAddedColumn(editor, action.column, after);
+    if (action.kind !== 'set-default') return [];
+    const column = columnNamed(after, action.column);
+    const isAccepted = isMysqlDefault(action) && (action.parenthesised || action.value.kind !== 'call');
+    if (column !== undefined && !isAccepted) editor.replace(action, `MODIFY ${columnLine(after, column)}`);
+    return [];
+  });
+  const referring = columnsOf(node).filter(({ options }) => options.some(({ kind }) => kind === 'references'));
+  for (const key of after.foreignKeys) {
+    const isInline = key.columns.length === 1 && referring.some(({ name }) => name.name === key.columns[0]);
+    if (isInline && before.foreignKeys.every(({ name }) => name !== key.name))
+      following.push(`ADD ${foreignKeyClause(target.database, key)}`);
+  }
+  // InnoDB builds one full-text index at a time, unless it copies the table.
+  const fullText = after.indexes.filter(({ id, kind }) => kind === 'fulltext' && id >= before.nextIndexId);
+  if (fullText.length > 1) editor.append('altered-table', 'ALGORITHM=COPY,');
+  return following;
+}
+
+/** MySQL refuses to add a column with a default such as UUID() (1674), but lets an existing column have it. */
+function editAddedColumn(
+  editor: DefinitionEditor,
+  { name, options }: ddl.ColumnDefinition,
+  after: TableInfo,
+): string[] {
+  const column = columnNamed(after, name);
+  if (column === undefined || !hasUnsafeDefault(column)) return [];
+  for (const option of options) if (option.kind === 'default') editor.replace(option, '');
+  return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultParts(column).join(' ')}`];
+}
+
+/** For the ALTER TABLE statements that manage partitions. `exchanged` are the two tables of EXCHANGE PARTITION. */
+export function logPartitionChange(
+  context: DefinitionContext,
+  table: TableInfo,
+  exchanged: readonly { readonly place: QualifiedName; readonly table: TableInfo }[] = [],
+): void {
+  const { job } = context;
+  if (job === undefined) return;
+  const editor = editorOf(context, job);
+  editor.omit('algorithm');
+  editor.omit('lock');
+  editOptions(editor, editor.statement as ddl.AlterTable, table);
+  const rebuilt = exchanged.filter((each) => instantChangesOf(each.table) > 0);
+  if (!editor.isEdited && rebuilt.length === 0) return;
+  job.logAs({ statements: [...rebuilt.map(({ place }) => `ALTER TABLE ${nameText(place)} FORCE`), editor.toString()] });
+}

@@ -1,0 +1,87 @@
+/** Decides whether a MySQL replica that runs an ALTER TABLE computes the same values for existing rows as Shoal does. */
+
+import type { ColumnInfo, FieldType, TableInfo } from '../../../engine/index.ts';
+import type { DefinitionContext } from '../definition-context.ts';
+import { isVolatileDefault, sameForm } from '../stored-form.ts';
+import { addedColumns, keptColumns } from './table-checks.ts';
+
+/** Functions whose results depend on the server or on chance. */
+const UNSAFE_CALL = /\b(uuid|uuid_short|rand|random_bytes|sysdate|user|current_user|session_user|system_user)\(/i;
+const DEFAULT_DIVISION_DIGITS = 4;
+
+export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
+  return given.kind === 'expression' && UNSAFE_CALL.test(given.text);
+}
+
+/** If so, the binlog has the table's rows after the statement. */
+export function fillsRowsDifferently({ statement }: DefinitionContext, before: TableInfo, after: TableInfo): boolean {
+  // The binlog has no place for div_precision_increment.
+  const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
+  const isQuotient = ({ default: given }: ColumnInfo): boolean =>
+    dividesOtherwise && given.kind === 'expression' && given.text.includes('/');
+  const isAddedDifferently = (column: ColumnInfo): boolean =>
+    hasUnsafeDefault(column) || isQuotient(column) || (column.type.geometry !== undefined && !column.type.nullable);
+  const isChangedDifferently = ([old, column]: readonly [ColumnInfo, ColumnInfo]): boolean => {
+    // A replica computes generated columns itself, whatever row events say.
+    if (column.generated !== undefined) return false;
+    const replacesNull = old.type.nullable && !column.type.nullable;
+    if (replacesNull && column.type.name === 'timestamp') return true;
+    if (replacesNull && !statement.evaluation.sqlMode.strict && /^(json|enum)$/.test(column.type.class)) return true;
+    return !sameForm(old.type, column.type) && !convertsAlike(old.type, column.type);
+  };
+  return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
+}
+
+type Family = 'exact' | 'real' | 'text' | 'bytes' | 'member' | 'date' | 'time' | 'json' | 'other';
+
+function familyOf(type: FieldType): Family {
+  if (type.name === 'bit' || type.name === 'year' || type.geometry !== undefined) return 'other';
+  switch (type.class) {
+    case 'int':
+    case 'decimal':
+      return 'exact';
+    case 'string':
+      return 'text';
+    case 'enum':
+    case 'set':
+      return 'member';
+    case 'datetime':
+      return 'date';
+    case 'null':
+      return 'other';
+    default:
+      return type.class;
+  }
+}
+
+/** The conversions that are known to agree with MySQL's. The `replica` suite checks them with random tables. */
+const ALIKE: Readonly<Record<Family, readonly Family[]>> = {
+  exact: ['exact', 'real', 'text'],
+  real: ['real', 'exact'],
+  text: ['text', 'bytes', 'member', 'json', 'exact'],
+  bytes: ['bytes', 'text'],
+  member: ['member', 'text'],
+  date: ['date', 'text'],
+  time: ['time', 'text'],
+  json: ['text'],
+  other: [],
+};
+
+function convertsAlike(from: FieldType, to: FieldType): boolean {
+  return ALIKE[familyOf(from)].includes(familyOf(to));
+}
+
+/** Whether new values depend on the session's time zone or on the statement's time, which the replica then has to know. */
+export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
+  const hasTimestamps = after.columns.some(({ type }) => type.name === 'timestamp');
+  const isComputed = (column: ColumnInfo): boolean =>
+    isVolatileDefault(column) || (hasTimestamps && column.generated?.stored === true);
+  return (
+    addedColumns(before, after).some(isComputed) ||
+    keptColumns(before, after).some(
+      ([old, column]) =>
+        (old.type.name === 'timestamp') !== (column.type.name === 'timestamp') ||
+        (old.generated?.text !== column.generated?.text && hasTimestamps),
+    )
+  );
+}

@@ -1,0 +1,32 @@
+/** The optimizer hints that change more than a plan in MySQL, and have no effect in Shoal. */
+
+import type { Hint, Statement } from '../parser/index.ts';
+import { leadingSelect } from './planner/prepare-query.ts';
+import { isHarmlessVariable } from './session/variables/ignored-variables.ts';
+import { type Ignored, reportIgnored } from './statement/compatibility.ts';
+import type { ExecutablePlan } from './statement/statement-context.ts';
+
+/** Makes each execution of `plan` report such hints of its statement. */
+export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): void {
+  const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
+  if (ignored.length === 0) return;
+  const execute = plan.execute.bind(plan);
+  plan.execute = (context) => {
+    for (const each of ignored) reportIgnored(context, each);
+    return execute(context);
+  };
+}
+
+/** These hints count only in the outermost query block. */
+function hintsOf(statement: Statement): readonly Hint[] {
+  if (statement.kind === 'query') return leadingSelect(statement.body)?.hints ?? [];
+  return 'hints' in statement ? statement.hints : [];
+}
+
+function ignoredHint({ name, argument }: Hint): Ignored | undefined {
+  if (name === 'RESOURCE_GROUP') return { what: 'RESOURCE_GROUP hint', instead: "the session's group applies" };
+  if (name !== 'SET_VAR') return undefined;
+  const variable = /^\w*/.exec(argument)?.[0].toLowerCase() ?? '';
+  if (isHarmlessVariable(variable)) return undefined;
+  return { what: `SET_VAR(${variable}) hint`, instead: "the session's value applies" };
+}

@@ -1,0 +1,82 @@
+/** What the binlog has of statements that a MySQL replica could not run as written. The `replica` suite uses a real one. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import { EVENT, readQuery } from '../../../binlog/index.ts';
+import {
+  binlogSettingsKey,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+  inTransaction,
+  REPLICA_FORMAT,
+} from '../../../sql/index.ts';
+import { openLoggedServer } from './logged-server.ts';
+
+let server: Awaited<ReturnType<typeof openLoggedServer>>;
+
+before(async () => {
+  server = await openLoggedServer();
+  await server.log(['CREATE DATABASE d', 'USE d', 'CREATE TABLE t (id INT PRIMARY KEY)', 'INSERT INTO t VALUES (1)']);
+});
+after(() => server.close());
+
+/** Returns the texts of the statement's events, with 'rows' for an event that inserts rows. */
+async function logOf(sql: string): Promise<readonly string[]> {
+  const events = await server.log([], async () => void (await server.sql.query(sql)));
+  return events.flatMap(({ type, body, flags }) =>
+    type === EVENT.query ? [readQuery(body, flags).text] : type === EVENT.writeRows ? ['rows'] : [],
+  );
+}
+
+function useFormat(eventFormat: number): Promise<void> {
+  return inTransaction(server.catalog.storage, async (transaction) => {
+    const settings = decodeBinlogSettings((await transaction.get(binlogSettingsKey)) as Uint8Array);
+    transaction.put(binlogSettingsKey, encodeBinlogRecord({ ...settings, eventFormat }));
+  });
+}
+
+test('versioned comments are balanced', async () => {
+  const partitioned = 'CREATE TABLE p (id INT) /*!50100 PARTITION BY HASH (id) */';
+  assert.deepEqual(await logOf(partitioned), [partitioned]);
+  assert.deepEqual(await logOf('/*!50001 CREATE */ /*!50001 VIEW v AS SELECT 1 */'), [
+    'CREATE ALGORITHM=UNDEFINED DEFINER=`root`@`localhost` SQL SECURITY DEFINER VIEW `v` AS SELECT 1',
+  ]);
+  assert.deepEqual(await logOf('/*!50000 TRUNCATE*/p'), ['TRUNCATE p']);
+});
+
+test('clauses that did nothing, or that MySQL does not have, are left out', async () => {
+  assert.deepEqual(await logOf('ALTER TABLE t ADD IF NOT EXISTS id INT'), []);
+  assert.deepEqual(await logOf('DROP INDEX IF EXISTS missing ON t'), []);
+  assert.deepEqual(await logOf('ALTER TABLE t LOCK=NONE, DROP IF EXISTS x, ADD IF NOT EXISTS n INT, AUTO_ID_CACHE=1'), [
+    'ALTER TABLE t ADD n INT',
+  ]);
+});
+
+test('a routine is granted under its own name', async () => {
+  await server.log(['CREATE PROCEDURE work() SELECT 1', 'CREATE USER u']);
+  assert.deepEqual(await logOf('GRANT EXECUTE ON PROCEDURE work TO u'), [
+    "GRANT EXECUTE ON PROCEDURE `d`.`work` TO 'u'@'%'",
+  ]);
+});
+
+test('privileges that MySQL 8.0 does not know are left out', async () => {
+  assert.deepEqual(await logOf('GRANT SET_ANY_DEFINER ON *.* TO u'), ["GRANT USAGE ON *.* TO 'u'@'%'"]);
+  assert.deepEqual(await logOf('REVOKE SET_ANY_DEFINER ON *.* FROM u'), ['REVOKE USAGE ON *.* FROM u']);
+});
+
+test('values that a replica cannot compute follow as rows', async () => {
+  assert.deepEqual(await logOf('ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID())'), [
+    'TRUNCATE TABLE `d`.`t`',
+    'ALTER TABLE t ADD u CHAR(36)',
+    'ALTER TABLE `d`.`t` ALTER COLUMN `u` SET DEFAULT (uuid())',
+    'BEGIN',
+    'rows',
+  ]);
+});
+
+test('a log keeps its earlier format until every node knows the new one', async () => {
+  await useFormat(REPLICA_FORMAT - 1);
+  const statement = 'ALTER TABLE t ADD r DOUBLE DEFAULT (RAND()), LOCK=SHARED';
+  assert.deepEqual(await logOf(statement), [statement]);
+  await useFormat(REPLICA_FORMAT);
+});

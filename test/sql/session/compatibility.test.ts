@@ -1,0 +1,153 @@
+/** Nothing is accepted and silently ignored: it works, raises a warning, or is a documented tuning knob. */
+
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { after, before, test } from 'node:test';
+import {
+  HARMLESS_VARIABLES,
+  isHarmlessVariable,
+  REPORTED_VARIABLES,
+} from '../../../sql/session/variables/ignored-variables.ts';
+import { findVariable, variableDefinitions } from '../../../sql/session/variables/variable-definition.ts';
+import { SqlHarness } from '../support/sql-harness.ts';
+
+const ROOT = join(import.meta.dirname, '..', '..', '..', '..');
+/** These files name variables without acting on their values. */
+const LISTS = /(variable-lines|ignored-variables|set-needs|plan-settings|statement-job|errors|\.test)\.ts$/;
+
+let sql: SqlHarness;
+
+before(async () => {
+  sql = await SqlHarness.open();
+  for (const each of ['CREATE DATABASE d', 'USE d', 'CREATE TABLE t (id INT PRIMARY KEY)', 'CREATE USER u'])
+    await sql.query(each);
+});
+after(() => sql.close());
+
+async function rowsOf(query: string): Promise<readonly string[]> {
+  return (await sql.query(query)).rows.map((row) => row.join(' '));
+}
+
+async function warningsOf(statement: string): Promise<readonly string[]> {
+  await sql.query(statement);
+  return rowsOf('SHOW WARNINGS');
+}
+
+function sourceCode(): string {
+  const files = ['sql', 'engine'].flatMap((folder) =>
+    readdirSync(join(ROOT, folder), { recursive: true, encoding: 'utf8' }).map((file) => join(ROOT, folder, file)),
+  );
+  return files.map((file) => (file.endsWith('.ts') && !LISTS.test(file) ? readFileSync(file, 'utf8') : '')).join('\n');
+}
+
+test('each variable that can be set is used, reported, or a harmless tuning knob', () => {
+  const named = new Set(sourceCode().match(/(?<=')\w+(?=')|(?<=^ +)\w+_\w+(?=: )/gm));
+  // The code puts these names together from parts.
+  const isUsed = (name: string): boolean =>
+    named.has(name) || name === 'character_set_server' || name.startsWith('validate_password.');
+  const forgotten = variableDefinitions
+    .filter(({ readOnly }) => !readOnly)
+    .map(({ name }) => name)
+    .filter((name) => !isUsed(name) && !REPORTED_VARIABLES.includes(name) && !isHarmlessVariable(name));
+  assert.deepEqual(forgotten, []);
+});
+
+test('the manual lists the reported variables and the harmless ones', () => {
+  const [reported = '', harmless = ''] = readFileSync(join(ROOT, 'docs', 'compatibility.md'), 'utf8').split(
+    '## Harmless tuning knobs',
+  );
+  assert.deepEqual(
+    REPORTED_VARIABLES.filter((name) => findVariable(name) === undefined || !reported.includes(`\`${name}\``)),
+    [],
+  );
+  assert.deepEqual(
+    HARMLESS_VARIABLES.filter((pattern) => !harmless.includes(`\`${pattern}\``)),
+    [],
+  );
+});
+
+/** Each statement with the error that refuses it. */
+const REPORTED: readonly (readonly [string, number])[] = [
+  ['SET GLOBAL binlog_encryption = ON', 3794],
+  ['SET default_table_encryption = ON', 1235],
+  ['SET max_join_size = 10', 1235],
+  ['SET TRANSACTION ISOLATION LEVEL SERIALIZABLE', 1235],
+  ['SET SESSION TRANSACTION ISOLATION LEVEL SERIALIZABLE', 1235],
+  ['SET GLOBAL TRANSACTION ISOLATION LEVEL SERIALIZABLE', 1235],
+  ["SET PERSIST_ONLY transaction_isolation = 'serializable'", 1235],
+  ['SET @@tx_isolation = 3', 1235],
+  ['SET transaction_isolation = DEFAULT', 1235],
+  ['SELECT /*+ SET_VAR(sql_mode = "") */ id FROM t WHERE id = 1', 1235],
+  ['DELETE /*+ SET_VAR(foreign_key_checks = 0) */ FROM t', 1235],
+  ['SELECT * FROM t TABLESAMPLE REGIONS()', 1235],
+  ["CREATE TABLE secret (id INT) ENCRYPTION='Y'", 3185],
+  ["CREATE TEMPORARY TABLE own (id INT) ENCRYPTION='y'", 3185],
+  ['CREATE TABLE expiring (at DATETIME) TTL = at + INTERVAL 1 DAY', 1235],
+  ['ALTER DATABASE d READ ONLY = 1', 1235],
+  ['ALTER TABLE t MODIFY id BIGINT, ALGORITHM=INPLACE', 1846],
+  ['CREATE TABLE wide (a VARCHAR(9000), b VARCHAR(9000))', 1118],
+  ["CREATE USER two IDENTIFIED BY 'a' AND IDENTIFIED BY 'b'", 1235],
+  ['GRANT SELECT ON d.* TO u REQUIRE SSL', 1064],
+  ["GRANT SELECT ON d.* TO u IDENTIFIED BY 'a'", 1064],
+];
+
+test('what has no effect is refused under shoal_strict_compatibility, and raises one warning without it', async () => {
+  for (const [statement, errno] of REPORTED) {
+    await sql.query('SET shoal_strict_compatibility = ON');
+    await assert.rejects(sql.query(statement), { errno }, statement);
+    await sql.query('SET shoal_strict_compatibility = OFF');
+    const warnings = await warningsOf(statement);
+    assert.equal(warnings.length, 1, statement);
+    assert.match(warnings.join(), /^Warning \d+ (.* has no effect|MySQL replicas cannot follow)/);
+  }
+});
+
+test('a refused SET assigns nothing', async () => {
+  await sql.query('SET shoal_strict_compatibility = ON, @kept = 1');
+  await assert.rejects(sql.query('SET @kept = 2, sql_auto_is_null = 1'), { errno: 1235 });
+  assert.deepEqual(await rowsOf('SELECT @kept, @@sql_auto_is_null'), ['1 0']);
+  await sql.query('SET shoal_strict_compatibility = OFF');
+});
+
+test('values that describe Shoal, and harmless knobs, raise no warning', async () => {
+  for (const statement of [
+    'SET GLOBAL binlog_encryption = OFF, max_connect_errors = 100000, innodb_flush_log_at_trx_commit = 2',
+    "SET sql_auto_is_null = 0, unique_checks = 0, sql_big_selects = 1, transaction_isolation = 'READ-COMMITTED'",
+    "CREATE TABLE plain (id INT) ENGINE=MyISAM ENCRYPTION='N' STATS_PERSISTENT=0",
+    'SELECT /*+ SET_VAR(sort_buffer_size = 16M) */ 1',
+  ])
+    assert.deepEqual(await warningsOf(statement), [], statement);
+});
+
+test('a second factor does not replace the password', async () => {
+  const hash = "SELECT authentication_string FROM mysql.user WHERE user = 'u'";
+  const first = await rowsOf(hash);
+  await sql.query("ALTER USER u ADD 2 FACTOR IDENTIFIED BY 'second'");
+  assert.deepEqual(await rowsOf(hash), first);
+});
+
+test('sql_notes = OFF suppresses notes', async () => {
+  await sql.query('SET sql_notes = OFF');
+  assert.deepEqual(await warningsOf('DROP TABLE IF EXISTS missing'), []);
+  await sql.query('SET sql_notes = ON');
+});
+
+test('the default of a TIMESTAMP is a point in time', async () => {
+  await sql.query("SET time_zone = '+09:00'");
+  await sql.query("CREATE TABLE zoned (at TIMESTAMP DEFAULT '2020-01-01 12:00:00')");
+  await sql.query("SET time_zone = '+00:00'");
+  for (const row of ['()', '(DEFAULT)']) await sql.query(`INSERT INTO zoned VALUES ${row}`);
+  assert.deepEqual(await rowsOf('SELECT DISTINCT at, DEFAULT(at) FROM zoned'), [
+    '2020-01-01 03:00:00 2020-01-01 03:00:00',
+  ]);
+  for (const shown of ['SHOW CREATE TABLE zoned', 'SHOW COLUMNS FROM zoned'])
+    assert.match((await rowsOf(shown)).join(), /2020-01-01 03:00:00/);
+});
+
+test('existing rows are numbered in the order of the key, as in InnoDB', async () => {
+  await sql.query('CREATE TABLE numbered (name CHAR(1) NOT NULL UNIQUE)');
+  await sql.query("INSERT INTO numbered VALUES ('c'), ('a'), ('b')");
+  await sql.query('ALTER TABLE numbered ADD id INT AUTO_INCREMENT PRIMARY KEY, AUTO_INCREMENT = 7');
+  assert.deepEqual(await rowsOf('SELECT * FROM numbered ORDER BY id'), ['a 7', 'b 8', 'c 9']);
+});
