@@ -1,7 +1,7 @@
 /**
  * Clients that others wrote against our servers: `npm run test:ecosystem -- tikv` (in Go), `-- tikv-rust`, and
  * `-- clients`, the drivers of MySQL, `-- orm`, what stands on them, `-- dumps`, its dump tools, `-- cdc`, those who read its
- * binary log, `-- flight`, users of Arrow, `-- s3`, our backups in an object store, `-- tpch`, the same queries to DuckDB, `-- alerts`, our
+ * binary log, `-- replica`, a MySQL replica, `-- flight`, users of Arrow, `-- s3`, our backups in an object store, `-- tpch`, the same queries to DuckDB, `-- alerts`, our
  * rules in Prometheus, `-- kubernetes`, our manifests. Needs the clients' own tools and the network to fetch them; says so when they are
  * missing.
  */
@@ -18,6 +18,7 @@ import { runDumps } from './dumps/run-dumps.ts';
 import { runFlight } from './flight/run-flight.ts';
 import { runKubernetes } from './kubernetes/run-kubernetes.ts';
 import { runOrm } from './orm/run-orm.ts';
+import { runReplica } from './replica/run-replica.ts';
 import { runS3 } from './s3/run-s3.ts';
 import { runTikvGateway } from './tikv-gateway/run-gateway.ts';
 import { runDrivers } from './tikv-pd/run-drivers.ts';
@@ -79,6 +80,7 @@ const others: Readonly<Record<string, (args: readonly string[]) => Promise<numbe
   orm: runOrm,
   dumps: runDumps,
   cdc: runCdc,
+  replica: runReplica,
   flight: runFlight,
   s3: runS3,
   tpch: runTpch,

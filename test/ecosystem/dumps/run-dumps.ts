@@ -1,7 +1,8 @@
 /**
  * `npm run test:ecosystem -- dumps`: a database with all that dumps find difficult travels between a real MySQL and Shoal,
  * written and read by the tools of MySQL and MariaDB with the options that people use, and arrives as it was; a server is
- * recovered up to a moment; and the sample database Sakila travels, too. Needs Debian's mariadb-client and mydumper, and the
+ * recovered up to a moment; and the sample database Sakila travels, too.
+ * A MySQL replica follows Shoal throughout, and is compared with it after each load. Needs Debian's mariadb-client and mydumper, and the
  * network once.
  */
 
@@ -12,12 +13,15 @@ import { join } from 'node:path';
 import type { Connection } from 'mysql2/promise';
 import { startMySql } from '../../support/mysql-server.ts';
 import { startServer } from '../../support/server-process.ts';
+import { AttachedReplica } from '../replica/attached-replica.ts';
 import { connect, FOR_MYSQL, install, run, type Server } from './programs.ts';
 import { recover } from './recovery.ts';
 import { carrySakila } from './sakila.ts';
 
 const SOURCE = 'dumped';
 const COPY = 'copied';
+/** The databases that this suite loads into Shoal. */
+const REPLICATED = [SOURCE, COPY, 'kept', 'sakila', 'sakila_copy'];
 
 const TABLES = `
 CREATE TABLE bytes (id BINARY(4) PRIMARY KEY, b LONGBLOB, v VARBINARY(300), t TEXT, n BIT(8), KEY (v(10)));
@@ -25,7 +29,7 @@ CREATE TABLE people (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(50) NOT NUL
   born DATE, made TIMESTAMP(3) NULL DEFAULT CURRENT_TIMESTAMP(3), price DECIMAL(10,2), f DOUBLE, j JSON,
   kind ENUM('a','b''c'), s SET('x','y'), UNIQUE KEY u (name)) COMMENT='"quoted" \\\\ é';
 CREATE TABLE child (id INT PRIMARY KEY, p INT, CONSTRAINT fk FOREIGN KEY (p) REFERENCES people (id) ON DELETE CASCADE);
-CREATE TABLE nobody (a INT);
+CREATE TABLE nobody (a INT) PARTITION BY HASH (a) PARTITIONS 2;
 CREATE VIEW named AS SELECT id, name FROM people WHERE id > 1`;
 
 const TEXTS = ['tab\there', 'new\nline', 'quote \' " \\ back', 'é ü ß', '\\N', 'NULL', ''];
@@ -112,6 +116,7 @@ export async function runDumps(): Promise<number> {
     return 2;
   }
   const [peer, shoal] = await Promise.all([startMySql(['--log-bin=binlog']), startServer()]);
+  const replica = await AttachedReplica.start(shoal.sqlPort);
   let passed = 0;
   let failed = 0;
   const attempt = async (name: string, from: Server, to: Server, work: () => Promise<void>): Promise<void> => {
@@ -126,6 +131,7 @@ export async function runDumps(): Promise<number> {
     let problem: string | undefined;
     try {
       await work();
+      if (to.port === shoal.sqlPort) await replica.verify(...REPLICATED);
     } catch (error) {
       problem = String(error);
     }
@@ -155,7 +161,7 @@ export async function runDumps(): Promise<number> {
     await carrySakila(own, mySql, report);
     for (const { connection } of servers) connection.destroy();
   } finally {
-    await Promise.all([peer.stop(), shoal.stop()]);
+    await Promise.all([peer.stop(), replica.stop(), shoal.stop()]);
   }
   console.log(`${passed} passed, ${failed} failed`);
   return failed === 0 ? 0 : 1;

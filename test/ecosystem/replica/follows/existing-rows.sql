@@ -1,0 +1,61 @@
+-- Defaults that differ in each row, on a parent table that is renamed at the same time.
+CREATE TABLE t (id INT PRIMARY KEY);
+CREATE TABLE child (id INT, FOREIGN KEY (id) REFERENCES t (id) ON DELETE CASCADE);
+ALTER TABLE t ADD first CHAR(36) NOT NULL DEFAULT (UUID());
+INSERT INTO t (id) VALUES (1), (2), (3);
+INSERT INTO child VALUES (1), (2);
+ALTER TABLE t ADD second BINARY(16) DEFAULT (UUID_TO_BIN(UUID())) UNIQUE, ADD chance DOUBLE DEFAULT (RAND()), RENAME TO u;
+DELETE FROM u WHERE id = 1;
+
+-- The same on a table that is copied online, and on a partitioned one.
+SET cte_max_recursion_depth = 2000;
+CREATE TABLE t (id INT PRIMARY KEY);
+INSERT INTO t WITH RECURSIVE n (i) AS (SELECT 1 UNION ALL SELECT i + 1 FROM n WHERE i < 1200) SELECT i FROM n;
+CREATE TABLE p (id INT PRIMARY KEY) PARTITION BY HASH (id) PARTITIONS 3 SELECT id FROM t WHERE id < 9;
+ALTER TABLE t ADD u CHAR(36) DEFAULT (UUID());
+ALTER TABLE p ADD u CHAR(36) DEFAULT (UUID());
+
+-- New AUTO_INCREMENT values, whatever order the replica keeps the rows in.
+CREATE TABLE keyed (name CHAR(1) NOT NULL UNIQUE);
+CREATE TABLE sorted (name CHAR(1));
+INSERT INTO keyed VALUES ('z'), ('x'), ('y');
+INSERT INTO sorted VALUES ('z'), ('x'), ('y');
+ALTER TABLE keyed ADD id INT AUTO_INCREMENT PRIMARY KEY, AUTO_INCREMENT = 50;
+ALTER TABLE sorted ORDER BY name;
+SET auto_increment_increment = 10, auto_increment_offset = 3;
+ALTER TABLE sorted ADD id INT AUTO_INCREMENT PRIMARY KEY FIRST;
+
+-- A JSON NOT NULL column in a table without a key.
+CREATE TABLE t (n INT, maybe JSON);
+INSERT INTO t VALUES (1, NULL), (2, NULL), (3, NULL);
+ALTER TABLE t ADD doc JSON NOT NULL;
+UPDATE t SET n = 10 WHERE n = 1;
+SET sql_mode = '';
+ALTER TABLE t MODIFY maybe JSON NOT NULL;
+DELETE FROM t WHERE n = 2;
+
+-- TIMESTAMP values and defaults in another time zone.
+SET time_zone = '+09:00', sql_mode = '';
+CREATE TABLE t (id INT PRIMARY KEY, a TIMESTAMP DEFAULT '2020-01-01 12:00:00', b DATETIME, c TIMESTAMP NULL);
+INSERT INTO t (id, b) VALUES (1, '2021-01-01 01:00:00');
+ALTER TABLE t MODIFY b TIMESTAMP NULL;
+ALTER TABLE t ADD d DATETIME(6) DEFAULT (NOW(6));
+SET time_zone = '-05:00';
+ALTER TABLE t MODIFY c TIMESTAMP NOT NULL, ADD e TIMESTAMP DEFAULT '2022-02-02 02:02:02';
+INSERT INTO t (id, c) VALUES (2, NOW());
+CREATE TABLE copied SELECT id, a FROM t;
+CREATE TABLE similar LIKE t;
+
+-- A default that divides with more digits than the replica does.
+CREATE TABLE t (a INT, b INT);
+INSERT INTO t VALUES (1, 3), (2, 7);
+SET div_precision_increment = 12;
+ALTER TABLE t ADD q DECIMAL(30, 20) DEFAULT (a / b);
+
+-- The default collation of utf8mb4.
+SET default_collation_for_utf8mb4 = utf8mb4_general_ci;
+CREATE DATABASE $OTHER CHARACTER SET utf8mb4;
+CREATE TABLE a (v CHAR(1)) CHARSET utf8mb4;
+CREATE TABLE b (v CHAR(1) CHARSET utf8mb4, w CHAR(1)) CHARSET latin1;
+CREATE TABLE c (v CHAR(1)) CHARSET latin1;
+ALTER TABLE c CONVERT TO CHARACTER SET utf8mb4;

@@ -1,0 +1,61 @@
+/**
+ * `npm run test:ecosystem -- replica [--seed N] [--tables N] [--only WORD]`: a real MySQL 8.0 replica follows Shoal through
+ * statement files and random DDL and DML, and must end up with the same definitions and rows.
+ */
+
+import { parseArgs } from 'node:util';
+import { startServer } from '../../support/server-process.ts';
+import { AttachedReplica } from './attached-replica.ts';
+import { runRandomChanges } from './random-changes.ts';
+import { readScenarios, runScenario } from './scenarios.ts';
+
+interface Check {
+  readonly name: string;
+  run(sourcePort: number, replica: AttachedReplica, database: string): Promise<void>;
+}
+
+function checksOf(args: readonly string[]): readonly Check[] {
+  const { values } = parseArgs({
+    args: [...args],
+    options: {
+      seed: { type: 'string', default: '1' },
+      tables: { type: 'string', default: '30' },
+      only: { type: 'string', default: '' },
+    },
+  });
+  const seeds = Array.from({ length: Number(values.tables) }, (_, i) => Number(values.seed) + i);
+  const checks = [
+    ...readScenarios().map(
+      (scenario): Check => ({ name: scenario.name, run: (...on) => runScenario(scenario, ...on) }),
+    ),
+    ...seeds.map((seed): Check => ({ name: `random: seed ${seed}`, run: (...on) => runRandomChanges(seed, ...on) })),
+  ];
+  return checks.filter(({ name }) => name.includes(values.only));
+}
+
+/** Ends with a line `N passed, N failed`, and returns the exit code. */
+export async function runReplica(args: readonly string[]): Promise<number> {
+  const checks = checksOf(args);
+  const shoal = await startServer();
+  let failed = 0;
+  try {
+    const replica = await AttachedReplica.start(shoal.sqlPort);
+    try {
+      for (const [i, { name, run }] of checks.entries()) {
+        try {
+          await run(shoal.sqlPort, replica, `d${i}`);
+        } catch (error) {
+          failed++;
+          console.log(`${name}\n  ${error instanceof Error ? error.message : error}`);
+          await replica.restart();
+        }
+      }
+    } finally {
+      await replica.stop();
+    }
+  } finally {
+    await shoal.stop();
+  }
+  console.log(`${checks.length - failed} passed, ${failed} failed`);
+  return failed === 0 && checks.length > 0 ? 0 : 1;
+}
