@@ -620,7 +620,8 @@ export class LevelEngine implements KvEngine {
         for (const [key, value] of pairs) base.push({ key: keyFromBytes(key), value });
       }
       const stoppedAt = base.length < wanted ? undefined : base.at(-1)?.key;
-      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), this.#pace);
+      const returnedBytes = base.reduce((sum, { value }) => sum + value.length, 0);
+      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), returnedBytes, this.#pace);
       this.#guard.requireSound();
       return mergePage(base, overlay, limit, reverse);
     } catch (error) {

@@ -6,7 +6,7 @@ import { chmod, mkdir, open, readdir, readFile, rename, stat } from 'node:fs/pro
 import { join } from 'node:path';
 import { type TestContext, test } from 'node:test';
 import { ClassicLevel } from 'classic-level';
-import { type Disk, DiskError, type Key, keyOf, realEnv } from '../../../base/index.ts';
+import { type Disk, DiskError, type Key, keyOf, realEnv, type Timers } from '../../../base/index.ts';
 import { type LevelEngine, openLevelEngine } from '../../../tikv-lite/index.ts';
 import { LevelFiles } from '../../../tikv-lite/kv/files/level-files.ts';
 import { readPage } from '../../../tikv-lite/kv/files/read-page.ts';
@@ -214,4 +214,20 @@ test("other users cannot enter the engine's directory, even if it existed before
     await (await openLevelEngine({ directory, disk, timers })).close();
     assert.equal((await stat(directory)).mode & 0o777, 0o700);
   }
+});
+
+test('a large value is verified by every read that returns it, but not by every read of its neighbour', async (t) => {
+  const still: Timers = {
+    ...timers,
+    after: (delayMs, callback) => timers.after(delayMs < 1000 ? delayMs : 2 ** 30, callback),
+  };
+  const { engine, directory } = await filled(t, { timers: still }, 1);
+  const large = Array.from({ length: 4000 }, (_, at) => rowValue(at + 1)).join('');
+  await engine.write([put(rowKey(1), large)], UNSYNCED);
+  await engine.flush();
+  assert.equal(String(engine.get(rowKey(1))), large);
+  await damage(directory, 2000);
+  assert.equal(String(engine.get(rowKey(0))), rowValue(0));
+  assert.equal((await engine.scan(ALL, 1, false)).length, 1);
+  assert.throws(() => engine.get(rowKey(1)), isDamage);
 });

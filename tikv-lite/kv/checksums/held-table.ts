@@ -9,6 +9,9 @@ const SLICE_BYTES = 512 << 10;
 /** Below this size, a synchronous read from the page cache costs less than a trip to the thread pool. */
 const SYNCHRONOUS_BYTES = 64 << 10;
 
+/** A block is larger than this only if it ends with a large value. */
+const LARGE_BLOCK_BYTES = 64 << 10;
+
 /** The memory that is left for dense block maps. Once it is used up, further maps are sparse. */
 export interface MapBudget {
   bytes: number;
@@ -24,6 +27,8 @@ export class HeldTable {
   readonly #budget: MapBudget;
   #map: BlockMap | undefined;
   #isClosed = false;
+  /** The large blocks that were verified since `forgetVerified`. */
+  readonly #verifiedLarge = new Set<number>();
   /** The kinds of reads after which all metadata has been verified. */
   readonly #verifiedFor = new Set<ReadKind>();
   readonly #read: ReadBytes = (offset, length) => this.#file.readNow(offset, length);
@@ -61,6 +66,25 @@ export class HeldTable {
     this.verifyIndex(kind);
     if (!this.map.hasSameFilter(block, this.#read))
       throw new DamagedTableError('its Bloom filter has changed', this.name);
+  }
+
+  /**
+   * Visits the blocks from `first` up to `end`, except for large ones that were verified a moment ago and whose large value the read has not
+   * returned. Otherwise each read of a small neighbour of such a value would cost a checksum over megabytes.
+   */
+  visitDue(first: number, end: number, returnedBytes: number, visit: (first: number, end: number) => void): void {
+    let from = first;
+    for (let block = first; block < end && this.#verifiedLarge.size > 0; block++) {
+      if (!this.#verifiedLarge.has(block)) continue;
+      if (2 * returnedBytes >= this.map.offsetOf(block + 1) - this.map.offsetOf(block)) continue;
+      if (from < block) visit(from, block);
+      from = block + 1;
+    }
+    if (from < end) visit(from, end);
+  }
+
+  forgetVerified(): void {
+    this.#verifiedLarge.clear();
   }
 
   /** Verifies the blocks from `first` up to `end`, as the file holds them now. */
@@ -113,8 +137,11 @@ export class HeldTable {
     const { map } = this;
     const offset = map.offsetOf(first);
     try {
-      for (let block = first; block < end; block++)
-        verifyBlock(bytes, offset, { start: map.offsetOf(block), end: map.offsetOf(block + 1) - TRAILER_BYTES });
+      for (let block = first; block < end; block++) {
+        const [start, next] = [map.offsetOf(block), map.offsetOf(block + 1)];
+        verifyBlock(bytes, offset, { start, end: next - TRAILER_BYTES });
+        if (next - start > LARGE_BLOCK_BYTES) this.#verifiedLarge.add(block);
+      }
     } catch (error) {
       throw this.#named(error);
     }

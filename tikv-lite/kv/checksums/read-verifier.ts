@@ -85,12 +85,12 @@ export class ReadVerifier {
     for (const [table, first, end] of spans) await table.verify(first, end, { isSlow: true });
   }
 
-  async verifyScan(keys: ScannedKeys, disk: { readonly isSlow: boolean }): Promise<void> {
+  async verifyScan(keys: ScannedKeys, returnedBytes: number, disk: { readonly isSlow: boolean }): Promise<void> {
     this.noteActivity();
     const spans: Span[] = [];
     for (const level of this.#levels) visitScannedBlocks(level, keys, (...span) => spans.push(span));
     for (const [table] of spans) table.verifyIndex('scan');
-    for (const [table, first, end] of spans) await table.verify(first, end, disk);
+    for (const [table, first, end] of dueOf(spans, returnedBytes)) await table.verify(first, end, disk);
   }
 
   /** Both writes and reads can make LevelDB start a compaction. */
@@ -132,7 +132,7 @@ export class ReadVerifier {
     // A damaged index or filter can only hide an entry. Nothing was hidden if the only candidate has a value.
     if (value === undefined || spans.length > 1)
       for (const [table, first] of spans) table.verifyLookup(first, value === undefined ? 'miss' : 'hit');
-    return spans;
+    return spans.length === 0 ? spans : dueOf(spans, value?.length ?? 0);
   }
 
   #refreshLater(): void {
@@ -148,6 +148,7 @@ export class ReadVerifier {
 
   async #update(listed: readonly (readonly ListedTable[])[] | undefined): Promise<void> {
     if (listed === undefined) return;
+    for (const table of this.#held.values()) table.forgetVerified();
     const tables = listed.flat();
     for (const table of tables) if (!this.#held.has(table.name)) await this.#hold(table);
     await this.#closeUnlisted();
@@ -211,6 +212,13 @@ export class ReadVerifier {
     for (const file of this.#openedEarly.values()) await file.close().catch(ignoreDiskError);
     this.#openedEarly.clear();
   }
+}
+
+function dueOf(spans: readonly Span[], returnedBytes: number): readonly Span[] {
+  const due: Span[] = [];
+  for (const [table, first, end] of spans)
+    table.visitDue(first, end, returnedBytes, (from, to) => due.push([table, from, to]));
+  return due;
 }
 
 const READ_ONLY = { create: false, isReadOnly: true } as const;
