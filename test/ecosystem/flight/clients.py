@@ -1,4 +1,4 @@
-"""What pandas, Polars and other users of ADBC do with the Arrow endpoint. Argument: its port."""
+"""What pandas, Polars and other users of ADBC do with the Arrow endpoint. Arguments: its port, and a folder for files."""
 
 import datetime
 import decimal
@@ -9,6 +9,8 @@ import adbc_driver_flightsql.dbapi as flight
 import pandas
 import polars
 import pyarrow
+
+import parquet_files
 
 PORT = sys.argv[1]
 DAY = datetime.date(2024, 2, 29)
@@ -187,9 +189,20 @@ def errors_and_rights():
         assert cursor.fetchone() == ("reader@%", 1)
 
 
+def parquet():
+    with connect(autocommit=True) as connection, connection.cursor() as cursor:
+
+        def run(sql):
+            cursor.execute(sql)
+            return cursor.fetchall()
+
+        parquet_files.others_read_our_files(run, sys.argv[2])
+        parquet_files.we_read_their_files(run, sys.argv[2])
+
+
 TESTS = (
     types_and_values, parameters, transactions, results_side_by_side, unread_results, sessions, catalog, ingest, data_frames,
-    errors_and_rights,
+    errors_and_rights, parquet,
 )  # fmt: skip
 
 prepare()

@@ -1,11 +1,12 @@
 /**
- * `npm run test:ecosystem -- flight`: pandas, Polars and ADBC's own driver read and write through the Arrow endpoint. Their
- * program checks the answers itself. Needs Python, and the network once.
+ * `npm run test:ecosystem -- flight`: pandas, Polars and ADBC's own driver read and write through the Arrow endpoint. They
+ * and DuckDB also exchange Parquet files with the server. Their program checks the answers itself. Needs Python, and the network once.
  */
 
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { startServer } from '../../support/server-process.ts';
 import { folders } from '../clients/folders.ts';
@@ -14,6 +15,7 @@ import { prepareAll } from '../tools.ts';
 const PACKAGES = [
   'adbc-driver-flightsql==1.13.0',
   'adbc-driver-manager==1.13.0',
+  'duckdb==2.0.1',
   'pandas==3.1.2',
   'polars==2.2.0',
   'pyarrow==27.0.0',
@@ -35,13 +37,18 @@ export async function runFlight(): Promise<number> {
     console.error(`the clients of Arrow Flight SQL cannot be run: ${missing}`);
     return 2;
   }
-  const server = await startServer({ environment: { SHOAL_FLIGHT_MODE: 'on', SHOAL_FLIGHT_PORT: '0' } });
+  const files = mkdtempSync(join(tmpdir(), 'shoal-parquet-'));
+  const server = await startServer({
+    extraArguments: ['--secure-file-priv', files],
+    environment: { SHOAL_FLIGHT_MODE: 'on', SHOAL_FLIGHT_PORT: '0' },
+  });
   try {
     const program = join(folders.sources, '..', 'flight', 'clients.py');
-    const child = spawn(python, [program, String(server.ports.get('flight'))], { stdio: 'inherit' });
+    const child = spawn(python, ['-B', program, String(server.ports.get('flight')), files], { stdio: 'inherit' });
     const [code] = (await once(child, 'exit')) as [number | null];
     return code ?? 1;
   } finally {
     await server.stop();
+    rmSync(files, { recursive: true });
   }
 }
