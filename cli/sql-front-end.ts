@@ -17,6 +17,7 @@ import {
   version,
 } from '../base/index.ts';
 import { SessionDecoder } from '../binlog/index.ts';
+import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
   type ClusterMembers,
@@ -139,6 +140,11 @@ async function openLayer(
     binlog,
     backups,
     openDecoder: () => new SessionDecoder(),
+    onEventFailure: (event, error) => {
+      // The message of an SQL error may quote data.
+      const cause = error instanceof SqlError ? { errno: error.errno } : { err: error };
+      log.warn({ event, ...cause }, 'a scheduled event failed; it runs again when it is next due');
+    },
     helpers: helperSettings(config, directory, log),
     columnar: columnarSettings(config, directory, log, { feed, copiesDirectory }),
     columnarNodes,

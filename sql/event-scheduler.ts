@@ -26,11 +26,15 @@ const RECORD_BYTES = 1 << 20;
 /** Events at work at a time; others wait for the next look. */
 const MAX_RUNNING = 16;
 
+/** An event has no client to send its error to. `event` is its name with the database. */
+export type EventFailureListener = (event: string, error: unknown) => void;
+
 export class EventScheduler {
   readonly #env: Env;
   readonly #catalog: Catalog;
   readonly #server: Pick<ServerContext, 'globals' | 'systemTimeZone'>;
   readonly #sessions: SqlSessionFactory;
+  readonly #onFailure: EventFailureListener | undefined;
   readonly #rounds: Rounds;
   /** Since when this server looks: what was due before is not made up for. */
   readonly #openedSeconds: number;
@@ -41,7 +45,9 @@ export class EventScheduler {
     catalog: Catalog,
     server: Pick<ServerContext, 'globals' | 'systemTimeZone'>,
     sessions: SqlSessionFactory,
+    onFailure?: EventFailureListener,
   ) {
+    this.#onFailure = onFailure;
     this.#env = env;
     this.#catalog = catalog;
     this.#server = server;
@@ -115,8 +121,9 @@ export class EventScheduler {
       this.#running.delete(info.id);
       await session.close();
     };
-    // What went wrong is the event's own business: the next time is another one.
-    const done = runEvent(session, info).then(end, end);
+    const done = runEvent(session, info)
+      .catch((error: unknown) => this.#onFailure?.(`${info.database}.${info.name}`, error))
+      .then(end);
     this.#running.set(info.id, { session, done });
   }
 

@@ -9,7 +9,7 @@ import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
 import { Columns } from './columnar/columns.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
-import { EventScheduler } from './event-scheduler.ts';
+import { type EventFailureListener, EventScheduler } from './event-scheduler.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import { JobRunner } from './job-runner.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
@@ -31,6 +31,7 @@ import { resumeIds } from './table/resume-ids.ts';
 const ACCOUNTS_LOOK_MS = 1000;
 
 export interface SqlOptions extends SessionLayerOptions {
+  readonly onEventFailure?: EventFailureListener | undefined;
   /** Heavy queries run in a helper process; without it everything runs in this one. */
   readonly helpers?: HelperSettings | undefined;
   /** Keeps columnar copies of tables that are to have some; without it there are none. */
@@ -115,7 +116,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const sessions = new SqlSessionFactory(context);
   const jobs = new JobRunner(env, catalog, sessions);
   jobs.start();
-  const events = new EventScheduler(env, catalog, context, sessions);
+  const events = new EventScheduler(env, catalog, context, sessions, options.onEventFailure);
   events.start();
   return {
     catalog,

@@ -17,7 +17,7 @@ import {
 import { type ClusterView, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { type Manifest, makeMark, requireMark } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
-import { openTarget } from './open-target.ts';
+import { openClientTarget } from './open-target.ts';
 import { adoptGtids, copyFor, logBehind, replayLog } from './replay.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
 import { type GarbageHold, takeBackup } from './take-backup.ts';
@@ -158,7 +158,7 @@ export class BackupService implements Backups {
   ): Promise<BackupRecord> {
     const { env } = this.#options;
     const { clock } = env;
-    const target = await openTarget(env, url);
+    const target = await openClientTarget(env, url);
     const other = this.#records.find(({ state }) => state === 'Running');
     if (other !== undefined)
       throw new BackupError(`a ${other.kind} with ${other.target} is under way on this server: wait until it ends`);

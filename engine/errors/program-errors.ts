@@ -137,4 +137,5 @@ export const programErrors = {
     error(1644, sqlState, message),
   resignalWithoutActiveHandler: () => error(1645, '0K000', 'RESIGNAL when handler not active'),
   signalBadConditionType: () => error(1646, 'HY000', 'SIGNAL/RESIGNAL can only use a CONDITION defined with SQLSTATE'),
+  sqlLogBinInFunction: () => error(1695, 'HY000', 'Cannot change the sql_log_bin inside a stored function or trigger'),
 };

@@ -108,7 +108,7 @@ function createProgramNeeds({ name, definition, definer }: CreateProgram, databa
 function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
   if (!('kind' in changes)) return NO_NEEDS;
   const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
-  return [...names.flatMap((each) => onEvent(each, database)), ...definerNeeds(definer)];
+  return [...definerNeeds(definer), ...names.flatMap((each) => onEvent(each, database))];
 }
 
 export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {

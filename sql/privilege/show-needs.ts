@@ -1,6 +1,6 @@
 /** SHOW and DESCRIBE. What they find is further cut down to what the account may see. */
 
-import type { AccountName, ShowStatement, ShowTarget } from '../../parser/index.ts';
+import type { AccountName, ShowStatement } from '../../parser/index.ts';
 import { type Need, NO_NEEDS, type TableNeed } from '../statement/needs.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
 import { databaseAt, eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
@@ -29,6 +29,55 @@ function ofAccount(account: AccountName | undefined, otherwise: Need): readonly 
   return [{ kind: 'self', account: `${account.user}@${account.host.toLowerCase()}`, otherwise }];
 }
 
+/** These show only the session's own state, facts about the server, or rows of information_schema that are filtered by account. */
+type UnrestrictedKind =
+  | 'databases'
+  | 'character set'
+  | 'collation'
+  | 'plugins'
+  | 'privileges'
+  | 'engines'
+  | 'variables'
+  | 'status'
+  | 'processlist'
+  | 'config'
+  | 'warnings'
+  | 'errors'
+  | 'warning count'
+  | 'error count'
+  | 'profile'
+  | 'profiles'
+  | 'open tables'
+  | 'procedure status'
+  | 'function status'
+  | 'procedure code'
+  | 'function code'
+  | 'create procedure'
+  | 'create function'
+  | 'placement'
+  | 'placement labels'
+  | 'create placement policy'
+  | 'create resource group'
+  // The rest are refused as not supported.
+  | 'library status'
+  | 'create library'
+  | 'sequences'
+  | 'create sequence'
+  | 'builtins'
+  | 'regions'
+  | 'analyze status'
+  | 'stats_meta'
+  | 'stats_histograms'
+  | 'stats_topn'
+  | 'stats_buckets'
+  | 'stats_healthy'
+  | 'other';
+
+/** A kind of SHOW that has no case here and is not in the list does not compile. */
+function unrestricted(_kind: UnrestrictedKind): readonly Need[] {
+  return NO_NEEDS;
+}
+
 export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: string | null): readonly Need[] {
   switch (what.kind) {
     case 'columns':
@@ -40,14 +89,15 @@ export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: strin
         anyOfFor: 'SHOW',
         isOnWhole: true,
       }));
-    case 'create sequence':
-      return eachTable([what.table], database, 'SELECT');
     case 'create view':
       return [...eachTable([what.table], database, 'SELECT'), ...eachTable([what.table], database, 'SHOW VIEW')];
     case 'table regions':
     case 'table next_row_id':
       return eachTable([what.table], database, 'SELECT');
+    case 'placement of table':
+      return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
     case 'create database':
+    case 'placement of database':
       return inDatabase(what.database.name, false);
     case 'tables':
     case 'table status':
@@ -57,17 +107,9 @@ export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: strin
       return eventsOf(databaseAt(what.database, database));
     case 'create event':
       return eventsOf(databaseAt(what.name.schema, database));
-    case 'placement of database':
-      return inDatabase(what.database.name, false);
-    case 'placement of table':
-      return eachTable([what.table], database, 'SELECT').map((need) => ({ ...need, orAnythingOnTable: true }));
-    default:
-      return showServerNeeds(what);
-  }
-}
-
-function showServerNeeds(what: ShowTarget): readonly Need[] {
-  switch (what.kind) {
+    case 'create trigger':
+      // The catalog knows the trigger's table: see `catalogNeeds`.
+      return NO_NEEDS;
     case 'grants':
       return ofAccount(what.account, { kind: 'table', database: 'mysql', table: 'user', privileges: ['SELECT'] });
     case 'create user':
@@ -89,6 +131,6 @@ function showServerNeeds(what: ShowTarget): readonly Need[] {
     case 'slave hosts':
       return REPLICATION_SLAVE;
     default:
-      return NO_NEEDS;
+      return unrestricted(what.kind);
   }
 }

@@ -161,6 +161,11 @@ export class Activation {
     const condition = conditionOf(error);
     const handler = findHandler(this.#code.scopes[at], condition);
     if (handler === undefined) throw error;
+    // Statements record their own errors. Those of expressions, SET and CALL are recorded here, for GET DIAGNOSTICS.
+    const { errno, message, sqlState } = error;
+    if (!this.host.diagnostics.warnings.some((kept) => kept.level === 'Error' && kept.errno === errno)) {
+      this.host.warn({ level: 'Error', errno, message, sqlState });
+    }
     this.host.rowCount = -1;
     return this.#enter(handler, condition, this.#code.next[at]?.at ?? at + 1);
   }

@@ -14,7 +14,8 @@ const NOWHERE: Readonly<Partial<Record<Statement['kind'], string>>> = {
   'unlock-tables': 'UNLOCK',
 };
 
-const COMMITTING: ReadonlySet<Statement['kind']> = new Set([
+/** Besides DDL, these commit, so a function or trigger that has one cannot be created. */
+export const COMMITTING_IN_BODIES: ReadonlySet<Statement['kind']> = new Set([
   'start-transaction',
   'commit',
   'rollback',
@@ -74,6 +75,6 @@ export function checkAllowed(type: ProgramType, statement: Statement): void {
     throw sqlErrors.stmtNotAllowedInSfOrTrg('Dynamic SQL');
   }
   if (kind === 'flush' || kind === 'reset') throw sqlErrors.stmtNotAllowedInSfOrTrg(kind.toUpperCase());
-  if (commitsBefore(statement) || COMMITTING.has(kind)) throw sqlErrors.commitNotAllowedInSfOrTrg();
+  if (commitsBefore(statement) || COMMITTING_IN_BODIES.has(kind)) throw sqlErrors.commitNotAllowedInSfOrTrg();
   if (answersRows(statement)) throw sqlErrors.spNoRetset(type);
 }

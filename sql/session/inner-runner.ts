@@ -10,6 +10,7 @@ import {
   type TypedValue,
 } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
+import { COMMITTING_IN_BODIES } from '../program/body-rules.ts';
 import type { ResultWriter } from '../server/session-port.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
 import type { InnerResult, InnerStatement, InnerStatements } from '../statement/inner-statements.ts';
@@ -20,9 +21,11 @@ import type { Session } from './session.ts';
 
 /** Statements that end the transaction, or begin another one. */
 const COMMITTING: ReadonlySet<Statement['kind']> = new Set([
-  'start-transaction',
-  'commit',
-  'rollback',
+  ...COMMITTING_IN_BODIES,
+  'set-default-role',
+  'grant-proxy',
+  'revoke-proxy',
+  'resource-group',
   'lock-tables',
   'unlock-tables',
   'load-data',

@@ -1,5 +1,6 @@
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
+import { get } from 'node:http';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
@@ -25,6 +26,9 @@ after(async () => {
 });
 
 const open = async (headers: Record<string, string> = {}): Promise<string> => (await fetch(page, { headers })).text();
+
+const statusOf = async (headers: Record<string, string> = {}): Promise<number> =>
+  (await fetch(page, { headers })).status;
 
 function basic(user: string, password: string): Record<string, string> {
   const credentials = Buffer.from(`${user}:${password}`).toString('base64');
@@ -69,10 +73,32 @@ test('from elsewhere it asks for an account with the PROCESS privilege', async (
     "CREATE USER watcher@'%' IDENTIFIED BY 'wat:cher', visitor@'%' IDENTIFIED WITH mysql_native_password BY 'v'",
   );
   await client.query("GRANT PROCESS ON *.* TO watcher@'%'");
-  const statusOf = async (headers: Record<string, string>): Promise<number> => (await fetch(page, { headers })).status;
+  await client.query("GRANT SELECT ON *.* TO visitor@'%'");
   assert.equal(await statusOf({ 'x-forwarded-for': '10.1.1.1' }), 401);
   assert.equal(await statusOf(basic('watcher', 'wat:cher')), 200);
   assert.equal(await statusOf(basic('watcher', 'wat')), 401);
   assert.equal(await statusOf(basic('visitor', 'v')), 401);
   assert.equal(await statusOf(basic('root', '')), 401);
+});
+
+test('other loopback addresses, which sidecar proxies use, need an account', {
+  skip: process.platform !== 'linux',
+}, async () => {
+  const status = await new Promise((resolve, reject) => {
+    get(page, { localAddress: '127.0.0.6', agent: false }, (response) => resolve(response.resume().statusCode)).on(
+      'error',
+      reject,
+    );
+  });
+  assert.equal(status, 401);
+});
+
+test('once root has a password, this machine needs an account too', async () => {
+  await client.query("ALTER USER root@localhost IDENTIFIED BY 'secret'");
+  assert.equal(await statusOf(), 401);
+  assert.equal((await fetch(`${page}kill`, { method: 'POST' })).status, 401);
+  const { authorization = '' } = basic('root', 'secret');
+  assert.equal(await statusOf({ authorization }), 200);
+  await client.query('SET GLOBAL require_secure_transport = ON');
+  assert.equal(await statusOf({ authorization }), 403);
 });

@@ -5,7 +5,6 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { BackupStatement } from '../../../parser/index.ts';
 import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../../statement/backups.ts';
 import type { Answer, Session } from '../session.ts';
-import { checkBackupTarget } from './backup-targets.ts';
 
 const MEGABYTE = 1 << 20;
 const MAX_CONCURRENCY = 64;
@@ -15,6 +14,13 @@ const PASSED_OVER: ReadonlySet<string> = new Set(['checksum', 'send_credentials_
 function requireBackups({ server }: Session, what: string): Backups {
   if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
   return server.backups;
+}
+
+/** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
+async function checkDirectory({ access, server: { files } }: Session, target: string): Promise<void> {
+  if (files === undefined || /^s3:\/\//i.test(target) || access.holdsGlobally('SUPER')) return;
+  if (await files.containsDirectory(target.replace(/^(?:local|file):\/\//i, ''))) return;
+  throw sqlErrors.optionPreventsStatement('--secure-file-priv');
 }
 
 type Options = ReadonlyMap<string, number | string>;
@@ -39,8 +45,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
   if (databases.length > 0)
     throw sqlErrors.notSupportedYet(`${action.toUpperCase()} of single databases (use DATABASE *)`);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
-  if (action !== 'stop-log')
-    await checkBackupTarget(session, target, action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed);
+  if (action !== 'stop-log') await checkDirectory(session, target);
   const common = { target, connectionId: session.connectionId, checkInterrupted: () => session.checkKilled() };
   switch (action) {
     case 'ship-log':

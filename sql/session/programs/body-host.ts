@@ -252,6 +252,8 @@ export class BodyHost implements ProgramHost {
     // The program has computed the value, so the statement does not pass through the session, which would check it.
     this.#session.authorize(statement);
     const { scope, name } = assignment;
+    // The calling statement is logged as a whole.
+    if (name === 'sql_log_bin' && this.options.inner !== undefined) throw sqlErrors.sqlLogBinInFunction();
     if (value === undefined) return defaultAssignment(this.#session, scope, name)();
     return expressionAssignment(this.#session, scope, name, value)();
   }

@@ -3,8 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { checksumOf } from '../../../binlog/format/place-events.ts';
-import { EVENT, readEvents } from '../../../binlog/index.ts';
+import { EVENT, readEvents, SessionDecoder } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
+import { rowsOf, startSqlServer } from '../../sql/session/sql-server.ts';
 import { eventLines } from '../statements/event-lines.ts';
 import { openLoggedServer } from '../statements/logged-server.ts';
 import { binlogStatement, printLog } from './printed-log.ts';
@@ -155,4 +156,20 @@ test('a statement that fails leaves nothing of its events behind', async () => {
   await replica.query(format);
   assert.equal(await refusal(both), "1032 Can't find record in 'b'");
   assert.equal(await rows('SELECT * FROM d.a'), '1');
+});
+
+test('REPLICATION_APPLIER alone applies only the changes that the account could make itself', async (t) => {
+  await source.log(['CREATE TABLE d.guarded (id INT PRIMARY KEY)']);
+  const [format = '', insert = ''] = await logged('INSERT INTO d.guarded VALUES (1)');
+  const server = await startSqlServer(undefined, { openDecoder: () => new SessionDecoder() });
+  t.after(() => server.close());
+  const root = await server.connect({ multipleStatements: true });
+  await root.query('CREATE DATABASE d; CREATE TABLE d.guarded (id INT PRIMARY KEY)');
+  await root.query('CREATE USER applier; GRANT REPLICATION_APPLIER ON *.* TO applier');
+  const applier = await server.connect({ user: 'applier' });
+  await applier.query(format);
+  await assert.rejects(applier.query(insert), { errno: 1142 });
+  await root.query('GRANT INSERT ON d.guarded TO applier');
+  await applier.query(insert);
+  assert.deepEqual(await rowsOf(root, 'SELECT * FROM d.guarded'), [{ id: 1 }]);
 });

@@ -1,13 +1,16 @@
 /**
- * `node dist/test/sql/privilege/against.js mysql://root@host:port [--rewrite]`: holds a MySQL server to the cases and scripts
- * that Shoal is held to, so that they say what MySQL does; with `--rewrite` the scripts take its answers. It makes and drops
- * the databases d, e and new, and accounts.
+ * `node dist/test/sql/privilege/against.js mysql://root@host:port [--rewrite | --matrix [WORD]]` runs the cases and scripts that Shoal
+ * is held to on a MySQL 8.0 server, to show that they say what MySQL does. With `--rewrite` the scripts take its answers. `--matrix`
+ * runs the cases in every context, or only those whose text has WORD. It creates and drops accounts and the databases d, e, new and own.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createConnection } from 'mysql2/promise';
-import { CaseRunner } from './run-cases.ts';
+import { CaseFixture } from './case-fixture.ts';
+import { allContexts } from './contexts.ts';
+import { runCase } from './run-cases.ts';
+import { Matrix } from './run-matrix.ts';
 import { parseScript, playScript, printScript, type ServerAddress } from './script-file.ts';
 import { STATEMENT_CASES } from './statement-cases.ts';
 
@@ -29,27 +32,34 @@ async function playScripts(address: ServerAddress, rewrite: boolean): Promise<nu
   return differences;
 }
 
-async function checkStatements(address: ServerAddress): Promise<number> {
-  const connection = await createConnection({ ...address, user: 'root' });
-  const [[row]] = (await connection.query('SELECT VERSION() AS version')) as unknown as [
-    [{ readonly version: string }],
-  ];
-  await connection.end();
-  const runner = await CaseRunner.open({ address, mysqlVersion: row.version });
-  let differences = 0;
-  for (const each of STATEMENT_CASES) {
-    const problems = await runner.run(each);
+async function checkCases(address: ServerAddress, inEveryContext: boolean, word = ''): Promise<number> {
+  const fixture = await CaseFixture.open({ address, isMysql: true });
+  const contexts = allContexts((root, database) =>
+    root.query(
+      `ALTER DEFINER = u@localhost EVENT ${database}.context ON SCHEDULE AT NOW() + INTERVAL 0 SECOND ON COMPLETION PRESERVE ENABLE`,
+    ),
+  );
+  const matrix = inEveryContext ? await Matrix.open(fixture, contexts) : undefined;
+  const cases = STATEMENT_CASES.filter(({ sql }) => sql.includes(word));
+  let [differences, cells] = [0, 0];
+  for (const each of cases) {
+    const { problems, ran } = (await matrix?.run(each)) ?? { problems: await runCase(fixture, each), ran: ['text'] };
     differences += problems.length;
-    for (const problem of problems) console.log(`${each.sql}\n  ${problem}`);
+    cells += ran.length;
+    if (problems.length > 0) console.log([each.sql, ...problems].join('\n  '));
   }
-  await runner.close();
-  console.log(`${STATEMENT_CASES.length} statements on ${row.version}, ${differences} differences`);
+  await matrix?.close();
+  await fixture.close();
+  console.log(`${cases.length} statements in ${cells} combinations, ${differences} differences`);
   return differences;
 }
 
-const [url, option] = process.argv.slice(2);
-if (url === undefined) throw new Error('usage: against.js mysql://root@host:port [--rewrite]');
+const [url, option, word] = process.argv.slice(2);
+if (url === undefined) throw new Error('usage: against.js mysql://root@host:port [--rewrite | --matrix [WORD]]');
 const { hostname, port } = new URL(url);
 const address = { host: hostname, port: Number(port) };
-const differences = (await playScripts(address, option === '--rewrite')) + (await checkStatements(address));
+const differences =
+  option === '--matrix'
+    ? await checkCases(address, true, word)
+    : (await playScripts(address, option === '--rewrite')) + (await checkCases(address, false));
 process.exitCode = differences === 0 ? 0 : 1;

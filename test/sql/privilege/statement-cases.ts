@@ -1,6 +1,6 @@
 /**
  * Every kind of statement: what MySQL 8.0 answers to an account without a privilege, and exactly which privileges it asks
- * for. `statements.test.ts` holds Shoal to it, `against.ts` a MySQL server.
+ * for. `statements.test.ts` and `contexts.slow.test.ts` hold Shoal to it, `against.ts` a MySQL server.
  *
  * The account is `u@localhost`. There are the tables `d.t (a INT PRIMARY KEY, b INT)` and `d.s` like it, the view
  * `d.v` of both columns of `d.t`, the account `other@localhost` and the role `part`.
@@ -19,13 +19,15 @@ export interface StatementCase {
   readonly needs: readonly string[];
   /** Without any of them. */
   readonly refusal?: string;
-  /** Where newer versions than 8.0 say something else. */
-  readonly newer?: string;
+  /** With temporary tables named `t`, `s` and `v`, the statement uses those and needs no privilege. */
+  readonly usesTemporary?: boolean;
   /** The error of the statement itself, once it is allowed. */
   readonly error?: number;
   /** The error of Shoal, which has no such feature; with `onlyHere` the statement is unknown to MySQL. */
   readonly missing?: number;
   readonly onlyHere?: boolean;
+  /** The contexts in which MySQL 8.0 has a quirk of its own, which a comment names. Only Shoal is run in them. */
+  readonly notOnMysqlIn?: RegExp;
 }
 
 const onTable = (command: string, table: string): string =>
@@ -44,28 +46,78 @@ const anybody = (kind: Statement['kind'], sql: string, more: Partial<StatementCa
   ...more,
 });
 
+const TRIGGER = 'CREATE TRIGGER d.g BEFORE INSERT ON t FOR EACH ROW SET NEW.b = 9';
+const EVENT = 'CREATE DEFINER = other@localhost EVENT d.e ON SCHEDULE EVERY 1 DAY DISABLE DO SELECT 1';
+
+/** In the body of a procedure or event, MySQL asks for the privilege on the permanent table of a temporary table's name. */
+const DESCRIBED_IN_BODIES = /^procedure|event/;
+/** Without the privilege, MySQL replies to PREPARE with a plain OK and prepares nothing. */
+const NOT_PREPARED = { notOnMysqlIn: /binary|PREPARE/ };
+
 const ROWS: readonly StatementCase[] = [
-  { kind: 'query', sql: 'SELECT * FROM d.t', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
-  { kind: 'query', sql: 'SELECT a FROM d.t', needs: ['SELECT (a) ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'query',
+    sql: 'SELECT * FROM d.t',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
+  {
+    kind: 'query',
+    sql: 'SELECT a FROM d.t',
+    usesTemporary: true,
+    needs: ['SELECT (a) ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   {
     kind: 'query',
     sql: 'SELECT 1 FROM d.t WHERE b = 1',
+    usesTemporary: true,
     needs: ['SELECT (b) ON d.t'],
     refusal: onTable('SELECT', 't'),
   },
-  { kind: 'query', sql: 'SELECT * FROM d.v', needs: ['SELECT ON d.v'], refusal: onTable('SELECT', 'v') },
-  { kind: 'query', sql: 'TABLE d.t', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'query',
+    sql: 'SELECT * FROM d.v',
+    usesTemporary: true,
+    needs: ['SELECT ON d.v'],
+    refusal: onTable('SELECT', 'v'),
+  },
+  { kind: 'query', sql: 'TABLE d.t', usesTemporary: true, needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
   {
     kind: 'query',
     sql: 'SELECT (SELECT MAX(a) FROM d.s) FROM d.t',
+    usesTemporary: true,
     needs: ['SELECT ON d.t', 'SELECT ON d.s'],
     refusal: onTable('SELECT', 't'),
   },
   {
     kind: 'query',
     sql: 'SELECT * FROM d.t FOR UPDATE',
+    usesTemporary: true,
     needs: ['SELECT ON d.t', 'UPDATE ON d.t'],
     refusal: onTable('SELECT', 't'),
+  },
+  {
+    kind: 'query',
+    sql: 'SELECT * FROM (SELECT * FROM d.t FOR UPDATE) q',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t', 'DELETE ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
+  {
+    kind: 'query',
+    sql: 'WITH T AS (SELECT 1) SELECT COUNT(*) FROM d.t',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
+  {
+    kind: 'query',
+    sql: 'SELECT d.f()',
+    before: ['CREATE FUNCTION d.f() RETURNS INT RETURN 1'],
+    needs: ['EXECUTE ON FUNCTION d.f'],
+    refusal: onRoutine('execute', 'd.f'),
   },
   {
     kind: 'query',
@@ -77,6 +129,8 @@ const ROWS: readonly StatementCase[] = [
   {
     kind: 'query',
     sql: 'SELECT * FROM nowhere.t',
+    // It reports the table as missing, not the database.
+    notOnMysqlIn: /function|trigger/,
     needs: ['SELECT ON *.*'],
     refusal: onTable('SELECT', 't'),
     error: 1049,
@@ -90,48 +144,73 @@ const ROWS: readonly StatementCase[] = [
   },
   anybody('query', 'SELECT * FROM information_schema.tables'),
   anybody('query', 'SELECT * FROM performance_schema.session_variables'),
-  { kind: 'insert', sql: 'INSERT INTO d.t VALUES (9, 9)', needs: ['INSERT ON d.t'], refusal: onTable('INSERT', 't') },
+  {
+    kind: 'insert',
+    sql: 'INSERT INTO d.t VALUES (9, 9)',
+    usesTemporary: true,
+    needs: ['INSERT ON d.t'],
+    refusal: onTable('INSERT', 't'),
+  },
   {
     kind: 'insert',
     sql: 'INSERT INTO d.t (a) VALUES (9)',
+    usesTemporary: true,
     needs: ['INSERT (a) ON d.t'],
     refusal: onTable('INSERT', 't'),
   },
   {
     kind: 'insert',
     sql: 'INSERT INTO d.t SELECT a + 20, b FROM d.s',
+    usesTemporary: true,
     needs: ['INSERT ON d.t', 'SELECT ON d.s'],
     refusal: onTable('INSERT', 't'),
   },
   {
     kind: 'insert',
     sql: 'INSERT INTO d.t VALUES (1, 9) ON DUPLICATE KEY UPDATE b = b + 4',
+    usesTemporary: true,
     needs: ['INSERT ON d.t', 'UPDATE ON d.t', 'SELECT ON d.t'],
     refusal: onTable('INSERT, UPDATE', 't'),
   },
   {
     kind: 'insert',
     sql: 'REPLACE INTO d.t VALUES (1, 9)',
+    usesTemporary: true,
     needs: ['INSERT ON d.t', 'DELETE ON d.t'],
     refusal: onTable('INSERT, DELETE', 't'),
   },
-  { kind: 'update', sql: 'UPDATE d.t SET b = 4', needs: ['UPDATE (b) ON d.t'], refusal: onTable('UPDATE', 't') },
+  {
+    kind: 'update',
+    sql: 'UPDATE d.t SET b = 4',
+    usesTemporary: true,
+    needs: ['UPDATE (b) ON d.t'],
+    refusal: onTable('UPDATE', 't'),
+  },
   {
     kind: 'update',
     sql: 'UPDATE d.t SET b = 4 WHERE a = 1',
+    usesTemporary: true,
     needs: ['UPDATE ON d.t', 'SELECT (a) ON d.t'],
     refusal: onTable('UPDATE', 't'),
   },
   {
     kind: 'update',
     sql: 'UPDATE d.t, d.s SET d.t.b = 4 WHERE d.t.a = d.s.a',
+    usesTemporary: true,
     needs: ['UPDATE ON d.t', 'SELECT ON d.t', 'SELECT ON d.s'],
     refusal: onTable('SELECT', 't'),
   },
-  { kind: 'delete', sql: 'DELETE FROM d.t', needs: ['DELETE ON d.t'], refusal: onTable('DELETE', 't') },
+  {
+    kind: 'delete',
+    sql: 'DELETE FROM d.t',
+    usesTemporary: true,
+    needs: ['DELETE ON d.t'],
+    refusal: onTable('DELETE', 't'),
+  },
   {
     kind: 'delete',
     sql: 'DELETE d.t FROM d.t JOIN d.s',
+    usesTemporary: true,
     needs: ['DELETE ON d.t', 'SELECT ON d.t', 'SELECT ON d.s'],
     refusal: onTable('SELECT', 't'),
   },
@@ -143,16 +222,24 @@ const ROWS: readonly StatementCase[] = [
     error: 13,
     missing: 1290,
   },
-  { kind: 'explain', sql: 'EXPLAIN SELECT * FROM d.t', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'explain',
+    sql: 'EXPLAIN SELECT * FROM d.t',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   {
     kind: 'explain',
     sql: 'EXPLAIN SELECT * FROM d.v',
+    usesTemporary: true,
     needs: ['SELECT ON d.v', 'SHOW VIEW ON d.v', 'SELECT ON d.t'],
     refusal: onTable('SELECT', 'v'),
   },
   {
     kind: 'batch',
     sql: 'BATCH LIMIT 2 DELETE FROM d.t',
+    usesTemporary: true,
     needs: ['DELETE ON d.t'],
     refusal: onTable('DELETE', 't'),
     missing: 1235,
@@ -161,6 +248,7 @@ const ROWS: readonly StatementCase[] = [
   {
     kind: 'handler',
     sql: 'HANDLER d.t OPEN',
+    usesTemporary: true,
     needs: ['SELECT ON d.t'],
     refusal: onTable('SELECT', 't'),
   },
@@ -207,7 +295,13 @@ const SCHEMA: readonly StatementCase[] = [
     needs: ['CREATE ON d.*', 'SELECT ON d.t'],
     refusal: onTable('CREATE', 'n'),
   },
-  { kind: 'alter-table', sql: 'ALTER TABLE d.t ADD c INT', needs: ['ALTER ON d.t'], refusal: onTable('ALTER', 't') },
+  {
+    kind: 'alter-table',
+    sql: 'ALTER TABLE d.t ADD c INT',
+    usesTemporary: true,
+    needs: ['ALTER ON d.t'],
+    refusal: onTable('ALTER', 't'),
+  },
   {
     kind: 'alter-table',
     sql: 'ALTER TABLE d.t RENAME TO d.n',
@@ -223,6 +317,7 @@ const SCHEMA: readonly StatementCase[] = [
   {
     kind: 'drop-table',
     sql: 'DROP TABLE d.t, d.s',
+    usesTemporary: true,
     needs: ['DROP ON d.t', 'DROP ON d.s'],
     refusal: onTable('DROP', 't'),
   },
@@ -234,11 +329,24 @@ const SCHEMA: readonly StatementCase[] = [
     error: 1051,
   },
   anybody('drop-table', 'DROP TEMPORARY TABLE IF EXISTS d.nothing'),
-  { kind: 'truncate-table', sql: 'TRUNCATE TABLE d.t', needs: ['DROP ON d.t'], refusal: onTable('DROP', 't') },
-  { kind: 'create-index', sql: 'CREATE INDEX i ON d.t (b)', needs: ['INDEX ON d.t'], refusal: onTable('INDEX', 't') },
+  {
+    kind: 'truncate-table',
+    sql: 'TRUNCATE TABLE d.t',
+    usesTemporary: true,
+    needs: ['DROP ON d.t'],
+    refusal: onTable('DROP', 't'),
+  },
+  {
+    kind: 'create-index',
+    sql: 'CREATE INDEX i ON d.t (b)',
+    usesTemporary: true,
+    needs: ['INDEX ON d.t'],
+    refusal: onTable('INDEX', 't'),
+  },
   {
     kind: 'drop-index',
     sql: 'DROP INDEX i ON d.t',
+    usesTemporary: true,
     before: ['CREATE INDEX i ON d.t (b)'],
     needs: ['INDEX ON d.t'],
     refusal: onTable('INDEX', 't'),
@@ -281,6 +389,33 @@ const SCHEMA: readonly StatementCase[] = [
     refusal: onDatabase('d'),
   },
   {
+    kind: 'create-program',
+    sql: 'CREATE TRIGGER d.g BEFORE INSERT ON t FOR EACH ROW SET NEW.b = 9',
+    needs: ['TRIGGER ON d.t'],
+    refusal: onTable('TRIGGER', 't'),
+  },
+  {
+    kind: 'drop-program',
+    sql: 'DROP TRIGGER d.g',
+    before: [TRIGGER],
+    needs: ['TRIGGER ON d.t'],
+    refusal: onTable('TRIGGER', 't'),
+  },
+  {
+    kind: 'alter-program',
+    sql: "ALTER DEFINER = other@localhost EVENT d.e COMMENT 'x'",
+    before: [EVENT],
+    needs: ['EVENT ON d.*', 'SET_USER_ID ON *.*'],
+    refusal: globally('SUPER or SET_USER_ID'),
+  },
+  { kind: 'drop-program', sql: 'DROP EVENT d.e', before: [EVENT], needs: ['EVENT ON d.*'], refusal: onDatabase('d') },
+  {
+    kind: 'drop-view',
+    sql: 'DROP VIEW d.v',
+    needs: ['DROP ON d.v', 'SYSTEM_USER ON *.*'],
+    refusal: onTable('DROP', 'v'),
+  },
+  {
     kind: 'alter-program',
     sql: "ALTER PROCEDURE d.p COMMENT 'x'",
     needs: ['ALTER ROUTINE ON d.*'],
@@ -318,6 +453,20 @@ const ACCOUNTS: readonly StatementCase[] = [
     refusal: globally('CREATE USER'),
   },
   anybody('alter-user', "ALTER USER u@localhost IDENTIFIED BY 'x'"),
+  anybody('alter-user', "ALTER USER CURRENT_USER() IDENTIFIED BY 'x'"),
+  {
+    kind: 'alter-user',
+    sql: "ALTER USER u@localhost IDENTIFIED WITH mysql_native_password BY 'x'",
+    needs: ['CREATE USER ON *.*'],
+    refusal: globally('CREATE USER'),
+  },
+  {
+    kind: 'alter-user',
+    sql: 'ALTER USER u@localhost RESOURCE GROUP `default`',
+    needs: ['CREATE USER ON *.*'],
+    refusal: globally('CREATE USER'),
+    onlyHere: true,
+  },
   {
     kind: 'alter-user',
     sql: 'ALTER USER root@localhost ACCOUNT UNLOCK',
@@ -348,7 +497,8 @@ const ACCOUNTS: readonly StatementCase[] = [
     needs: ['DROP ROLE ON *.*'],
     refusal: globally('CREATE USER, DROP ROLE'),
   },
-  anybody('set-password', "SET PASSWORD = 'x'"),
+  // It takes the account from the session that parsed the procedure.
+  anybody('set-password', "SET PASSWORD = 'x'", { notOnMysqlIn: /^procedure as definer/ }),
   {
     kind: 'set-password',
     sql: "SET PASSWORD FOR other@localhost = 'x'",
@@ -407,7 +557,8 @@ const ACCOUNTS: readonly StatementCase[] = [
   },
   anybody('grant-proxy', 'GRANT PROXY ON other@localhost TO other@localhost', { error: 1698 }),
   anybody('revoke-proxy', 'REVOKE PROXY ON other@localhost FROM other@localhost', { error: 1698 }),
-  anybody('set-role', 'SET ROLE ALL'),
+  // An event fails to write its outcome afterwards.
+  anybody('set-role', 'SET ROLE ALL', { notOnMysqlIn: /event/ }),
   anybody('set-role', 'SET ROLE part', { error: 3530 }),
   anybody('set-default-role', 'SET DEFAULT ROLE NONE TO u@localhost'),
   {
@@ -419,11 +570,38 @@ const ACCOUNTS: readonly StatementCase[] = [
 ];
 
 const SHOWN: readonly StatementCase[] = [
-  { kind: 'show', sql: 'SHOW COLUMNS FROM d.t', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
-  { kind: 'show', sql: 'SHOW INDEX FROM d.t', needs: ['TRIGGER ON d.t'], refusal: onTable('SELECT', 't') },
-  anybody('show', 'SHOW COLUMNS FROM d.nothing', { error: 1146 }),
-  { kind: 'show', sql: 'SHOW CREATE TABLE d.t', needs: ['INSERT ON d.*'], refusal: onTable('SHOW', 't') },
-  { kind: 'show', sql: 'SHOW CREATE TABLE d.v', needs: ['SHOW VIEW ON d.v'], refusal: onTable('SHOW', 'v') },
+  {
+    kind: 'show',
+    sql: 'SHOW COLUMNS FROM d.t',
+    notOnMysqlIn: DESCRIBED_IN_BODIES,
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
+  {
+    kind: 'show',
+    sql: 'SHOW INDEX FROM d.t',
+    notOnMysqlIn: DESCRIBED_IN_BODIES,
+    usesTemporary: true,
+    needs: ['TRIGGER ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
+  // PREPARE checks the privilege before it looks for the table.
+  anybody('show', 'SHOW COLUMNS FROM d.nothing', { error: 1146, notOnMysqlIn: /binary|PREPARE/ }),
+  {
+    kind: 'show',
+    sql: 'SHOW CREATE TABLE d.t',
+    usesTemporary: true,
+    needs: ['INSERT ON d.*'],
+    refusal: onTable('SHOW', 't'),
+  },
+  {
+    kind: 'show',
+    sql: 'SHOW CREATE TABLE d.v',
+    usesTemporary: true,
+    needs: ['SHOW VIEW ON d.v'],
+    refusal: onTable('SHOW', 'v'),
+  },
   {
     kind: 'show',
     sql: 'SHOW CREATE VIEW d.v',
@@ -434,6 +612,21 @@ const SHOWN: readonly StatementCase[] = [
   { kind: 'show', sql: 'SHOW TABLES FROM d', needs: ['INDEX ON d.s'], refusal: onDatabase('d') },
   { kind: 'show', sql: 'SHOW TABLE STATUS FROM d', needs: ['EXECUTE ON d.*'], refusal: onDatabase('d') },
   { kind: 'show', sql: 'SHOW EVENTS FROM d', needs: ['EVENT ON d.*'], refusal: onDatabase('d') },
+  {
+    kind: 'show',
+    sql: 'SHOW CREATE TRIGGER d.g',
+    before: [TRIGGER],
+    needs: ['TRIGGER ON d.t'],
+    refusal: globally('TRIGGER'),
+  },
+  { kind: 'show', sql: 'SHOW CREATE EVENT d.e', before: [EVENT], needs: ['EVENT ON d.*'], refusal: onDatabase('d') },
+  {
+    kind: 'show',
+    sql: 'SHOW PLACEMENT FOR TABLE d.t',
+    needs: ['INDEX ON d.t'],
+    refusal: onTable('SELECT', 't'),
+    onlyHere: true,
+  },
   anybody('show', 'SHOW DATABASES'),
   anybody('show', 'SHOW VARIABLES'),
   anybody('show', 'SHOW PROCESSLIST'),
@@ -444,7 +637,14 @@ const SHOWN: readonly StatementCase[] = [
     needs: ['SELECT ON mysql.*'],
     refusal: onTable('SELECT', 'user'),
   },
-  { kind: 'show', sql: 'SHOW CREATE USER other@localhost', needs: ['SELECT ON mysql.*'], refusal: onDatabase('mysql') },
+  {
+    kind: 'show',
+    sql: 'SHOW CREATE USER other@localhost',
+    // It fails with 1100.
+    notOnMysqlIn: /function|trigger/,
+    needs: ['SELECT ON mysql.*'],
+    refusal: onDatabase('mysql'),
+  },
   { kind: 'show', sql: 'SHOW ENGINE INNODB STATUS', needs: ['PROCESS ON *.*'], refusal: globally('PROCESS') },
   {
     kind: 'show',
@@ -453,7 +653,14 @@ const SHOWN: readonly StatementCase[] = [
     refusal: globally('SUPER, REPLICATION CLIENT'),
   },
   { kind: 'show', sql: 'SHOW REPLICAS', needs: ['REPLICATION SLAVE ON *.*'], refusal: globally('REPLICATION SLAVE') },
-  { kind: 'describe-table', sql: 'DESCRIBE d.t', needs: ['UPDATE (b) ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'describe-table',
+    sql: 'DESCRIBE d.t',
+    notOnMysqlIn: DESCRIBED_IN_BODIES,
+    usesTemporary: true,
+    needs: ['UPDATE (b) ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   anybody('help', "HELP 'x'"),
   anybody('get-diagnostics', 'GET DIAGNOSTICS @a = NUMBER'),
   anybody('comment', '/* are you there? */'),
@@ -463,6 +670,7 @@ const SERVER: readonly StatementCase[] = [
   {
     kind: 'set',
     sql: 'SET GLOBAL max_connections = 150',
+    ...NOT_PREPARED,
     needs: ['SYSTEM_VARIABLES_ADMIN ON *.*'],
     refusal: globally('SUPER or SYSTEM_VARIABLES_ADMIN'),
   },
@@ -472,21 +680,49 @@ const SERVER: readonly StatementCase[] = [
     needs: ['SESSION_VARIABLES_ADMIN ON *.*'],
     refusal: globally('SUPER, SYSTEM_VARIABLES_ADMIN or SESSION_VARIABLES_ADMIN'),
   },
+  {
+    kind: 'set',
+    sql: "SET GLOBAL mandatory_roles = ''",
+    ...NOT_PREPARED,
+    needs: ['SYSTEM_VARIABLES_ADMIN ON *.*', 'ROLE_ADMIN ON *.*'],
+    refusal: globally('SUPER or SYSTEM_VARIABLES_ADMIN'),
+  },
   anybody('set', 'SET SESSION sort_buffer_size = 300000'),
-  { kind: 'set', sql: 'SET @a = (SELECT MAX(a) FROM d.t)', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'set',
+    sql: 'SET @a = (SELECT MAX(a) FROM d.t)',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   {
     kind: 'set-transaction',
     sql: 'SET GLOBAL TRANSACTION READ WRITE',
+    ...NOT_PREPARED,
     needs: ['SYSTEM_VARIABLES_ADMIN ON *.*'],
     refusal: globally('SUPER or SYSTEM_VARIABLES_ADMIN'),
   },
-  { kind: 'do', sql: 'DO (SELECT MAX(a) FROM d.t)', needs: ['SELECT ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'do',
+    sql: 'DO (SELECT MAX(a) FROM d.t)',
+    usesTemporary: true,
+    needs: ['SELECT ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   { kind: 'call', sql: 'CALL d.p()', needs: ['EXECUTE ON d.*'], refusal: onRoutine('execute', 'd.p'), error: 1305 },
+  {
+    kind: 'call',
+    sql: 'CALL d.p((SELECT MAX(a) FROM d.t))',
+    before: ['CREATE PROCEDURE d.p(x INT) DO x'],
+    needs: ['EXECUTE ON PROCEDURE d.p', 'SELECT ON d.t'],
+    refusal: onRoutine('execute', 'd.p'),
+  },
   { kind: 'use', sql: 'USE d', needs: ['INDEX ON d.s'], refusal: onDatabase('d') },
   { kind: 'use', sql: 'USE nowhere', needs: ['CREATE ON *.*'], refusal: onDatabase('nowhere'), error: 1049 },
   {
     kind: 'prepare',
     sql: "PREPARE s FROM 'SELECT * FROM d.t'",
+    usesTemporary: true,
     needs: ['SELECT ON d.t'],
     refusal: onTable('SELECT', 't'),
   },
@@ -510,6 +746,7 @@ const SERVER: readonly StatementCase[] = [
   {
     kind: 'lock-tables',
     sql: 'LOCK TABLES d.t READ',
+    usesTemporary: true,
     needs: ['LOCK TABLES ON d.*', 'SELECT ON d.t'],
     refusal: onDatabase('d'),
   },
@@ -529,13 +766,21 @@ const SERVER: readonly StatementCase[] = [
   {
     kind: 'analyze-table',
     sql: 'ANALYZE TABLE d.t',
+    usesTemporary: true,
     needs: ['SELECT ON d.t', 'INSERT ON d.t'],
     refusal: onTable('SELECT, INSERT', 't'),
   },
-  { kind: 'table-maintenance', sql: 'CHECK TABLE d.t', needs: ['INDEX ON d.t'], refusal: onTable('SELECT', 't') },
+  {
+    kind: 'table-maintenance',
+    sql: 'CHECK TABLE d.t',
+    usesTemporary: true,
+    needs: ['INDEX ON d.t'],
+    refusal: onTable('SELECT', 't'),
+  },
   {
     kind: 'table-maintenance',
     sql: 'OPTIMIZE TABLE d.t',
+    usesTemporary: true,
     needs: ['SELECT ON d.t', 'INSERT ON d.t'],
     refusal: onTable('SELECT, INSERT', 't'),
   },
@@ -544,7 +789,6 @@ const SERVER: readonly StatementCase[] = [
     sql: 'FLUSH PRIVILEGES',
     needs: ['RELOAD ON *.*'],
     refusal: globally('RELOAD'),
-    newer: globally('RELOAD or FLUSH_PRIVILEGES'),
   },
   { kind: 'flush', sql: 'FLUSH STATUS', needs: ['FLUSH_STATUS ON *.*'], refusal: globally('RELOAD or FLUSH_STATUS') },
   {
@@ -563,6 +807,8 @@ const SERVER: readonly StatementCase[] = [
   {
     kind: 'binlog',
     sql: "BINLOG 'AAAA'",
+    // It is a syntax error in a body.
+    notOnMysqlIn: /^(procedure|function|trigger|event)/,
     needs: ['BINLOG_ADMIN ON *.*'],
     refusal: globally('SUPER, BINLOG_ADMIN or REPLICATION_APPLIER'),
     error: 1149,
@@ -631,6 +877,12 @@ const SERVER: readonly StatementCase[] = [
     refusal: onTable('SELECT, INSERT', 't'),
     missing: 1235,
     onlyHere: true,
+  },
+  {
+    kind: 'other',
+    sql: 'ALTER INSTANCE RELOAD TLS',
+    needs: ['CONNECTION_ADMIN ON *.*'],
+    refusal: globally('CONNECTION_ADMIN'),
   },
   anybody('other', "INSTALL COMPONENT 'file://x'", { error: 1142, missing: 1235 }),
 ];

@@ -5,19 +5,20 @@ import { after, before, describe, it } from 'node:test';
 import { parse } from '../../../parser/index.ts';
 import { STATEMENT_KINDS } from '../../../sql/privilege/statement-needs.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
-import { CaseRunner } from './run-cases.ts';
+import { CaseFixture } from './case-fixture.ts';
+import { runCase } from './run-cases.ts';
 import { STATEMENT_CASES } from './statement-cases.ts';
 
 describe('privileges of statements', () => {
   let server: SqlServer;
-  let runner: CaseRunner;
+  let fixture: CaseFixture;
 
   before(async () => {
     server = await startSqlServer();
-    runner = await CaseRunner.open({ address: { host: '127.0.0.1', port: server.port }, mysqlVersion: undefined });
+    fixture = await CaseFixture.open({ address: { host: '127.0.0.1', port: server.port }, isMysql: false });
   });
   after(async () => {
-    await runner.close();
+    await fixture.close();
     await server.close();
   });
 
@@ -31,6 +32,6 @@ describe('privileges of statements', () => {
   });
 
   for (const each of STATEMENT_CASES) {
-    it(each.sql, async () => assert.deepEqual(await runner.run(each), []));
+    it(each.sql, async () => assert.deepEqual(await runCase(fixture, each), []));
   }
 });

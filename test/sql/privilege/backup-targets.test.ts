@@ -1,0 +1,67 @@
+/** Where an account with BACKUP_ADMIN may send the server's data. */
+
+import assert from 'node:assert/strict';
+import { mkdir, mkdtemp, realpath, rm, symlink } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join, sep } from 'node:path';
+import { test } from 'node:test';
+import { createLogger, realEnv, realOutsideFiles } from '../../../base/index.ts';
+import { BackupService } from '../../../cli/backup/backup-service.ts';
+import { LocalHold } from '../../../cli/backup/garbage-holds.ts';
+import { startSqlServer } from '../session/sql-server.ts';
+import { openMemoryStore } from '../support/memory-store.ts';
+
+test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the credentials of the server', async (t) => {
+  const directory = await realpath(await mkdtemp(join(tmpdir(), 'shoal-targets-')));
+  const allowed = join(directory, 'allowed');
+  await mkdir(allowed);
+  await symlink(directory, join(allowed, 'link'));
+  const { storage, cluster, close } = await openMemoryStore();
+  const logger = createLogger({ level: 'silent' });
+  const backups = new BackupService({
+    env: realEnv,
+    logger,
+    storage,
+    cluster,
+    binlog: undefined,
+    garbage: new LocalHold(),
+    owner: 'server',
+    version: '0.1.0',
+  });
+  const variables = { secure_file_priv: `${allowed}${sep}` };
+  const server = await startSqlServer(undefined, {
+    storage,
+    cluster,
+    backups,
+    variables,
+    outsideFiles: realOutsideFiles,
+  });
+  backups.attach(server.sql);
+  t.after(async () => {
+    await backups.close();
+    await server.close();
+    await close();
+    await rm(directory, { recursive: true });
+  });
+  const root = await server.connect();
+  await root.query('CREATE USER operator');
+  await root.query('GRANT BACKUP_ADMIN ON *.* TO operator');
+  const operator = await server.connect({ user: 'operator' });
+
+  for (const outside of [
+    `local://${directory}/b`,
+    `${directory}/b`,
+    `local://${allowed}/../b`,
+    `local://${allowed}/link/b/c`,
+  ]) {
+    await assert.rejects(operator.query(`BACKUP DATABASE * TO '${outside}'`), { errno: 1290 }, outside);
+    await assert.rejects(operator.query(`BACKUP LOGS TO '${outside}'`), { errno: 1290 }, outside);
+  }
+  await operator.query(`BACKUP DATABASE * TO 'local://${allowed}/new/folder'`);
+  await root.query(`BACKUP DATABASE * TO 'local://${directory}/b'`);
+
+  // The endpoint is this test's own server, which is no object store.
+  const bucket = `s3://bucket/folder?endpoint=http://127.0.0.1:${server.port}`;
+  await assert.rejects(operator.query(`BACKUP DATABASE * TO '${bucket}'`), /only with its own endpoint/);
+  await assert.rejects(root.query(`RESTORE DATABASE * FROM '${bucket}'`), /only with its own endpoint/);
+});

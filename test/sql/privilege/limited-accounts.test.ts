@@ -1,0 +1,163 @@
+/** What limited accounts may not do or see, where MySQL has no counterpart to compare with or is more lenient. */
+
+import assert from 'node:assert/strict';
+import { after, before, test } from 'node:test';
+import type { Connection } from 'mysql2/promise';
+import { defined, MIN_KEY } from '../../../base/index.ts';
+import { openOwnSession } from '../../../sql/session/own-session.ts';
+import { runEvent } from '../../../sql/session/programs/run-event.ts';
+import { rowsOf, type SqlServer, startSqlServer } from '../session/sql-server.ts';
+import { openMemoryStore } from '../support/memory-store.ts';
+
+let server: SqlServer;
+let root: Connection;
+let accounts = 0;
+
+before(async () => {
+  server = await startSqlServer();
+  root = await server.connect({ multipleStatements: true });
+  await root.query('CREATE DATABASE d; CREATE DATABASE own; CREATE TABLE d.t (a INT); CREATE TABLE own.t (a INT)');
+});
+after(() => server.close());
+
+async function account(...grants: readonly string[]): Promise<{ name: string; connection: Connection }> {
+  const name = `user${++accounts}`;
+  await root.query([`CREATE USER ${name}`, ...grants.map((grant) => `GRANT ${grant} TO ${name}`)].join(';'));
+  return { name, connection: await server.connect({ user: name }) };
+}
+
+/** Runs an event as the scheduler does. */
+async function fire(name: string): Promise<void> {
+  const session = openOwnSession(server.sql.sessions);
+  try {
+    await runEvent(session, defined(server.sql.catalog.snapshot().program('event', 'own', name), 'it was created'));
+  } finally {
+    await session.close();
+  }
+}
+
+test('an event has the identity and the limits of its definer, not those of the server', async () => {
+  const { name, connection } = await account('ALL ON own.*');
+  const create = (event: string, body: string) =>
+    connection.query(`CREATE EVENT own.${event} ON SCHEDULE EVERY 1 DAY DISABLE DO ${body}`);
+  await create('sets_password', "SET PASSWORD = 'new'");
+  await fire('sets_password');
+  assert.deepEqual(await rowsOf(root, "SELECT user FROM mysql.user WHERE authentication_string <> ''"), [
+    { user: name },
+  ]);
+  await create('kills', `KILL ${root.threadId}`);
+  await assert.rejects(fire('kills'), { errno: 1095 });
+  await create('writes', 'INSERT INTO t VALUES (1)');
+  await root.query('SET GLOBAL read_only = ON');
+  await assert.rejects(fire('writes'), { errno: 1290 });
+  await root.query(`SET GLOBAL read_only = OFF; REVOKE EVENT ON own.* FROM ${name}`);
+  await assert.rejects(fire('writes'), { errno: 1044 });
+});
+
+test('FOR UPDATE takes more than SELECT in statements that write elsewhere', async () => {
+  const { connection } = await account('ALL ON own.*', 'SELECT ON d.t');
+  await connection.query('INSERT INTO own.t SELECT a FROM d.t');
+  await assert.rejects(connection.query('INSERT INTO own.t SELECT a FROM d.t FOR UPDATE'), { errno: 1142 });
+});
+
+test('ROLE_ADMIN does not reach SYSTEM_USER through a role of a role', async () => {
+  await root.query(
+    'CREATE ROLE outer_role, inner_role; GRANT SYSTEM_USER ON *.* TO inner_role; GRANT inner_role TO outer_role',
+  );
+  const { name, connection } = await account('ROLE_ADMIN ON *.*');
+  await assert.rejects(connection.query(`GRANT outer_role TO ${name}`), { errno: 1227 });
+});
+
+test('DDL_JOBS shows no definition that SHOW CREATE would not', async () => {
+  await root.query("CREATE PROCEDURE d.p() SELECT 'hidden'; CREATE VIEW d.v AS SELECT 'hidden'");
+  await root.query("CREATE TRIGGER d.g BEFORE INSERT ON d.t FOR EACH ROW SET @a = 'hidden'");
+  const { connection } = await account('SELECT ON d.t', 'SELECT ON d.v');
+  const texts = 'SELECT QUERY FROM information_schema.DDL_JOBS WHERE QUERY IS NOT NULL';
+  assert.deepEqual(await rowsOf(connection, texts), [{ QUERY: 'CREATE TABLE d.t (a INT)' }]);
+  assert.equal((await rowsOf(root, `${texts} AND QUERY LIKE '%hidden%'`)).length, 3);
+});
+
+test('TIDB_HOT_REGIONS names only the tables that the account may see', async (t) => {
+  const { storage, cluster, close } = await openMemoryStore();
+  // A region becomes hot only after many heartbeats, so here all of them are reported as hot.
+  const hot = (await cluster.regions({ start: MIN_KEY })).map(({ region: { regionId } }) => ({
+    regionId,
+    leaderStoreId: 1,
+    hotDegree: 3,
+    bytesPerSecond: 1,
+  }));
+  t.mock.method(cluster, 'ask', async () => hot);
+  const other = await startSqlServer(undefined, { storage, cluster });
+  t.after(async () => {
+    await other.close();
+    await close();
+  });
+  const admin = await other.connect({ multipleStatements: true });
+  await admin.query('CREATE DATABASE d; CREATE TABLE d.seen (a INT); CREATE TABLE d.unseen (a INT)');
+  await admin.query('CREATE USER reader; GRANT SELECT ON d.seen TO reader');
+  const names = 'SELECT DISTINCT TABLE_NAME FROM information_schema.TIDB_HOT_REGIONS';
+  assert.equal((await rowsOf(admin, names)).length, 2);
+  assert.deepEqual(await rowsOf(await other.connect({ user: 'reader' }), names), [{ TABLE_NAME: 'seen' }]);
+});
+
+test('the definer of a routine that an earlier version stored still runs and drops it without a grant', async () => {
+  const { name, connection } = await account();
+  await root.query(`CREATE DEFINER = ${name} PROCEDURE d.earlier() DO 1`);
+  await assert.rejects(connection.query('CALL d.earlier()'), { errno: 1370 });
+  await server.sql.catalog.change((schema) => {
+    const { creator: _, ...earlier } = defined(schema.snapshot.program('procedure', 'd', 'earlier'), 'it was created');
+    schema.putProgram(defined(schema.snapshot.database('d'), 'it was created').info, earlier);
+  });
+  await root.query('CALL d.earlier()');
+  await connection.query('CALL d.earlier()');
+  await connection.query('DROP PROCEDURE d.earlier');
+});
+
+test('a function cannot commit its statement by calling a procedure that changes accounts', async () => {
+  await root.query('CREATE PROCEDURE d.grants() CREATE USER never');
+  await root.query('CREATE FUNCTION d.f() RETURNS INT BEGIN CALL d.grants(); RETURN 1; END');
+  await assert.rejects(root.query('SELECT d.f()'), { errno: 1422 });
+});
+
+test('a function cannot turn off the binary log for its statement', async () => {
+  await root.query('CREATE FUNCTION d.unlogged() RETURNS INT BEGIN SET sql_log_bin = 0; RETURN 1; END');
+  await assert.rejects(root.query('SELECT d.unlogged()'), { errno: 1695 });
+});
+
+test('a handler can read the error of a refused SET', async () => {
+  const { connection } = await account('ALL ON own.*');
+  await connection.query(`CREATE PROCEDURE own.handles() BEGIN
+    DECLARE EXIT HANDLER FOR SQLEXCEPTION GET DIAGNOSTICS CONDITION 1 @errno = MYSQL_ERRNO;
+    SET GLOBAL read_only = ON;
+  END`);
+  await connection.query('CALL own.handles()');
+  assert.deepEqual(await rowsOf(connection, 'SELECT @errno AS errno'), [{ errno: 1227 }]);
+});
+
+test('lists of statements show neither passwords nor keys', async () => {
+  await root.query("SET GLOBAL slow_query_log = ON, log_output = 'TABLE'; SET long_query_time = 0");
+  const [running] = await rowsOf(
+    root,
+    "SELECT INFO, AES_DECRYPT('a', 'hunter') FROM information_schema.PROCESSLIST WHERE ID = CONNECTION_ID()",
+  );
+  assert.match(String(running?.['INFO']), /AES_DECRYPT\(<secret>, <secret>\)/);
+  for (const sql of [
+    "SELECT aes_decrypt(missing, 'hunter') FROM d.t",
+    'CREATE USER x IDENTIFIED BY my-hunter!',
+    "ALTER USER x IDENTIFIED BY 'a' REPLACE hunter",
+    'SET PASSWORD = hunter',
+    "PREPARE s FROM 'CREATE USER x IDENTIFIED BY hunter'",
+  ]) {
+    await assert.rejects(root.query(sql), sql);
+  }
+  await root.query('SET long_query_time = 10');
+  for (const table of [
+    'performance_schema.events_statements_summary_by_digest',
+    'information_schema.statement_errors',
+    'information_schema.slow_query',
+  ]) {
+    const shown = JSON.stringify(await rowsOf(root, `SELECT * FROM ${table}`));
+    assert.match(shown, /IDENTIFIED BY/, table);
+    assert.doesNotMatch(shown, /hunter/, table);
+  }
+});
