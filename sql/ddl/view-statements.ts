@@ -6,6 +6,7 @@ import type * as ddl from '../../parser/index.ts';
 import { VIEW_DATABASE_OPTION } from '../planner/bind-view.ts';
 import { prepareQuery } from '../planner/prepare-query.ts';
 import { isUpdatable } from '../planner/updatable-view.ts';
+import { checkViewCreator } from '../privilege/view-creator.ts';
 import { checkName } from './column-definition.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
 import { changeSchema, type DefinitionContext, databaseFor, nowSeconds, qualify } from './definition-context.ts';
@@ -19,6 +20,7 @@ export async function createView(context: DefinitionContext, node: ddl.CreateVie
   checkViewQuery(node.query);
   const { output, context: bound } = prepareQuery(node.query, context.environment);
   for (const alias of bound.temporaryTables.values()) throw sqlErrors.viewSelectTmptable(alias);
+  checkViewCreator(context.statement.access, context.environment.needs);
   const hasList = node.columns.length > 0;
   const named = nameColumns(
     node.query,

@@ -286,7 +286,9 @@ export class ExpressionBinder implements EnclosingClause {
 
   /** DEFAULT(c) in a query, where c is a column of a table. */
   #defaultOf(reference: ast.ColumnReference | undefined): Expression {
-    const origin = reference === undefined ? undefined : this.block.scope.find(reference, this.clause)?.origin;
+    const found = reference === undefined ? undefined : this.block.scope.find(reference, this.clause);
+    if (found !== undefined) this.context.needsColumn(found);
+    const origin = found?.origin;
     if (reference === undefined || origin === undefined) {
       throw sqlErrors.badField(reference === undefined ? 'DEFAULT' : displayName(reference), this.clause);
     }
