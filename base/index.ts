@@ -22,6 +22,7 @@ export {
   skipBytes,
 } from './codec/memcomparable.ts';
 export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
+export { parseDuration } from './duration.ts';
 export type {
   Address,
   Clock,

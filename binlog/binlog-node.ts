@@ -6,6 +6,7 @@
 import { assert, NO_TS, pause, type Rounds, type Timers, type Ts, within } from '../base/index.ts';
 import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
 import {
+  BINLOG_HISTORY_LOST,
   type BinaryLog,
   type BinlogSettings,
   type BinlogStart,
@@ -64,6 +65,7 @@ export class BinlogNode implements BinaryLog {
   #opening: Promise<Running>;
   /** The log cannot go on by itself. */
   #outrun: LogOutrun | undefined;
+  #hasLostHistory = false;
   #endPause: (() => void) | undefined;
   #isClosed = false;
   readonly #forgetting: Rounds;
@@ -106,6 +108,16 @@ export class BinlogNode implements BinaryLog {
     return earliest(this.#current?.pipeline.files.neededAfter ?? NO_TS, this.#sides.neededAfter);
   }
 
+  /** Changes that the log needs were collected and no other node has them. It stays stopped until RESET MASTER. */
+  get hasLostHistory(): boolean {
+    return this.#hasLostHistory;
+  }
+
+  /** The same for a stream or the MariaDB log, which stays stopped until it is switched off and on. */
+  get hasSideLogLostHistory(): boolean {
+    return this.#sides.haveLostHistory;
+  }
+
   /** Everything committed at or below is in the log. */
   get writtenUpTo(): Ts {
     return this.#current?.pipeline.files.resumeAfter ?? NO_TS;
@@ -125,9 +137,23 @@ export class BinlogNode implements BinaryLog {
         this.#outrun = error;
       }
     }
-    if (!(await this.#takeOver(this.#outrun))) await this.#beginBehind(this.#outrun);
+    if (!(await this.#takeOver(this.#outrun))) {
+      if ((await readStart(this.#options.storage)).start.hasEnded !== true) throw this.#stop(this.#outrun);
+      await this.#beginBehind(this.#outrun);
+    }
     this.#outrun = undefined;
+    this.#hasLostHistory = false;
     return this.#openOnce();
+  }
+
+  /** Going on would leave committed transactions out of the log, so only the operator may decide that. */
+  #stop({ message }: LogOutrun): Error {
+    const error = new Error(
+      `${BINLOG_HISTORY_LOST} (${message}); run RESET MASTER, then give every consumer a new snapshot`,
+    );
+    if (!this.#hasLostHistory) this.#options.logger.error(`the binlog has stopped: ${error.message}`);
+    this.#hasLostHistory = true;
+    return error;
   }
 
   /** False where nobody else has the log. Rejects while somebody may who does not answer. */
@@ -172,7 +198,8 @@ export class BinlogNode implements BinaryLog {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        this.#options.logger.error({ err: error }, 'the binlog is not written; it will be tried again');
+        if (!this.#hasLostHistory)
+          this.#options.logger.error({ err: error }, 'the binlog is not written; it will be tried again');
         if (error instanceof LogOutrun) this.#outrun = error;
         await this.#pause();
       }
@@ -180,7 +207,7 @@ export class BinlogNode implements BinaryLog {
     }
   }
 
-  /** What is missing between the files and the store cannot be had any more: consumers need a snapshot. */
+  /** The log was switched off for a while, so consumers need a new snapshot. */
   async #beginBehind({ message, last, start }: LogOutrun): Promise<void> {
     this.#options.logger.warn(`${message}; another log begins, whose consumers need a new snapshot`);
     // One GTID more stands for what was committed in between.

@@ -18,6 +18,7 @@ class SideNode {
   readonly #running: Promise<void>;
   #pipeline: Pipeline | undefined;
   #served: ServedLog | undefined;
+  hasLostHistory = false;
   #isClosed = false;
   #wake: (() => void)[] = [];
 
@@ -58,7 +59,8 @@ class SideNode {
         if (this.#isClosed) return;
         logger.error({ err: error }, `the binlog ${this.side.name} is not written`);
         // Whoever wants it switches it off and on.
-        if (error instanceof LogOutrun) return;
+        this.hasLostHistory = error instanceof LogOutrun;
+        if (this.hasLostHistory) return;
       }
       if (!this.#isClosed) await pause(env.timers, RETRY_MS);
     }
@@ -90,9 +92,13 @@ export class SideLogs {
 
   get neededAfter(): Ts | undefined {
     let least: Ts | undefined;
-    for (const { neededAfter } of this.#nodes.values())
-      if (least === undefined || neededAfter < least) least = neededAfter;
+    for (const { neededAfter, hasLostHistory } of this.#nodes.values())
+      if (!hasLostHistory && (least === undefined || neededAfter < least)) least = neededAfter;
     return least;
+  }
+
+  get haveLostHistory(): boolean {
+    return [...this.#nodes.values()].some(({ hasLostHistory }) => hasLostHistory);
   }
 
   /** Opens and closes logs as the settings say. */

@@ -24,7 +24,7 @@ export class BinlogPlace {
   }
 
   neededAfter(): Ts | undefined {
-    return this.#isOn ? (this.node?.neededAfter ?? NO_TS) : undefined;
+    return this.#isOn && this.node?.hasLostHistory !== true ? (this.node?.neededAfter ?? NO_TS) : undefined;
   }
 }
 
@@ -42,12 +42,17 @@ export async function openBinlog(
   return openBinlogNode({ env, logger: log, directory: config.server['data-dir'], storage, feed }, opened);
 }
 
-export function registerBinlogMetrics(metrics: Metrics, clock: Clock, node: BinlogNode): void {
+export function registerBinlogMetrics(metrics: Metrics, clock: Pick<Clock, 'nowMs'>, node: BinlogNode): void {
   metrics.gauge('shoal_binlog_transactions', 'Transactions in the binary log.', () =>
     Number(node.written.executed.last(node.serverUuid)),
   );
   metrics.gauge('shoal_binlog_delay_seconds', 'Age of the newest moment whose commits are all in the log.', () =>
     Math.max(0, (clock.nowMs() - physicalMsOf(node.writtenUpTo)) / 1000),
+  );
+  metrics.gauge(
+    'shoal_binlog_history_lost',
+    '1 while the binlog is stopped because history that it needs was collected.',
+    () => Number(node.hasLostHistory || node.hasSideLogLostHistory),
   );
   metrics.gauge('shoal_binlog_held_up_by', 'The region that keeps newer commits out of the log; 0: none.', () =>
     Number(node.holdUp?.regionId ?? 0),

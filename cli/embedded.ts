@@ -6,6 +6,8 @@ import {
   type ChangeFeed,
   type ClusterView,
   clusterViewOf,
+  GARBAGE_COLLECTION,
+  type GcOptions,
   type LocalStorage,
   MemoryEngine,
   openLoneStore,
@@ -19,7 +21,7 @@ import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE, scheduleOf, splitLimitsOf } from './schedule-options.ts';
-import { GARBAGE_COLLECTION, openSqlFrontEnd } from './sql-front-end.ts';
+import { openSqlFrontEnd } from './sql-front-end.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
 
 function registerMetrics(metrics: Metrics, store: Store, storage: LocalStorage): void {
@@ -66,7 +68,11 @@ async function openStorageRoles(
     }),
     (it) => it.close(),
   );
-  const gc = { ...GARBAGE_COLLECTION, neededAfter: () => garbage.neededAfter(binlog.neededAfter()) };
+  const gc: GcOptions = {
+    ...GARBAGE_COLLECTION,
+    neededAfter: () => garbage.neededAfter(binlog.neededAfter()),
+    recordSafePoint: (safePoint) => pd.advanceTxnSafePoint(safePoint),
+  };
   const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers, gc }), (it) => it.close());
   return { store: node.store, storage, cluster: clusterViewOf(pd), feed };
 }
@@ -100,9 +106,9 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
       copiesDirectory: config.server.memory ? undefined : join(config.server['data-dir'], 'columnar'),
       cluster,
       certificateDisk: stored.disk,
-      registerMetrics: (metrics) => {
+      registerMetrics: (metrics, timestamps) => {
         registerMetrics(metrics, store, storage);
-        if (binlog.node !== undefined) registerBinlogMetrics(metrics, env.clock, binlog.node);
+        if (binlog.node !== undefined) registerBinlogMetrics(metrics, timestamps, binlog.node);
       },
       checkHealth: () => {
         if (store.failure !== undefined) throw store.failure;

@@ -2,7 +2,6 @@
 
 import { join } from 'node:path';
 import {
-  type Clock,
   type Disk,
   type Env,
   keyOf,
@@ -20,6 +19,7 @@ import { SessionDecoder } from '../binlog/index.ts';
 import { SqlError } from '../engine/index.ts';
 import {
   type BinaryLog,
+  type ClockSkew,
   type ClusterMembers,
   type LogBackupStatus,
   type LogReader,
@@ -32,9 +32,10 @@ import {
   type SqlOptions,
   serverVersion,
 } from '../sql/index.ts';
-import type { ChangeFeed, ClusterView, GcOptions, Storage } from '../tikv-lite/index.ts';
+import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import { BackupService } from './backup/backup-service.ts';
 import type { GarbageHold } from './backup/take-backup.ts';
+import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
 import { connectionLimit, mostConnections } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
@@ -78,15 +79,12 @@ export interface SqlFrontEndOptions {
   /** Where the certificate is kept; default: on the disk of the process. */
   readonly certificateDisk?: Disk | undefined;
   /** Adds the gauges of what lies below the SQL layer. */
-  registerMetrics(metrics: Metrics): void;
+  registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
   /** Throws what keeps this process from serving until it is started anew. */
   checkHealth(): void;
   /** More lines for `/status`. */
   status(): Readonly<Record<string, unknown>>;
 }
-
-/** Versions older than ten minutes go, as with TiDB's tidb_gc_life_time. */
-export const GARBAGE_COLLECTION: GcOptions = { intervalMs: 60_000, lifeMs: 600_000 };
 
 /** What a transaction takes to hold and commit a byte: its locks, versions and log entries stand beside it. */
 const HEAP_PER_WRITTEN_BYTE = 12;
@@ -240,7 +238,7 @@ function registerHelperMetrics(metrics: Metrics, offload: Offload): void {
 
 function registerColumnarMetrics(
   metrics: Metrics,
-  clock: Clock,
+  clock: ClockSkew,
   { replicas, queries }: NonNullable<SqlLayer['columnar']>,
 ): void {
   metrics.gauge('shoal_columnar_delay_seconds', 'How far the last of the columnar copies is behind.', () =>
@@ -254,7 +252,12 @@ function registerColumnarMetrics(
   );
 }
 
-function registerReaderMetrics(metrics: Metrics, clock: Clock, { context, slots }: SqlLayer, binlog: BinaryLog): void {
+function registerReaderMetrics(
+  metrics: Metrics,
+  clock: ClockSkew,
+  { context, slots }: SqlLayer,
+  binlog: BinaryLog,
+): void {
   metrics.gaugesBy(
     'slot',
     'shoal_binlog_slot_behind_bytes',
@@ -307,15 +310,19 @@ export async function openSqlFrontEnd(
   registerQueryMetrics(metrics, server);
   registerResourceMetrics(metrics, sql);
   if (sql.offload !== undefined) registerHelperMetrics(metrics, sql.offload);
-  if (sql.columnar !== undefined) registerColumnarMetrics(metrics, env.clock, sql.columnar);
-  if (options.binlog !== undefined) registerReaderMetrics(metrics, env.clock, sql, options.binlog);
+  if (sql.columnar !== undefined) registerColumnarMetrics(metrics, sql.context.clockHistory.skew, sql.columnar);
+  if (options.binlog !== undefined) registerReaderMetrics(metrics, sql.context.clockHistory.skew, sql, options.binlog);
   registerBackupMetrics(metrics, sql);
   registerDisk(metrics, env.disk, settings['data-dir']);
   registerCertificates(metrics, {
     clients: async () => (await certificate()).certificate,
     cluster: options.clusterCertificate,
   });
-  options.registerMetrics(metrics);
+  const { clockHistory } = sql.context;
+  const { skew } = clockHistory;
+  const watch = watchClock({ timers: env.timers, logger: log, metrics, skew, sample: () => clockHistory.observe() });
+  opened.add(watch, (it) => it.close());
+  options.registerMetrics(metrics, skew);
   const status = await startStatusServer(
     { host: settings.host, port: settings['status-port'] },
     {

@@ -28,6 +28,8 @@ import {
   type ClusterView,
   clusterViewOf,
   copyInMemory,
+  GARBAGE_COLLECTION,
+  type GcOptions,
   type LocalStorage,
   type MemoryEngine,
   MemoryStore,
@@ -65,6 +67,7 @@ export interface Instance {
 interface Stored {
   readonly host: RegionHost;
   readonly oracle: TimestampOracle;
+  readonly recordSafePoint?: GcOptions['recordSafePoint'];
   readonly cluster: ClusterView;
   readonly feed: ChangeFeed;
   copy(): ValueOrPromise<MemoryEngine>;
@@ -72,7 +75,6 @@ interface Stored {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_CONNECTIONS = 10_000;
-const GARBAGE_COLLECTION = { intervalMs: 60_000, lifeMs: 600_000 };
 /** No port: nobody reaches it from outside. */
 const ADDRESS = '127.0.0.1:0';
 /** What `datadir` says where there is none. */
@@ -121,7 +123,15 @@ async function storeInDirectory(env: Env, directory: string, opened: Opened): Pr
     (it) => it.close(),
   );
   const { node, pd, feed } = lone;
-  return { host: node.host, oracle: pd, cluster: clusterViewOf(pd), feed, copy: () => copyInMemory(lone) };
+  const recordSafePoint = (safePoint: Ts): Promise<Ts> => pd.advanceTxnSafePoint(safePoint);
+  return {
+    host: node.host,
+    oracle: pd,
+    recordSafePoint,
+    cluster: clusterViewOf(pd),
+    feed,
+    copy: () => copyInMemory(lone),
+  };
 }
 
 /** The log is that of the directory: nobody writes it for a copy, and what a copy brings back is no part of it. */
@@ -140,16 +150,17 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   const { place, timeZone, now, random, faults } = options;
   const env = guestEnv({ disk: slowed(realEnv.disk, faults), now, random });
   const isStored = typeof place === 'string';
-  const { host, oracle, cluster, feed, copy } = isStored
+  const { host, oracle, recordSafePoint, cluster, feed, copy } = isStored
     ? await storeInDirectory(env.storage, place, opened)
     : storeInMemory(env.storage, place, faults, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
   // Until it is known whether there is one, nothing is collected that it may need.
   let mayHaveLog = isStored;
-  const neededAfter = (): Ts | undefined => (mayHaveLog ? (binlog?.neededAfter ?? NO_TS) : undefined);
+  const neededAfter = (): Ts | undefined =>
+    mayHaveLog && binlog?.hasLostHistory !== true ? (binlog?.neededAfter ?? NO_TS) : undefined;
   const storage = opened.add(
-    await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter } }),
+    await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter, recordSafePoint } }),
     (it) => it.close(),
   );
   // That of a server whose directory this is goes on: its readers miss nothing.
@@ -162,6 +173,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     await openSql({
       env: env.sql,
       storage,
+      storageClock: clock,
       isShared: false,
       binlog,
       cluster,

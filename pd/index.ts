@@ -55,4 +55,4 @@ export { durationText, type Settings } from './schedule/settings.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';
 export { LocalOracle, type LocalOracleOptions } from './server/local-oracle.ts';
 export { type InstructionListener, PlacementDriver, type PlacementDriverOptions } from './server/placement-driver.ts';
-export { SAVE_AHEAD_MS, TimestampState } from './tso.ts';
+export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './tso.ts';

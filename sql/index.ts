@@ -86,6 +86,8 @@ export type {
   SqlSession,
 } from './server/session-port.ts';
 export { CapturingWriter } from './session/capture.ts';
+export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/clock-history.ts';
+export { ClockSkew, MAX_SKEW_MS } from './session/clock-skew.ts';
 export type { ClusterMembers, LoadFigure, MemberReport } from './session/cluster-members.ts';
 export type { LogReader } from './session/log-reader.ts';
 export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './session/own-session.ts';
@@ -112,5 +114,6 @@ export type {
   LogPosition,
   LogStatus,
 } from './statement/binary-log.ts';
+export { BINLOG_HISTORY_LOST } from './statement/binary-log.ts';
 export type { ColumnMatch, EventDecoder, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';

@@ -15,6 +15,7 @@ import { JobRunner } from './job-runner.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { Offload } from './offload/offload.ts';
 import { PlacementKeeper } from './placement/placement-keeper.ts';
+import { loadGcSettings } from './session/gc-settings.ts';
 import type { ServerContext } from './session/server-context.ts';
 import {
   addressOf,
@@ -97,6 +98,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     queries ?? offload,
   );
   await context.gateways?.takeGlobals(env.timers);
+  await loadGcSettings(storage, context.globals);
   const nextId = (table: TableInfo): ValueOrPromise<bigint> =>
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
@@ -136,6 +138,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
       if (sync === undefined) await resumeIds(catalog, env.clock);
       await context.accounts.reload();
       await context.persisted.reload(context.globals);
+      await loadGcSettings(storage, context.globals);
       context.logs.settingsChanged();
       await context.logSettings?.refresh();
       if (await context.resources.groups.refresh()) context.resources.groupsChanged();

@@ -7,14 +7,16 @@ export {
   type SplitResult,
   type StoreStatus,
 } from './client/cluster-view.ts';
-export type { GcOptions } from './client/garbage-collector.ts';
+export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.ts';
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
+export { changeRetention, DEFAULT_RETENTION, readRetention } from './client/retention.ts';
 export {
   type Checkpoint,
   type CommitBound,
   type DagSelect,
   type DagStream,
   type EarlierWrite,
+  type GarbageCollection,
   type LockOptions,
   type LockResult,
   MAX_REMOTE_VALUE_BYTES,

@@ -6,7 +6,7 @@
 import type { Ts } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
-import type { Storage } from '../../tikv-lite/index.ts';
+import { ChangesGone, type Storage } from '../../tikv-lite/index.ts';
 import type { Turns } from '../turns.ts';
 import type { DefinitionChange, FollowedSchema, FollowedTable } from './followed-schema.ts';
 import type { TransactionEvents } from './transaction-events.ts';
@@ -37,7 +37,7 @@ export function filledTable(
 export async function writeRows(
   events: TransactionEvents,
   table: FollowedTable,
-  { storage, turns }: { readonly storage: Pick<Storage, 'snapshot'>; readonly turns: Turns },
+  { storage, turns }: { readonly storage: Pick<Storage, 'snapshot' | 'garbage'>; readonly turns: Turns },
   commitTs: Ts,
 ): Promise<void> {
   for (const range of recordRanges(table.info)) {
@@ -52,4 +52,7 @@ export async function writeRows(
       scanner.close();
     }
   }
+  const safePoint = await storage.garbage?.safePoint();
+  if (safePoint !== undefined && safePoint > commitTs)
+    throw new ChangesGone(`the rows loaded at ${commitTs} are gone: garbage was collected up to ${safePoint}`);
 }

@@ -60,7 +60,7 @@ export interface TranslatorOptions {
   readonly settings: BinlogSettings;
   readonly temporaryFiles: TemporaryFiles;
   /** For rows that came to their table all at once. */
-  readonly storage: Pick<Storage, 'snapshot'>;
+  readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly turns: Turns;
   readonly form?: LogForm | undefined;
 }
@@ -80,7 +80,7 @@ export class Translator {
   readonly #schema: FollowedSchema;
   readonly #sessions: SessionFrames;
   readonly #temporaryFiles: TemporaryFiles;
-  readonly #storage: Pick<Storage, 'snapshot'>;
+  readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly #turns: Turns;
   readonly #form: LogForm | undefined;
   #settings: BinlogSettings;

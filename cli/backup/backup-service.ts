@@ -7,10 +7,12 @@ import {
   type BackupRecord,
   type Backups,
   type BinaryLog,
+  type ClockHistory,
   type LogBackupStatus,
   NO_CLIENT,
   type RestoreOptions,
   resultOf,
+  type SkewedPeriod,
   type SqlLayer,
   serverUuid,
 } from '../../sql/index.ts';
@@ -20,6 +22,7 @@ import { LogShipper } from './log-shipper.ts';
 import { openClientTarget } from './open-target.ts';
 import { adoptGtids, copyFor, logBehind, replayLog } from './replay.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
+import { wallTimeReached } from './shipped-log.ts';
 import { type GarbageHold, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -64,7 +67,16 @@ export class BackupService implements Backups {
   constructor(options: BackupServiceOptions) {
     this.#options = options;
     const { binlog, owner } = options;
-    this.#shipper = binlog && new LogShipper({ ...options, binlog, owner });
+    const skewedPeriods = async (): Promise<readonly SkewedPeriod[]> => {
+      await this.#clockHistory.observe();
+      return this.#clockHistory.periods();
+    };
+    const timestampNowMs = (): number => this.#clockHistory.skew.nowMs();
+    this.#shipper = binlog && new LogShipper({ ...options, binlog, owner, skewedPeriods, timestampNowMs });
+  }
+
+  get #clockHistory(): ClockHistory {
+    return (this.#sql as SqlLayer).context.clockHistory;
   }
 
   /** Statements reach it before that, but none runs. */
@@ -121,8 +133,9 @@ export class BackupService implements Backups {
     const manifest = await copyFor(target, until);
     const log = until && (await logBehind(target, manifest, until));
     await requireEmpty(place);
-    const newestMs = Math.max(physicalMsOf(BigInt(manifest.ts) as Ts), log?.to.reachedMs ?? 0);
-    await this.#raiseTimestamps(newestMs + 1);
+    // The new cluster does not inherit timestamps that a clock jump had put ahead.
+    const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
+    await this.#raiseTimestamps(Math.max(copiedMs, log === undefined ? 0 : wallTimeReached(log.to)) + 1);
     await restoreCopy(place, target, manifest, {
       concurrency: options.concurrency ?? CONCURRENCY,
       checkInterrupted: () => options.checkInterrupted(),

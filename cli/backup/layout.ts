@@ -40,6 +40,8 @@ export interface CopyPlan {
   readonly serverUuid: string;
   readonly ts: string;
   readonly timeMs: number;
+  /** How far `timeMs` was ahead of the wall clock; absent where that was within the normal range. */
+  readonly clockSkewMs?: number | undefined;
   /** Absent where the cluster writes no log. */
   readonly log?: LogPlace | undefined;
   /** Timestamp of the copy before: what has not changed since stays where that one has it. Absent: the copy is whole by itself. */

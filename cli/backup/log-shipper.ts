@@ -11,6 +11,7 @@ import {
   decodeBinlogStart,
   type LogBackupStatus,
   type LogPosition,
+  type SkewedPeriod,
   settingRanges,
 } from '../../sql/index.ts';
 import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
@@ -22,6 +23,10 @@ import { addSettings, logFolder, readSettings, readShipped, type SettingsAt, wri
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface LogShipperOptions {
+  /** Returns the periods of clock skew, including one that has only just begun. */
+  skewedPeriods(): Promise<readonly SkewedPeriod[]>;
+  /** Estimates the physical time of a fresh timestamp. */
+  timestampNowMs(): number;
   readonly env: Env;
   readonly logger: Logger;
   readonly storage: Storage;
@@ -125,6 +130,7 @@ class Shipping {
     if (this.failure !== undefined) throw this.failure;
     const { storage, binlog, env } = this.#options;
     const ts = await storage.currentTs();
+    const skewedPeriods = await this.#options.skewedPeriods();
     const end = await binlog.status();
     if (end.file === '') return;
     const record = await storage.getLatest(binlogStartKey);
@@ -137,9 +143,13 @@ class Shipping {
     const reachedMs = isAtEnd ? physicalMsOf(ts) : this.reachedMs;
     this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
     const nowMs = env.clock.monotonicMs();
-    const text = `${place.file}:${place.position}`;
+    const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
     if (text !== this.#saved || nowMs - this.#savedMs >= TELL_MS) {
-      await writeShipped(this.target, this.start, { ...place, reachedMs });
+      await writeShipped(this.target, this.start, {
+        ...place,
+        reachedMs,
+        ...(skewedPeriods.length > 0 && { skewedPeriods }),
+      });
       [this.#saved, this.#savedMs] = [text, nowMs];
     }
     // Who is told that a commit is in the target may delete the cluster.
@@ -271,7 +281,7 @@ export class LogShipper {
   }
 
   #asOfNow(status: LogBackupStatus): LogBackupStatus {
-    const lagMs = this.#options.env.clock.nowMs() - status.reachedMs;
+    const lagMs = this.#options.timestampNowMs() - status.reachedMs;
     return { ...status, lagSeconds: Math.max(0, Math.round(lagMs / 1000)) };
   }
 

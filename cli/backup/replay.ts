@@ -12,6 +12,7 @@ import {
   type Session,
   type SqlLayer,
   wakeEvents,
+  whyTimeIsUnreliable,
 } from '../../sql/index.ts';
 import { type LogPlace, type Manifest, manifestsIn } from './layout.ts';
 import { eventsOf, filesBetween, gtidsBefore } from './log-events.ts';
@@ -66,6 +67,10 @@ export async function logBehind(
   if (log === undefined || to === undefined || isBehind(to, log)) {
     const remedy = 'BACKUP LOGS TO has to run before the backup';
     throw new BackupError(`${target.url} has no log that goes on behind the copy of ${timeText(timeMs)}: ${remedy}`);
+  }
+  if (typeof until === 'object' && 'timeMs' in until && until.isTso !== true) {
+    const reason = whyTimeIsUnreliable(to.skewedPeriods ?? [], until.timeMs);
+    if (reason !== undefined) throw new BackupError(`${reason}: restore to a TSO, to a GTID, or to 'end'`);
   }
   if (typeof until === 'object' && 'timeMs' in until && until.timeMs > to.reachedMs)
     throw new BackupError(`the log in ${target.url} reaches until ${timeText(to.reachedMs)}: choose that, or 'end'`);

@@ -2,6 +2,7 @@
 
 import { crc32 } from 'node:zlib';
 import { type Key, type KvPair, keyFromBytes, keyToBytes } from '../../base/index.ts';
+import type { SkewedPeriod } from '../../sql/index.ts';
 import { encodeRecord, FORMAT, readRecord } from './layout.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
@@ -11,6 +12,8 @@ export interface ShippedTo {
   readonly file: string;
   readonly position: number;
   readonly reachedMs: number;
+  /** Absent where there were none, and in records of earlier versions. */
+  readonly skewedPeriods?: readonly SkewedPeriod[] | undefined;
 }
 
 /** Values that were set to last. */
@@ -94,4 +97,10 @@ export async function addSettings(
   const line = encodeSettings(settings);
   await target.extend(settingsName(start), at, [line]);
   return at + line.length;
+}
+
+/** Returns `reachedMs` without the skew by which the timestamps of the cluster were ahead of its clock. */
+export function wallTimeReached({ reachedMs, skewedPeriods = [] }: ShippedTo): number {
+  const period = skewedPeriods.findLast(({ fromMs, untilMs }) => fromMs <= reachedMs && reachedMs <= untilMs);
+  return reachedMs - Math.max(0, period?.skewMs ?? 0);
 }

@@ -5,7 +5,7 @@
 
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../../base/index.ts';
 import { PdError } from '../../pd/index.ts';
-import { type BinaryLog, binlogStartKey, decodeBinlogStart } from '../../sql/index.ts';
+import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS } from '../../sql/index.ts';
 import {
   type ClusterView,
   PACKED_PAIRS,
@@ -108,12 +108,14 @@ async function baseFor(target: BackupTarget, { sinceMs }: CopyOptions): Promise<
 async function newPlan(source: CopySource, target: BackupTarget, base: Manifest | undefined): Promise<CopyPlan> {
   const { storage, cluster, binlog, garbage, serverUuid } = source;
   const ts = await storage.currentTs();
+  const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
   await garbage.hold(ts);
   const plan: CopyPlan = {
     format: FORMAT,
     serverUuid,
     ts: String(ts),
     timeMs: physicalMsOf(ts),
+    ...(clockSkewMs > MAX_SKEW_MS && { clockSkewMs }),
     log: binlog && (await logPlaceAt(storage, binlog, ts)),
     base: base?.ts,
     ranges: planRanges(await cluster.regions({ start: MIN_KEY })),

@@ -35,12 +35,16 @@ export class BinlogMembers {
 
   /** Nothing is collected that the node needs. */
   hold(address: string, node: BinlogNode): Rounds {
-    const { pd, timers, logger } = this.#options;
+    const { pd, storage, timers, logger } = this.#options;
     const holds = new Rounds({
       timers,
       intervalMs: HOLD_MS,
-      round: () => pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS),
-      failed: (error) => logger.warn({ err: error }, 'garbage collection does not know what the binlog needs'),
+      round: async () => {
+        // A stopped node needs nothing old, and gives its barrier up so that other stopped nodes do not wait for it.
+        if (node.hasLostHistory) await pd.setGcBarrier(`${BARRIER}${address}`, await storage.currentTs(), 1);
+        else await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS);
+      },
+      failed: (error) => logger.warn({ err: error }, 'failed to renew the GC barrier of the binlog; will retry'),
     });
     holds.startNow();
     return holds;

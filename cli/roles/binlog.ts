@@ -8,10 +8,11 @@ import { GrpcServer } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/server/index.ts';
-import { serverUuid as readServerUuid } from '../../sql/index.ts';
-import { hasTikvStores, openClusterStorage, untilServed } from '../../tikv-lite/index.ts';
+import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
+import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage, untilServed } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import { registerBinlogMetrics } from '../binlog.ts';
+import { watchClock } from '../clock-watch.ts';
 import {
   addressText,
   advertised,
@@ -24,7 +25,6 @@ import {
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { GARBAGE_COLLECTION } from '../sql-front-end.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { startStatusServer } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
@@ -81,7 +81,9 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(members.renewFormat(), (it) => it.close());
     const metrics = new Metrics();
     metrics.collectProcessFigures();
-    registerBinlogMetrics(metrics, clock, node);
+    const skew = new ClockSkew(clock, storage);
+    opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
+    registerBinlogMetrics(metrics, skew, node);
     registerDisk(metrics, env.disk, settings['data-dir']);
     registerCertificates(metrics, { cluster: security?.cert });
     const status = opened.add(

@@ -6,7 +6,7 @@ import { GrpcServer } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
 import { GrpcPdClient } from '../../pd/server/index.ts';
 import { ColumnarNode } from '../../sql/index.ts';
-import { hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
+import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
 import {
   addressText,
@@ -22,7 +22,6 @@ import type { Config } from '../config.ts';
 import { columnarSettings } from '../helper-settings.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { GARBAGE_COLLECTION } from '../sql-front-end.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { startStatusServer } from '../status/status-server.ts';
 

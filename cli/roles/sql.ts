@@ -9,6 +9,7 @@ import {
   type ClusterStorage,
   type ClusterView,
   clusterViewOf,
+  GARBAGE_COLLECTION,
   hasTikvStores,
   openClusterStorage,
   untilServed,
@@ -22,7 +23,7 @@ import type { Config } from '../config.ts';
 import { clusterMembers } from '../members/member-service.ts';
 import type { OwnMember } from '../members/own-report.ts';
 import type { RunningRole } from '../run-role.ts';
-import { type ColumnarNodesLink, GARBAGE_COLLECTION, openSqlFrontEnd } from '../sql-front-end.ts';
+import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
 
 /** For what a gateway tells others when it ends. */
 const GOODBYE_MS = 5000;

@@ -71,6 +71,21 @@ groups:
           summary: The binary log of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind
           remedy: '`shoal_binlog_held_up_by` names the regions that it waits for.'
 
+      - alert: ShoalBinlogHistoryLost
+        expr: shoal_binlog_history_lost == 1
+        labels: { severity: page }
+        annotations:
+          summary: The binary log of {{ $labels.instance }} has stopped, because history that it needs was garbage collected
+          remedy: Run RESET MASTER, take a new backup, and give every replica and CDC tool a new snapshot (docs/garbage-collection.md).
+
+      - alert: ShoalClockSkew
+        expr: abs(shoal_clock_skew_seconds) > 5
+        for: 1m
+        labels: { severity: ticket }
+        annotations:
+          summary: Timestamps differ from the clock of {{ $labels.instance }} by {{ $value | humanizeDuration }}
+          remedy: Check the clocks of this machine and of PD. A restore to a time in this period is refused (docs/clocks.md).
+
       - alert: ShoalReplicaBehind
         expr: shoal_binlog_reader_delay_seconds > 300
         for: 5m

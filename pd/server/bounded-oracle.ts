@@ -37,7 +37,7 @@ export class BoundedOracle implements TimestampOracle {
 
   /** The last of `count` consecutive timestamps; count is positive and below 2^18. */
   getTsBatch(count: number): ValueOrPromise<Ts> {
-    const nowMs = this.#clock.nowMs();
+    const nowMs = this.#state.nowMs(this.#clock);
     const ts = this.#state.take(nowMs, count);
     if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
     if (this.#saving === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
@@ -62,7 +62,7 @@ export class BoundedOracle implements TimestampOracle {
   }
 
   async #save(): Promise<void> {
-    const boundMs = this.#state.wantedBoundMs(this.#clock.nowMs());
+    const boundMs = this.#state.wantedBoundMs(this.#state.nowMs(this.#clock));
     if (boundMs === undefined) return;
     await this.#keeper.save(boundMs);
     this.#state.boundSaved(boundMs);

@@ -15,7 +15,7 @@ import type {
 } from '../client/pd-admin.ts';
 import { PdError } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { liveBarriers } from '../gc.ts';
+import type { FullGcState } from '../gc.ts';
 import type { StoreDescriptor } from '../meta.ts';
 import { hasMajority, isMissing } from '../recovery/majority.ts';
 import type { Recovery } from '../recovery/recovery.ts';
@@ -46,6 +46,8 @@ export interface AdministeredDriver {
   raiseTimestamps(toMs: number): Promise<void>;
   change(change: (state: DurableState) => DurableState): Promise<DurableState>;
   nowMs(): number;
+  /** With the barriers that have not expired. */
+  gcState(): FullGcState;
 }
 
 const MAX_REGIONS = 100_000;
@@ -221,11 +223,11 @@ export class ClusterAdmin implements PdAdmin {
   }
 
   #safePoints(): SafePointAnswer {
-    const { gc } = this.#driver.state;
+    const gc = this.#driver.gcState();
     return {
       gcSafePoint: String(gc.gcSafePoint),
       txnSafePoint: String(gc.txnSafePoint),
-      barriers: liveBarriers(gc, this.#driver.nowMs()).map(({ barrierId, ts, expiresAtMs }) => ({
+      barriers: gc.barriers.map(({ barrierId, ts, expiresAtMs }) => ({
         name: barrierId,
         ts: String(ts),
         expiresAtMs: expiresAtMs ?? null,

@@ -60,6 +60,7 @@ import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import { type Settings, scheduleWith } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
+import { BarrierClock } from './barrier-clock.ts';
 import type { BoundedOracle } from './bounded-oracle.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
 import { type DurableState, newClusterState, StateFile, type StateKeeper } from './durable-state.ts';
@@ -140,6 +141,7 @@ export class PlacementDriver {
   readonly #coordinator = new Coordinator();
   readonly #rules = new RuleView();
   readonly #ticks: Rounds;
+  readonly #barrierClock: BarrierClock;
   #isFeeding = false;
   #isClosed = false;
 
@@ -149,6 +151,7 @@ export class PlacementDriver {
     this.#env = env;
     this.#logger = logger;
     this.#keeper = state;
+    this.#barrierClock = new BarrierClock(env.clock);
     this.#ids = new IdAllocator(state);
     this.#ids.skipTo(idsUsedBy(env.clock.nowMs(), state.state));
     this.#oracle = oracle;
@@ -461,7 +464,7 @@ export class PlacementDriver {
   }
 
   get gcState(): FullGcState {
-    const { gc } = this.#state;
+    const gc = this.#barrierClock.corrected(this.#state.gc);
     return { ...gc, barriers: liveBarriers(gc, this.#env.clock.nowMs()) };
   }
 
@@ -475,6 +478,7 @@ export class PlacementDriver {
 
   /** Throws PdError 'invalid-value' when the barrier lies below the transaction safe point. */
   async setGcBarrier(barrier: GcBarrier): Promise<FullGcState> {
+    this.#barrierClock.stamp(barrier);
     return await this.#changeGc((gc) => {
       const next = setBarrier(gc, barrier, this.#env.clock.nowMs());
       if (next !== undefined) return next;
@@ -543,6 +547,7 @@ export class PlacementDriver {
       stores: () => this.getAllStores({ includeTombstones: true }),
       removeStore: (storeId: StoreId) => this.removeStore(storeId),
       keepStore: (storeId: StoreId) => this.keepStore(storeId),
+      gcState: () => this.gcState,
       raiseTimestamps: (toMs: number) => this.#raiseTimestamps(toMs),
       change: (change: (now: DurableState) => DurableState) => this.#change(change),
       nowMs: () => this.#env.clock.nowMs(),
@@ -654,7 +659,7 @@ export class PlacementDriver {
   }
 
   async #changeGc(change: (gc: FullGcState) => FullGcState): Promise<FullGcState> {
-    const { gc } = await this.#change((state) => ({ ...state, gc: change(state.gc) }));
+    const { gc } = await this.#change((state) => ({ ...state, gc: change(this.#barrierClock.corrected(state.gc)) }));
     return gc;
   }
 

@@ -6,6 +6,7 @@
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type {
   CommitBound,
+  GarbageCollection,
   ReadOptions,
   Snapshot,
   Storage,
@@ -36,6 +37,10 @@ export class BoundedStorage implements Storage {
 
   get isRemote(): boolean {
     return this.#storage.isRemote === true;
+  }
+
+  get garbage(): GarbageCollection | undefined {
+    return this.#storage.garbage;
   }
 
   get pushesDown(): boolean {

@@ -332,7 +332,7 @@ export class Catalog {
     this.metadataLocks = new MetadataLocks({ ...options, version: () => this.#snapshot.version });
     this.serverLocks = new ServerLocks(options);
     this.lockKeeper = new LockKeeper({ ...this.#locks(), ...options, others: sync });
-    this.discarded = new DiscardedRanges(storage, options.clock, options.timers);
+    this.discarded = new DiscardedRanges(storage);
     this.unfinished = new UnfinishedChanges(this, options.timers);
     this.ids = new IdAllocator(storage, sync === undefined);
     this.#snapshot = snapshot;

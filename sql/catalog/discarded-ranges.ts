@@ -1,29 +1,29 @@
 /**
- * Ranges of dropped tables and indexes: recorded in the transaction that drops them, destroyed when no reader can want
- * them any more. A record stays until its range is gone, so a crash only delays the work.
+ * Key ranges of dropped tables and indexes. The transaction that drops one records it, and it is destroyed once the GC safe
+ * point has passed that commit. A record stays until its range is gone, so a crash only delays the work.
  */
 
 import {
-  type Clock,
+  earlierTs,
   type Key,
   type KeyRange,
   keyFromBytes,
   keyToBytes,
   physicalMsOf,
-  Rounds,
-  type Timers,
+  type Ts,
 } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { discardedRangeKey, discardedRanges } from './meta-keys.ts';
+import { SCHEMA_LEASE_MS } from './schema-sync.ts';
 
-/** Snapshots live this long at most (the garbage collector's life time). */
-const KEEP_MS = 600_000;
-const CHECK_MS = 60_000;
+/** A gateway learns of a schema change within its lease, so a reader of the old range may begin that much after the commit. */
+const STALE_SCHEMA_MS = 2 * SCHEMA_LEASE_MS;
 const PAGE = 64;
 
 interface RecordJson {
   readonly start: string;
   readonly end: string | null;
+  /** Earlier versions of Shoal destroy the range by this time. */
   readonly atMs: number;
 }
 
@@ -38,33 +38,31 @@ export function recordDiscarded(transaction: Transaction, id: number, range: Key
 
 export class DiscardedRanges {
   readonly #storage: Storage;
-  readonly #rounds: Rounds;
+  readonly #unregister: (() => void) | undefined;
+  #collecting: Promise<unknown> | undefined;
+  #isClosed = false;
 
-  constructor(storage: Storage, clock: Clock, timers: Timers) {
+  constructor(storage: Storage) {
     this.#storage = storage;
-    // Whatever failed is tried again in the next round: its record is still there.
-    const round = async (): Promise<void> => {
-      const { neededAfter } = storage;
-      const neededMs = neededAfter === undefined ? Number.POSITIVE_INFINITY : physicalMsOf(neededAfter);
-      await this.collect(Math.min(clock.nowMs() - KEEP_MS, neededMs));
-    };
-    this.#rounds = new Rounds({ timers, intervalMs: CHECK_MS, round });
-    this.#rounds.start();
+    // What fails is tried again in the next round, since its record is still there.
+    this.#unregister = storage.garbage?.afterRound(async (safePoint) => {
+      const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_MS));
+      this.#collecting = collecting.catch(() => undefined);
+      await collecting;
+    });
   }
 
-  /** Destroys what was discarded before `beforeMs`; answers how many ranges went. */
-  async collect(beforeMs: number): Promise<number> {
-    const scanner = this.#storage.snapshot(await this.#storage.currentTs()).scan(discardedRanges, {});
-    let destroyed = 0;
+  /** Destroys the ranges that were discarded at or before `upTo`, or all of them without it. */
+  async collect(upTo?: Ts): Promise<void> {
+    const now = await this.#storage.currentTs();
+    const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
+    // A record is written once, so a read below the safe point still tells whether it was committed by then.
+    const past = this.#storage.snapshot(upTo ?? now, { isWaitedFor: true });
     try {
-      for (;;) {
-        const page = await scanner.next(PAGE);
-        if (page.length === 0) return destroyed;
-        for (const { key, value } of page) {
-          const record = JSON.parse(Buffer.from(value).toString()) as RecordJson;
-          if (record.atMs >= beforeMs || this.#rounds.isClosed) continue;
-          await this.#destroy(key, record);
-          destroyed++;
+      for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {
+        for (const [key, value] of await past.batchGet(page.map((pair) => pair.key))) {
+          if (this.#isClosed) return;
+          await this.#destroy(key, JSON.parse(Buffer.from(value).toString()) as RecordJson);
         }
       }
     } finally {
@@ -84,7 +82,8 @@ export class DiscardedRanges {
   }
 
   async close(): Promise<void> {
-    this.#rounds.close();
-    await this.#rounds.untilIdle();
+    this.#isClosed = true;
+    this.#unregister?.();
+    await this.#collecting;
   }
 }

@@ -52,7 +52,7 @@ import type { ServerLocks } from './server-locks.ts';
 import { smallTransaction } from './small-transaction.ts';
 
 /** How long a gateway that fell silent holds schema changes up. */
-const SCHEMA_LEASE_MS = 10_000;
+export const SCHEMA_LEASE_MS = 10_000;
 /** How often a gateway looks at all that others tell. */
 const LOOK_MS = 200;
 /** How often it looks whether the schema or the claims have changed, one key each, for a while after the last change. */

@@ -77,6 +77,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   /** Tables that get copies without being asked for; undefined: none do. */
   readonly #automatic: AutomaticTables | undefined;
   readonly #trims: Rounds;
+  readonly #releaseHistory: (() => void) | undefined;
   #host: HelperHost | undefined;
   /** Ends the process that has no copies. */
   #lingering: TimerHandle | undefined;
@@ -95,6 +96,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#automatic = settings.automatic && new AutomaticTables(settings.automatic);
     this.#trims = new Rounds({ timers: env.timers, intervalMs: TRIM_MS, round: () => this.#trim() });
     if (this.#automatic !== undefined) this.#trims.start();
+    this.#releaseHistory = storage.garbage?.holdAt(() => this.reachedTs);
     catalog.onChange = () => this.#follow();
     this.#follow();
     void this.#removeOldFiles();
@@ -401,6 +403,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   close(): void {
     this.#isClosed = true;
     this.#trims.close();
+    this.#releaseHistory?.();
     this.#catalog.onChange = undefined;
     for (const { timer } of this.#failures.values()) timer.cancel();
     for (const id of [...this.#copies.keys()]) this.#drop(id);

@@ -42,7 +42,8 @@ export async function pastTimestamp(session: Session, statement: Statement, sour
   }
   if (state.snapshotTs !== undefined) return state.snapshotTs;
   if (state.readStalenessSeconds === 0) return undefined;
-  return composeTs(session.env.clock.nowMs() + state.readStalenessSeconds * 1000, 0);
+  const nowMs = session.env.clock.nowMs() + session.server.clockHistory.skew.largeSkewMs;
+  return composeTs(nowMs + state.readStalenessSeconds * 1000, 0);
 }
 
 async function commonTime(session: Session, times: readonly Expression[], source: Buffer): Promise<Ts> {
@@ -94,7 +95,7 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
 async function timeOf(session: Session, text: string): Promise<Ts> {
   const { value } = await session.evaluate(`CAST(UNIX_TIMESTAMP(CAST((${text}) AS DATETIME(6))) * 1000000 AS SIGNED)`);
   if (value === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');
-  return composeTs(Math.floor(Number(value) / MICROS_PER_MS), 0);
+  return session.server.clockHistory.timestampAt(Math.floor(Number(value) / MICROS_PER_MS));
 }
 
 /** The AS OF expressions of all tables, those of subqueries included. */

@@ -11,6 +11,7 @@ import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
 import type { MemoryQuota } from '../temporary/temporary-storage.ts';
 import type { AccountActivities } from './account-activity.ts';
+import type { ClockHistory } from './clock-history.ts';
 import type { ClusterLocks } from './cluster-locks.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
@@ -84,6 +85,7 @@ export interface ServerContext {
   /** Undefined where none is written: log_bin is OFF. */
   readonly binlog: BinaryLog | undefined;
   readonly logSettings: LogSettings | undefined;
+  readonly clockHistory: ClockHistory;
   /** Undefined where the process makes none. */
   readonly backups: Backups | undefined;
   /** Committed here under GTID_NEXT, perhaps not in the log yet. */

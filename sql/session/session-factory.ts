@@ -24,6 +24,7 @@ import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
 import { AccountActivities } from './account-activity.ts';
 import { AccountRestraints, checkConnections, isExpired } from './account-restraints.ts';
+import { ClockHistory } from './clock-history.ts';
 import { ClusterLocks } from './cluster-locks.ts';
 import type { ClusterMembers } from './cluster-members.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
@@ -58,6 +59,8 @@ import { GlobalVariables } from './variables/variable-store.ts';
 export interface SessionLayerOptions {
   readonly env: Env;
   readonly storage: Storage;
+  /** The clock that timestamps follow, where a test gives SQL another one. */
+  readonly storageClock?: Env['clock'] | undefined;
   /** Other gateways work on the same storage: schema changes are agreed with them. Default: false. */
   readonly isShared?: boolean | undefined;
   /** Follows `8.0.44-Shoal-`. */
@@ -190,6 +193,7 @@ export async function openServerContext(
     columnar: options.columnarStatus,
     binlog,
     logSettings: binlog && (await LogSettings.open(storage, globals, binlog)),
+    clockHistory: new ClockHistory(options.storageClock ?? env.clock, storage),
     backups: options.backups,
     files: serverFilesOf(options),
     recentGtids: new Set<string>(),

@@ -18,7 +18,11 @@ export interface BackupOptions {
 export interface RestoreOptions
   extends Pick<BackupOptions, 'target' | 'concurrency' | 'connectionId' | 'checkInterrupted'> {
   /** How far the log is replayed behind the copy; undefined: not at all. Up to a GTID: with that transaction. */
-  readonly until?: { readonly timeMs: number } | { readonly gtid: string } | 'end' | undefined;
+  readonly until?:
+    | { readonly timeMs: number; readonly isTso?: boolean }
+    | { readonly gtid: string }
+    | 'end'
+    | undefined;
 }
 
 /** A backup or a restore that runs, or has ended since the server started. */

@@ -79,3 +79,6 @@ export interface BinaryLog {
   /** Ends when a dump that does not wait has sent all there is, or the client is gone. Throws SqlError 1236. */
   dump(request: DumpRequest, client: DumpClient): Promise<void>;
 }
+
+/** Part of the message of error 1598 while the binlog is stopped for this reason. */
+export const BINLOG_HISTORY_LOST = 'history that the binlog needs was garbage collected';

@@ -113,7 +113,7 @@ export class TemporaryTables {
 
   /** Gives back the memory of tables that are gone: nobody else could still read them. */
   async sweep(): Promise<void> {
-    await this.catalog.discarded.collect(Number.POSITIVE_INFINITY);
+    await this.catalog.discarded.collect();
   }
 
   async close(): Promise<void> {

@@ -16,7 +16,7 @@ export interface BackedServer extends AsyncDisposable {
   rows(sql: string): Promise<readonly string[]>;
 }
 
-type Store = Omit<Awaited<ReturnType<typeof openMemoryStore>>, 'forget' | 'committed'>;
+type Store = Omit<Awaited<ReturnType<typeof openMemoryStore>>, 'forget' | 'committed' | 'pd'>;
 
 export async function openBackedServer(disk: Disk, uuid: string, given?: Store): Promise<BackedServer> {
   const store = given ?? (await openMemoryStore());

@@ -4,7 +4,10 @@ import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import { pause, realEnv } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
+import { openSql } from '../../sql/index.ts';
+import { SqlHarness } from '../sql/support/sql-harness.ts';
 import { openLoggedServer } from './statements/logged-server.ts';
 
 async function filesIn(directory: string): Promise<ReadonlyMap<string, Buffer>> {
@@ -37,7 +40,7 @@ test('it takes over from another writer, and the log goes on for everybody', asy
   }
 });
 
-test('where nobody else has the log another one begins', async () => {
+test('where nobody else has the log it stops, until RESET MASTER begins another one', async () => {
   const server = await openLoggedServer();
   const { binlog, openNode, log } = server;
   const gone = (): Promise<never> => Promise.reject(sqlErrors.binlogLoggingImpossible('nobody answers'));
@@ -48,10 +51,24 @@ test('where nobody else has the log another one begins', async () => {
     await server.forget();
     const others = { log: { files: gone, dump: gone }, areExpected: () => Promise.resolve(false) };
     const node = await openNode('log', others);
-    const { file, purged, executed } = await node.status();
-    assert.equal(file, 'binlog.000002');
-    assert.deepEqual([purged.isEmpty, String(purged)], [false, String(executed)]);
-    await node.close();
+    const { storage } = server.sql.session.server;
+    const options = { env: realEnv, storage, binlog: node, version: '0.1.0', systemTimeZone: 'UTC', variables: {} };
+    const sql = SqlHarness.over(await openSql(options));
+    try {
+      await assert.rejects(sql.query('SHOW MASTER STATUS'), { errno: 1598 });
+      while (!node.hasLostHistory) await pause(realEnv.timers, 20);
+      await assert.rejects(sql.query('SHOW MASTER STATUS'), {
+        errno: 1598,
+        message: /garbage collected.*RESET MASTER/,
+      });
+      await sql.query('RESET MASTER');
+      await sql.query('INSERT INTO d.t VALUES (3)');
+      const { file, executed } = await node.status();
+      assert.deepEqual([file, executed.last(node.serverUuid), node.hasLostHistory], ['binlog.000001', 1n, false]);
+    } finally {
+      await sql.close();
+      await node.close();
+    }
   } finally {
     await server.close();
   }

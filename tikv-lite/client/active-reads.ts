@@ -11,6 +11,7 @@ interface Reading {
 
 export class ActiveReads {
   readonly #members = new PassingSet<Reading>();
+  readonly #positions = new Set<() => Ts | undefined>();
 
   get size(): number {
     return this.#members.size;
@@ -23,10 +24,20 @@ export class ActiveReads {
     return () => void this.#members.delete(reading);
   }
 
-  /** The smallest timestamp. */
-  oldest(): Ts | undefined {
+  /** Like `hold`, for a reader whose timestamp moves. */
+  holdAt(position: () => Ts | undefined): () => void {
+    this.#positions.add(position);
+    return () => void this.#positions.delete(position);
+  }
+
+  /** Returns the smallest timestamp that is not below `least`. */
+  oldestFrom(least: Ts): Ts | undefined {
     let oldest: Ts | undefined;
-    for (const { ts } of this.#members) if (oldest === undefined || ts < oldest) oldest = ts;
+    const consider = (ts: Ts | undefined): void => {
+      if (ts !== undefined && ts >= least && (oldest === undefined || ts < oldest)) oldest = ts;
+    };
+    for (const { ts } of this.#members) consider(ts);
+    for (const position of this.#positions) consider(position());
     return oldest;
   }
 }

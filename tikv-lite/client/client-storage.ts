@@ -23,6 +23,7 @@ import { HeartBeats } from './heart-beats.ts';
 import { ingestPairs } from './ingest.ts';
 import { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
+import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { type IsWanted, settleLocksIn } from './settle-locks.ts';
 import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
@@ -57,15 +58,13 @@ export class ClientStorage implements Storage {
   readonly ingest: Storage['ingest'];
   readonly #context: ClientContext;
   readonly #garbage: GarbageBound;
-  readonly #collector: GarbageCollector;
-  readonly #neededAfter: GcOptions['neededAfter'];
+  readonly garbage: GarbageCollector;
   #isClosed = false;
 
   constructor(parts: ClientParts) {
     const { router, oracle, clock, timers, random, gc, authority, garbage = new GarbageBound() } = parts;
     const { hasCoprocessor = true } = parts;
     this.#garbage = garbage;
-    this.#neededAfter = gc?.neededAfter;
     const resolver = new LockResolver({ router, oracle, timers, random });
     this.#context = {
       router,
@@ -83,7 +82,7 @@ export class ClientStorage implements Storage {
       waits: new InterruptibleWaits(timers),
     };
     this.ingest = router.isRemote ? undefined : (pairs, options) => ingestPairs(this.#context, pairs, options);
-    this.#collector = new GarbageCollector({
+    this.garbage = new GarbageCollector({
       router,
       resolver,
       oracle,
@@ -91,12 +90,9 @@ export class ClientStorage implements Storage {
       options: gc,
       authority,
       bound: garbage,
-      oldestActive: () => this.#context.active.oldest(),
+      active: this.#context.active,
+      retention: () => readRetention(this, gc),
     });
-  }
-
-  get neededAfter(): Ts | undefined {
-    return this.#neededAfter?.();
   }
 
   get isRemote(): boolean {
@@ -148,7 +144,7 @@ export class ClientStorage implements Storage {
 
   /** Runs one round of garbage collection up to `safePoint`; answers the number of records removed here. */
   collectGarbage(safePoint: Ts): Promise<number> {
-    return this.#collector.collect(safePoint);
+    return this.garbage.collect(safePoint);
   }
 
   /** Reads below are refused. */
@@ -165,7 +161,7 @@ export class ClientStorage implements Storage {
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#context.heartBeats.close();
-    await this.#collector.close();
+    await this.garbage.close();
     await this.#context.background.drain();
   }
 }

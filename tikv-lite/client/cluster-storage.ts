@@ -9,6 +9,7 @@ import { ClusterOracle } from './cluster-oracle.ts';
 import { GarbageBound } from './garbage-bound.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { NearStores } from './near-stores.ts';
+import { ReaderBarrier } from './reader-barrier.ts';
 import { RegionCache } from './region-cache.ts';
 
 export interface ClusterStorageOptions {
@@ -19,7 +20,7 @@ export interface ClusterStorageOptions {
   readonly random: Random;
   /** The stores are TiKV's own: TiKV computes, too, but not to the letter what MySQL does. */
   readonly isTikv?: boolean | undefined;
-  /** Present in a gateway that drives garbage collection; several that do disturb nobody. */
+  /** With it this process collects garbage, beside any others that do, and protects its readers from them. */
   readonly gc?: GcOptions;
   readonly safePointTimes?: SafePointTimes;
   /** Where this process stands, as the label `zone` of stores says of them; for reads of the closest replicas. */
@@ -54,6 +55,7 @@ export class ClusterStorage extends ClientStorage {
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
   readonly #polls: Rounds;
+  readonly #barrier: ReaderBarrier | undefined;
   #asking: Promise<void> | undefined;
 
   constructor(options: ClusterStorageOptions) {
@@ -65,6 +67,7 @@ export class ClusterStorage extends ClientStorage {
     const authority = {
       advanceTxnSafePoint: (target: Ts) => pd.advanceTxnSafePoint(target),
       advanceGcSafePoint: (target: Ts) => pd.advanceGcSafePoint(target),
+      gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
       graceMs: safePointTimes.graceMs,
     };
     super({
@@ -92,6 +95,10 @@ export class ClusterStorage extends ClientStorage {
     };
     this.#polls = new Rounds({ timers, intervalMs: safePointTimes.pollMs, round });
     this.#polls.start();
+    if (gc === undefined) return;
+    const name = `shoal-readers ${Buffer.from(random.bytes(8)).toString('hex')}`;
+    const needed = (): Promise<Ts> => this.garbage.neededTs();
+    this.#barrier = new ReaderBarrier({ pd, timers, name, intervalMs: gc.intervalMs, needed });
   }
 
   /** Nobody reads before the safe point is known: that is seen to here, where every transaction begins. */
@@ -112,10 +119,10 @@ export class ClusterStorage extends ClientStorage {
     }
   }
 
-  override close(): Promise<void> {
+  override async close(): Promise<void> {
     this.#polls.close();
     this.#near?.close();
-    return super.close();
+    await Promise.all([this.#barrier?.close(), super.close()]);
   }
 
   /** Without an answer everything stays as it is. */

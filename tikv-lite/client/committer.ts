@@ -32,6 +32,8 @@ import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './st
 
 export interface Committing extends Writes {
   readonly startTs: Ts;
+  /** By the monotonic clock. */
+  readonly startedMs: number;
   readonly forUpdateTs: Ts;
   readonly sizeBytes: number;
   readonly primary: Key | undefined;
@@ -438,7 +440,7 @@ class Committer implements Beating {
   }
 
   heartBeat(): Promise<void> {
-    return keepAlive(this.#context, this.#primary, this.#committing.startTs);
+    return keepAlive(this.#context, this.#primary, this.#committing);
   }
 
   // Failure.
@@ -548,8 +550,8 @@ class Committer implements Beating {
   }
 
   #lockTtlMs(): number {
-    const { startTs, isPessimistic, sizeBytes } = this.#committing;
-    const ageMs = ageMsOf(this.#context, startTs);
+    const { isPessimistic, sizeBytes } = this.#committing;
+    const ageMs = ageMsOf(this.#context, this.#committing);
     if (isPessimistic) return MANAGED_TTL_MS + ageMs;
     const bySize = Math.round(TTL_PER_ROOT_MIB_MS * Math.sqrt(sizeBytes / MIB));
     return Math.min(MANAGED_TTL_MS, Math.max(OPTIMISTIC_TTL_MS, bySize)) + ageMs;

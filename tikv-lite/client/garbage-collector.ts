@@ -1,28 +1,47 @@
 /**
- * The garbage collector of a storage: takes a safe point some time before now, as the timestamp oracle has it (clocks of
- * gateways may be wrong), lowers it below the transactions and statements that still run here, settles every older lock in all regions,
- * then lets the garbage go: here slice by slice, giving way to other work in between; in a cluster by telling the
- * placement driver, whose word the stores clean by. Reads below the safe point are refused from the start of the round,
- * by the gateways of a cluster once they have heard of it: so there it waits in between.
+ * The garbage collector of a storage. There is one rule: nothing is destroyed before the GC safe point has passed it, neither
+ * old versions nor the key ranges of dropped tables.
+ *
+ * A round takes the life time off a fresh timestamp (clocks of gateways may be wrong) and lowers the result to the oldest
+ * reader of this process. In a cluster PD lowers it further, to the barriers of all other processes. Reads below it are
+ * refused from then on, and in a cluster the round waits until every gateway knows that. Then it settles all older locks and
+ * lets the garbage go: in one process it cleans the regions itself, in a cluster it moves PD's GC safe point, by which the
+ * stores clean.
  */
 
-import { assert, earlierTs, type Key, MIN_KEY, Rounds, type Timers, type Ts, untilNextTurn } from '../../base/index.ts';
+import {
+  assert,
+  earlierTs,
+  type Key,
+  MIN_KEY,
+  NO_TS,
+  Rounds,
+  type Timers,
+  type Ts,
+  untilNextTurn,
+} from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { GcCursor, RegionService } from '../txn/region-service.ts';
+import type { ActiveReads } from './active-reads.ts';
 import { BackOff } from './back-off.ts';
 import { isRetryable, mayTryAgain } from './failures.ts';
 import type { GarbageBound } from './garbage-bound.ts';
 import type { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
+import type { Retention } from './retention.ts';
 import { settleLocks } from './settle-locks.ts';
+import type { GarbageCollection } from './storage.ts';
 
-export interface GcOptions {
-  /** What is older need not be readable, but for transactions and statements that run here. */
-  readonly lifeMs: number;
+/** The retention applies until a setting is stored. */
+export interface GcOptions extends Partial<Retention> {
   readonly intervalMs: number;
-  /** Versions above it stay, however old they are, for somebody who follows the store's changes; undefined: nobody does. */
+  /** Versions above it stay, however old they are, for a binlog or backup in this process; undefined: nothing is needed. */
   readonly neededAfter?: (() => Ts | undefined) | undefined;
+  /** In one process: stores the safe point before a round, so that the change feed can refuse history that is gone. */
+  readonly recordSafePoint?: ((safePoint: Ts) => Promise<unknown>) | undefined;
 }
+
+export const GARBAGE_COLLECTION: GcOptions = { intervalMs: 60_000 };
 
 /** Where the safe points of a cluster stand; each call answers how far it came. */
 export interface SafePointAuthority {
@@ -30,23 +49,27 @@ export interface SafePointAuthority {
   advanceTxnSafePoint(target: Ts): Promise<Ts>;
   /** No lock is left below: the stores may clean. */
   advanceGcSafePoint(target: Ts): Promise<Ts>;
+  gcSafePoint(): Promise<Ts>;
   /** How long it takes until nobody reads below any more. */
   readonly graceMs: number;
 }
 
 /** Sum of waits for one region before it is left to the next round. */
 const REGION_PATIENCE_MS = 1000;
-/** How much longer than the provider asks a running transaction or statement may hold garbage back. */
-const MAX_HELD_BACK_MS = 3_600_000;
 
-export class GarbageCollector {
+export class GarbageCollector implements GarbageCollection {
   readonly #router: RegionRouter;
   readonly #authority: SafePointAuthority | undefined;
   readonly #resolver: LockResolver;
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
   readonly #bound: GarbageBound;
-  readonly #oldestActive: () => Ts | undefined;
+  readonly #active: ActiveReads;
+  readonly #options: GcOptions | undefined;
+  readonly #retention: () => Promise<Retention>;
+  readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
+  /** In one process: all locks below it are settled. */
+  #collectedTs: Ts = NO_TS;
   readonly #rounds: Rounds | undefined;
   #round: Promise<unknown> | undefined;
   /** Ends a pause. */
@@ -62,8 +85,8 @@ export class GarbageCollector {
     readonly timers: Timers;
     readonly options: GcOptions | undefined;
     readonly bound: GarbageBound;
-    /** The oldest timestamp at which somebody here may still read. */
-    readonly oldestActive: () => Ts | undefined;
+    readonly active: ActiveReads;
+    readonly retention: () => Promise<Retention>;
   }) {
     this.#router = parts.router;
     this.#authority = parts.authority;
@@ -71,12 +94,40 @@ export class GarbageCollector {
     this.#oracle = parts.oracle;
     this.#timers = parts.timers;
     this.#bound = parts.bound;
-    this.#oldestActive = parts.oldestActive;
+    this.#active = parts.active;
+    this.#options = parts.options;
+    this.#retention = parts.retention;
     const { timers, options } = parts;
     if (options === undefined) return;
-    const round = (): Promise<void> => this.#collectOlderThan(options);
+    const round = (): Promise<void> => this.#runRound();
     this.#rounds = new Rounds({ timers, intervalMs: options.intervalMs, round });
     this.#rounds.start();
+  }
+
+  holdAt(position: () => Ts | undefined): () => void {
+    return this.#active.holdAt(position);
+  }
+
+  afterRound(listener: (safePoint: Ts) => Promise<void>): () => void {
+    this.#listeners.add(listener);
+    return () => void this.#listeners.delete(listener);
+  }
+
+  async safePoint(): Promise<Ts> {
+    return this.#authority === undefined ? this.#collectedTs : await this.#authority.gcSafePoint();
+  }
+
+  /** Returns the oldest timestamp that this process needs to stay readable. */
+  async neededTs(): Promise<Ts> {
+    const { lifeMs, maxWaitMs } = await this.#retention();
+    const now = await this.#oracle.getTs();
+    const oldestAllowed = earlierTs(now, maxWaitMs);
+    const { safePoint } = this.#bound;
+    // A reader that is too old, or is refused already, holds nothing back.
+    const reader = this.#active.oldestFrom(oldestAllowed > safePoint ? oldestAllowed : safePoint);
+    let needed = earlierTs(now, lifeMs);
+    for (const ts of [reader, this.#options?.neededAfter?.()]) if (ts !== undefined && ts < needed) needed = ts;
+    return needed;
   }
 
   /** One round. Rounds do not overlap; while a region is not available, all garbage is left to the next. */
@@ -84,11 +135,14 @@ export class GarbageCollector {
     while (this.#round !== undefined) await this.#round;
     const round = this.#collect(safePoint);
     this.#round = round.catch(() => undefined);
+    let removed: number;
     try {
-      return await round;
+      removed = await round;
     } finally {
       this.#round = undefined;
     }
+    await this.#callListeners();
+    return removed;
   }
 
   async close(): Promise<void> {
@@ -103,7 +157,10 @@ export class GarbageCollector {
     const authority = this.#authority;
     if (authority === undefined) {
       this.#bound.advance(wanted);
+      // A full disk must not stop the round that frees it.
+      await this.#options?.recordSafePoint?.(wanted).catch(() => undefined);
       if (!(await this.#settleAll(wanted))) return 0;
+      this.#collectedTs = wanted;
       let removed = 0;
       await this.#forEachRegion(async (region) => {
         removed += await this.#cleanRegion(region, wanted);
@@ -158,18 +215,16 @@ export class GarbageCollector {
     return removed;
   }
 
-  async #collectOlderThan({ lifeMs, neededAfter }: GcOptions): Promise<void> {
-    const wanted = earlierTs(await this.#oracle.getTs(), lifeMs);
-    const needed = neededAfter?.();
-    const safePoint = this.#belowActive(needed !== undefined && needed < wanted ? needed : wanted);
-    if (safePoint > this.#bound.safePoint) await this.collect(safePoint);
+  async #runRound(): Promise<void> {
+    const wanted = await this.neededTs();
+    if (wanted > this.#bound.safePoint) await this.collect(wanted);
+    else await this.#callListeners();
   }
 
-  #belowActive(wanted: Ts): Ts {
-    const oldest = this.#oldestActive();
-    if (oldest === undefined || oldest > wanted) return wanted;
-    const lowest = earlierTs(wanted, MAX_HELD_BACK_MS);
-    return oldest > lowest ? oldest : lowest;
+  async #callListeners(): Promise<void> {
+    if (this.#isClosed || this.#listeners.size === 0) return;
+    const safePoint = await this.safePoint();
+    if (safePoint !== NO_TS) for (const listener of this.#listeners) await listener(safePoint);
   }
 
   /** Shorter when it is closed meanwhile. */

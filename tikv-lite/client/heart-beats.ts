@@ -12,6 +12,12 @@ const TELL_MS = 1000;
 /** So that one late beat does no harm. */
 const TICKS_PER_BEAT = MANAGED_TTL_MS / 2 / TELL_MS;
 
+export interface TransactionStart {
+  readonly startTs: Ts;
+  /** By the monotonic clock. */
+  readonly startedMs: number;
+}
+
 export interface Beating {
   heartBeat(): Promise<void>;
 }
@@ -55,14 +61,15 @@ export class HeartBeats {
 }
 
 /** One beat: the lock of the primary, and with it the transaction, lives on from now. */
-export async function keepAlive(context: ClientContext, primary: Key, startTs: Ts): Promise<void> {
+export async function keepAlive(context: ClientContext, primary: Key, start: TransactionStart): Promise<void> {
+  const { startTs } = start;
   const backOff = newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS);
   await forEachRegion(context, [primary], backOff, (region) =>
-    region.txnHeartBeat({ primary, startTs, adviseTtlMs: ageMsOf(context, startTs) + MANAGED_TTL_MS }),
+    region.txnHeartBeat({ primary, startTs, adviseTtlMs: ageMsOf(context, start) + MANAGED_TTL_MS }),
   );
 }
 
-/** How long ago a transaction began. */
-export function ageMsOf({ clock }: ClientContext, startTs: Ts): number {
-  return Math.max(0, clock.nowMs() - physicalMsOf(startTs));
+/** How long ago a transaction began. The wall clock alone would say 0 while timestamps are ahead of it. */
+export function ageMsOf({ clock }: ClientContext, { startTs, startedMs }: TransactionStart): number {
+  return Math.max(Math.floor(clock.monotonicMs() - startedMs), clock.nowMs() - physicalMsOf(startTs));
 }

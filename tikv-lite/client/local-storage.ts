@@ -1,6 +1,6 @@
 /** `Storage` over the regions of this process. */
 
-import { type Clock, earlierTs, type Timers, type Ts } from '../../base/index.ts';
+import { type Clock, NO_TS, type Timers, type Ts } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import type { LockTable } from '../txn/lock-table.ts';
@@ -9,6 +9,7 @@ import { ClientStorage } from './client-storage.ts';
 import { GarbageBound } from './garbage-bound.ts';
 import type { GcOptions } from './garbage-collector.ts';
 import { LocalRouter } from './region-router.ts';
+import { DEFAULT_RETENTION, mayBeCollected, readRetention } from './retention.ts';
 
 export interface StorageOptions {
   /** The transactional side of the store of this process; it observes the store and knows its regions. */
@@ -35,8 +36,14 @@ export async function openStorage(options: StorageOptions): Promise<LocalStorage
   await Promise.resolve();
   await host.untilServing();
   const garbage = new GarbageBound();
-  if (gc !== undefined) garbage.advance(earlierTs(await oracle.getTs(), gc.lifeMs));
-  return new LocalStorage(options, host, garbage);
+  const storage = new LocalStorage(options, host, garbage);
+  if (gc !== undefined) {
+    const defaults = { ...DEFAULT_RETENTION, ...gc, floorTs: NO_TS };
+    // The default is the shortest life time, so it is safe to assume when the setting cannot be read.
+    const retention = await readRetention(storage, gc).catch(() => defaults);
+    garbage.advance(mayBeCollected(retention, await oracle.getTs()));
+  }
+  return storage;
 }
 
 export class LocalStorage extends ClientStorage {

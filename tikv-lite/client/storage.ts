@@ -17,8 +17,8 @@ export interface Storage {
   readonly isRemote?: boolean;
   /** They are, and it pays to compute there. */
   readonly pushesDown?: boolean;
-  /** Somebody still has to read what was committed after it (a binlog). Undefined: nobody says so. */
-  readonly neededAfter?: Ts | undefined;
+  /** Absent where nothing is collected, as in the storage of temporary tables. */
+  readonly garbage?: GarbageCollection | undefined;
   /** A fresh timestamp of the placement driver. Throws TransactionError 'unavailable'. */
   currentTs(): ValueOrPromise<Ts>;
   /**
@@ -44,6 +44,19 @@ export interface Storage {
   /** Removes a whole range without MVCC; only for ranges that no transaction uses any more (dropped tables). */
   destroyRange(range: KeyRange): Promise<void>;
   close(): Promise<void>;
+}
+
+/** How other layers take part in garbage collection. Each registration returns the function that ends it. */
+export interface GarbageCollection {
+  /** Treats the timestamp that `position` returns as that of a running reader, for a subscriber of the change feed. */
+  holdAt(position: () => Ts | undefined): () => void;
+  /**
+   * Calls `listener` after each round with the GC safe point: no reader in the cluster can read below it any more, so what only
+   * such readers could see may be destroyed.
+   */
+  afterRound(listener: (safePoint: Ts) => Promise<void>): () => void;
+  /** Returns the GC safe point as it is now. A read at or above it that has ended before the call was complete. */
+  safePoint(): Promise<Ts>;
 }
 
 export interface IngestOptions {

@@ -66,6 +66,7 @@ const NO_VALUES: ReadonlyMap<Key, Uint8Array> = new Map();
 
 export class ClientTransaction implements Transaction {
   readonly startTs: Ts;
+  readonly startedMs: number;
   readonly mode: 'pessimistic' | 'optimistic';
   readonly #context: ClientContext;
   /** Lets go of the garbage at its snapshot. */
@@ -96,6 +97,7 @@ export class ClientTransaction implements Transaction {
     this.#context = context;
     this.#heartBeats = context.heartBeats;
     this.startTs = startTs;
+    this.startedMs = context.clock.monotonicMs();
     this.mode = options.mode;
     this.#bound = options.commitBound;
     this.#writesNewKeys = options.writesNewKeys === true;
@@ -486,7 +488,7 @@ export class ClientTransaction implements Transaction {
   }
 
   #lockTtlMs(): number {
-    return MANAGED_TTL_MS + ageMsOf(this.#context, this.startTs);
+    return MANAGED_TTL_MS + ageMsOf(this.#context, this);
   }
 
   #leastCommitTs(): Ts {
@@ -525,7 +527,7 @@ export class ClientTransaction implements Transaction {
   async heartBeat(): Promise<void> {
     const primary = this.#primary;
     if (primary === undefined) return;
-    await keepAlive(this.#context, primary, this.startTs);
+    await keepAlive(this.#context, primary, this);
   }
 
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
@@ -536,6 +538,7 @@ export class ClientTransaction implements Transaction {
     this.#release();
     const done = commitTransaction(this.#context, {
       startTs: this.startTs,
+      startedMs: this.startedMs,
       isPessimistic: this.mode === 'pessimistic',
       forUpdateTs: this.#forUpdateTs,
       sizeBytes: this.#buffer.sizeBytes,

@@ -72,6 +72,10 @@ export class Registered {
   readonly regionRange: KeyRange;
   parts: readonly FollowedPart[];
   isInitialized = false;
+  /** The GC safe point was seen not to have passed it during its initial scan. Until then it resolves nothing. */
+  isVerified = false;
+  /** The newest resolved ts that came before that. */
+  withheldTs: Ts | undefined;
   holder: OpenTransaction | undefined;
   /** Somebody sees to the holder's locks, or will in a while. */
   isSettling = false;

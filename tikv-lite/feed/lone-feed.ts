@@ -31,7 +31,8 @@ export function feedOfLoneStore({ store, host, feeds, pd, timers }: LoneFeedPart
   const stores: FollowedStores = {
     regionsIn,
     connect: (_, follower) => feeds.connect(follower),
-    gcSafePoint: async () => (await pd.getGcState()).gcSafePoint,
+    // A lone store is cleaned by its storage, which records only the transaction safe point.
+    gcSafePoint: async () => (await pd.getGcState()).txnSafePoint,
     settleLocks: (range, upTo, isWanted) => settleLocksIn(clients, range, upTo, isWanted),
   };
   return { subscribe: (request) => new Subscription(request, stores, timers) };

@@ -175,9 +175,7 @@ export class Subscription implements FeedSubscription {
         for (const part of parts) this.#retry(part);
         continue;
       }
-      const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
-      if (oldest < safePoint)
-        throw new ChangesGone(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
+      requireHistory(parts, safePoint);
       for (let at = 0; at < parts.length; ) {
         const first = at++;
         while (at < parts.length && parts[at - 1]?.range.end === parts[at]?.range.start) at++;
@@ -316,11 +314,16 @@ export class Subscription implements FeedSubscription {
     const changes: CommittedChange[] = [];
     const committed: PrewrittenChanges[] = [];
     const written: Promise<void>[] = [];
+    const scanned: Registered[] = [];
     for (const event of events) {
       if (event.kind === 'resolved') {
         for (const requestId of event.requestIds) {
           const registered = this.#registered.get(requestId);
           if (registered === undefined) continue;
+          if (!registered.isVerified) {
+            if (registered.isInitialized) registered.withheldTs = event.ts;
+            continue;
+          }
           committed.push(...registered.takeCommitted(event.ts));
           registered.resolve(event.ts);
         }
@@ -342,11 +345,30 @@ export class Subscription implements FeedSubscription {
         registered.decided(event.transaction);
         this.#spread(event.transaction);
       } else if (event.kind === 'unlocked') registered.unlocked(event.startTs);
-      else if (event.kind === 'initialized') registered.initialized();
-      else if (event.kind === 'held-up') this.#heldUp(registered, event.transaction);
+      else if (event.kind === 'initialized') {
+        registered.initialized();
+        scanned.push(registered);
+      } else if (event.kind === 'held-up') this.#heldUp(registered, event.transaction);
       else this.#unregister(registered);
     }
+    if (scanned.length > 0) this.#verify(scanned).catch((error: unknown) => this.#fail(error));
     return { changes, committed, written };
+  }
+
+  /** An initial scan that garbage collection has overtaken may have missed changes, and no store would say so. */
+  async #verify(scanned: readonly Registered[]): Promise<void> {
+    const safePoint = await this.#safePoint();
+    for (const registered of scanned) {
+      const { requestId, parts, withheldTs } = registered;
+      if (!this.#registered.has(requestId)) continue;
+      if (safePoint === undefined) {
+        this.#timers.after(MAX_RETRY_MS, () => this.#verify([registered]).catch((error: unknown) => this.#fail(error)));
+        continue;
+      }
+      requireHistory(parts, safePoint);
+      registered.isVerified = true;
+      if (withheldTs !== undefined) void this.#take([{ kind: 'resolved', ts: withheldTs, requestIds: [requestId] }]);
+    }
   }
 
   /** Stores without the primary hear of it here first. */
@@ -409,4 +431,11 @@ export class Subscription implements FeedSubscription {
     for (const stream of this.#streams.values()) stream.hurry();
     this.#hurryLater();
   }
+}
+
+/** Throws ChangesGone if the safe point has passed changes that one of the parts has not delivered. */
+function requireHistory(parts: readonly FollowedPart[], safePoint: Ts): void {
+  const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
+  if (oldest < safePoint)
+    throw new ChangesGone(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);
 }

@@ -85,13 +85,16 @@ async function lastBackupIn(session: Session, options: Options): Promise<number 
   return last.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : timeIn(session, last);
 }
 
-/** RESTORED_TS = '2026-03-01 12:00:00' in the session's time zone, or 'end'; RESTORED_GTID = 'source:number'. */
+const TSO = /^\d{15,20}$/;
+
+/** RESTORED_TS = '2026-03-01 12:00:00' in the session's time zone, a TSO, or 'end'; RESTORED_GTID = 'source:number'. */
 async function untilOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
   const gtid = options.get('restored_gtid');
   if (gtid !== undefined) return { gtid: String(gtid) };
   const time = options.get('restored_ts');
   if (time === undefined) return undefined;
   if (String(time).toLowerCase() === 'end') return 'end';
+  if (TSO.test(String(time))) return { timeMs: Math.floor(Number(time) / LOGICALS_PER_MS), isTso: true };
   return { timeMs: await timeIn(session, String(time)) };
 }
 
@@ -149,13 +152,13 @@ function recordOf(record: BackupRecord): string {
   });
 }
 
-function logStatusOf(status: LogBackupStatus): string {
+function logStatusOf(status: LogBackupStatus, skewMs: number): string {
   return columns({
     Destination: literal(status.target),
     State: literal(status.state),
     File: literal(status.file),
     Position: String(status.position),
-    Shipped_until: time(status.reachedMs),
+    Shipped_until: time(status.reachedMs - skewMs),
     Lag_seconds: String(status.lagSeconds),
     Lag_bytes: String(status.behindBytes),
     Message: literal(status.message),
@@ -196,13 +199,13 @@ export async function showBackups(
   let rows: readonly string[];
   if (kind === 'backup logs status') {
     const status = await told(() => backups.logStatus(), sqlErrors.backupFailed);
-    rows = status === undefined ? [] : [logStatusOf(status)];
+    rows = status === undefined ? [] : [logStatusOf(status, session.server.clockHistory.skew.largeSkewMs)];
   } else {
     const wanted = kind === 'backups' ? 'backup' : 'restore';
     rows = backups.records.filter((record) => record.kind === wanted).map(recordOf);
   }
   // An empty answer has columns, too.
-  const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS) : recordOf(NO_RECORD)} LIMIT 0`;
+  const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
   await session.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
 }

@@ -3,7 +3,8 @@
  * does the same at the same place.
  */
 
-import { sqlErrors } from '../../../engine/index.ts';
+import { pause } from '../../../base/index.ts';
+import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import type { PurgeBinaryLogs, ReplicationStatement } from '../../../parser/index.ts';
 import {
   type BinlogStart,
@@ -15,9 +16,12 @@ import {
 } from '../../catalog/binlog-records.ts';
 import { changeKeys, inTransaction } from '../../catalog/change-keys.ts';
 import { restarted } from '../../catalog/side-logs.ts';
+import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../../statement/binary-log.ts';
 import type { Answer, Session } from '../session.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
+const RESTART_LOOKS = 50;
+const RESTART_LOOK_MS = 200;
 
 /** PURGE BINARY LOGS TO, BEFORE. */
 export async function purgeBinaryLogs(
@@ -50,14 +54,14 @@ export async function rotateBinaryLog({ server }: Session): Promise<void> {
 }
 
 /** RESET MASTER [TO n], RESET BINARY LOGS AND GTIDS [TO n]: the log begins anew, with the first GTID and the first file, or file n. */
-export async function resetBinaryLogs({ server }: Session, target: string): Promise<void> {
+export async function resetBinaryLogs({ server, env }: Session, target: string): Promise<void> {
   const { binlog, storage } = server;
   const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
   const firstFile = Number(text);
   if (!(firstFile >= 1 && firstFile <= LARGEST_FILE_NUMBER)) {
     throw sqlErrors.resetMasterToValueOutOfRange(text, LARGEST_FILE_NUMBER);
   }
-  if (binlog === undefined || (await binlog.status()).file === '') return;
+  if (binlog === undefined || (await statusUnlessStopped(binlog))?.file === '') return;
   await inTransaction(storage, async (transaction) => {
     const after = String(transaction.startTs);
     const set = await transaction.get(binlogSettingsKey);
@@ -67,8 +71,22 @@ export async function resetBinaryLogs({ server }: Session, target: string): Prom
     transaction.put(binlogStartKey, encodeBinlogRecord(start));
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
-  // Whoever reads the log from now on reads the new one.
+  // Whoever reads the log from now on reads the new one. A stopped node looks for it every few seconds.
+  for (let look = 0; look < RESTART_LOOKS; look++) {
+    if ((await statusUnlessStopped(binlog)) !== undefined) return;
+    await pause(env.timers, RESTART_LOOK_MS);
+  }
   await binlog.status();
+}
+
+/** Returns undefined while the binlog is stopped because its history was collected. */
+async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undefined> {
+  try {
+    return await binlog.status();
+  } catch (error) {
+    if (error instanceof SqlError && error.message.includes(BINLOG_HISTORY_LOST)) return undefined;
+    throw error;
+  }
 }
 
 /** START and STOP REPLICA on a server that is none. */

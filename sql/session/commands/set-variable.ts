@@ -14,6 +14,7 @@ import type { VariableScope } from '../../../parser/index.ts';
 import { areReadEngines } from '../../planner/read-engines.ts';
 import { mayClientSpeak } from '../../server/protocol/client-charset.ts';
 import { reportIgnored } from '../../statement/compatibility.ts';
+import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../gc-settings.ts';
 import { contradictsLog } from '../log-variables.ts';
 import { snapshotTimestamp } from '../past-reads.ts';
 import { checkSecuritySetting } from '../security-settings.ts';
@@ -119,6 +120,7 @@ function convert(
     for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
     return mode;
   }
+  if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
   if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
   if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
   if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
@@ -209,6 +211,7 @@ async function store(
   checkLogSetting(session, definition.name, value);
   checkSecuritySetting(session, definition.name, value);
   if (scope === 'persist' || scope === 'persist_only') await session.server.persisted.set(definition, value);
+  await storeGcSetting(session.server.storage, definition.name, value);
   if (scope === 'persist_only') return;
   const { globals, logSettings } = session.server;
   if ((await logSettings?.set(definition.name, value)) === true) return;

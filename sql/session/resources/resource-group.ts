@@ -1,5 +1,6 @@
 /** Resource groups as they are kept, read from statements and written out: MySQL's settings and TiDB's in one record. */
 
+import { parseDuration } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import type { ResourceGroupOption } from '../../../parser/index.ts';
 import { quoteIdentifier } from '../../planner/quoting.ts';
@@ -146,21 +147,9 @@ export function actionOf(value: Value | undefined): Pick<QueryLimit, 'action' | 
   return { action: oneOf('ACTION', value ?? '', ['DRYRUN', 'COOLDOWN', 'KILL']) };
 }
 
-const UNITS_MS = new Map([
-  ['us', 0.001],
-  ['µs', 0.001],
-  ['ms', 1],
-  ['s', 1000],
-  ['m', 60_000],
-  ['h', 3_600_000],
-]);
-
-/** As Go writes durations: '1m30s'. */
 function durationMs(name: string, value: Value | undefined): number {
-  const text = String(value ?? '');
-  const parts = [...text.matchAll(/(\d+(?:\.\d+)?)(us|µs|ms|s|m|h)/g)];
-  const ms = parts.reduce((sum, [, number, unit = '']) => sum + Number(number) * (UNITS_MS.get(unit) ?? 0), 0);
-  if (parts.map(([part]) => part).join('') !== text || ms <= 0) throw sqlErrors.wrongResourceGroupOption(name);
+  const ms = parseDuration(String(value ?? '')) ?? 0;
+  if (ms <= 0) throw sqlErrors.wrongResourceGroupOption(name);
   return ms;
 }
 

@@ -638,6 +638,8 @@ terminology_use_previous|b|enum|NONE|NONE,BEFORE_8_0_26,BEFORE_8_2_0
 thread_cache_size|g|int|9|0|16384
 thread_handling|g|enum!|one-thread-per-connection|one-thread-per-connection,no-threads,loaded-dynamically
 thread_stack|g|int!|1048576|131072|18446744073709550592
+tidb_gc_life_time|g|str|10m0s
+tidb_gc_max_wait_time|g|int|86400|600|31536000
 tidb_isolation_read_engines|b|str|tikv,tiflash,tidb
 tidb_placement_mode|b|enum|STRICT|STRICT,IGNORE
 tidb_read_staleness|s|int|0|-2147483647|0

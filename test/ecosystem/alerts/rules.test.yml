@@ -21,6 +21,8 @@ tests:
       - { series: 'shoal_columnar_delay_seconds{instance="a"}', values: '61x800' }
       - { series: 'shoal_backup_log_lag_seconds{instance="a", target="s3://b/x"}', values: '301x800' }
       - { series: 'shoal_backup_failed{instance="a"}', values: '1x800' }
+      - { series: 'shoal_binlog_history_lost{instance="a"}', values: '1x800' }
+      - { series: 'shoal_clock_skew_seconds{instance="a"}', values: '3600x800' }
       - { series: 'shoal_sql_errors{instance="a", errno="1105"}', values: '0+300x800' }
       - { series: 'shoal_sql_query_seconds_count{instance="a"}', values: '0+1000x800' }
       - { series: 'shoal_sql_connections{instance="a"}', values: '81x800' }
@@ -43,6 +45,8 @@ tests:
           - { labels: '{alertname="ShoalDiskNearlyFull"}', value: 2 }
           - { labels: '{alertname="ShoalStoreSlow"}', value: 1 }
           - { labels: '{alertname="ShoalBinlogBehind"}', value: 1 }
+          - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
+          - { labels: '{alertname="ShoalClockSkew"}', value: 1 }
           - { labels: '{alertname="ShoalReplicaBehind"}', value: 1 }
           - { labels: '{alertname="ShoalColumnarCopyBehind"}', value: 1 }
           - { labels: '{alertname="ShoalBackupLogBehind"}', value: 1 }
@@ -73,6 +77,8 @@ tests:
       - { series: 'shoal_backup_log_lag_seconds{instance="a", target="s3://b/x"}', values: '1x800' }
       - { series: 'shoal_backup_log_lag_seconds{instance="b", target="s3://b/x"}', values: '900x800' }
       - { series: 'shoal_backup_failed{instance="a"}', values: '0x800' }
+      - { series: 'shoal_binlog_history_lost{instance="a"}', values: '0x800' }
+      - { series: 'shoal_clock_skew_seconds{instance="a"}', values: '3x800' }
       - { series: 'shoal_sql_errors{instance="a", errno="1062"}', values: '0+20x800' }
       - { series: 'shoal_sql_query_seconds_count{instance="a"}', values: '0+1000x800' }
       - { series: 'shoal_sql_connections{instance="a"}', values: '40x800' }

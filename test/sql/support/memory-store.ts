@@ -41,6 +41,7 @@ export async function openMemoryStore() {
     storage,
     cluster: clusterViewOf(lone.pd),
     feed: lone.feed,
+    pd: lone.pd,
     directory,
     /** Nothing older can be read or followed any more. */
     async forget(): Promise<void> {

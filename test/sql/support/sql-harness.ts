@@ -94,7 +94,7 @@ export class SqlHarness {
 
 function canPrepare(text: Buffer): boolean {
   try {
-    return isPreparable(parse(text));
+    return isPreparable(parse(text, { acceptsParameters: false }));
   } catch (error) {
     if (error instanceof SqlError) return false;
     throw error;

@@ -1,0 +1,42 @@
+/** Measures the skew between timestamps and the wall clock periodically, and shows it in the log and as a metric. */
+
+import { type Logger, type Metrics, Rounds, type Timers } from '../base/index.ts';
+import type { ClockSkew } from '../sql/index.ts';
+
+const INTERVAL_MS = 5000;
+
+export interface ClockWatchOptions {
+  readonly timers: Timers;
+  readonly logger: Logger;
+  readonly metrics: Metrics;
+  readonly skew: ClockSkew;
+  /** Takes a sample for `skew`. */
+  readonly sample: () => Promise<unknown>;
+}
+
+export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatchOptions): Rounds {
+  metrics.gauge(
+    'shoal_clock_skew_seconds',
+    'How far timestamps are ahead of the clock of this process; negative if they are behind.',
+    () => skew.skewMs / 1000,
+  );
+  let wasSkewed = false;
+  const report = (): void => {
+    const isSkewed = skew.largeSkewMs !== 0;
+    if (isSkewed && !wasSkewed) {
+      logger.warn(
+        { skewSeconds: Math.round(skew.skewMs / 1000) },
+        'timestamps differ from the clock of this machine; a restore to a time in this period will be refused',
+      );
+    } else if (wasSkewed && !isSkewed) logger.info('timestamps agree with the clock of this machine again');
+    wasSkewed = isSkewed;
+  };
+  // While PD does not answer there is nothing to measure; the health check reports that.
+  const rounds = new Rounds({
+    timers,
+    intervalMs: INTERVAL_MS,
+    round: async () => void (await sample().finally(report)),
+  });
+  rounds.startNow();
+  return rounds;
+}

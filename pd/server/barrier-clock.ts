@@ -1,0 +1,44 @@
+/**
+ * Measures the time to live of GC barriers by the monotonic clock. Their expiry is stored as wall clock time, so without
+ * this a wall clock that jumps ahead would end every barrier at once.
+ */
+
+import type { Clock } from '../../base/index.ts';
+import type { FullGcState, GcBarrier } from '../gc.ts';
+
+/** Smaller differences between the two clocks come from reading one after the other. */
+const JITTER_MS = 100;
+
+export class BarrierClock {
+  readonly #clock: Clock;
+  /** The wall clock minus the monotonic clock when each barrier got its expiry. */
+  readonly #offsets = new WeakMap<GcBarrier, number>();
+  /** The same for barriers that were stored before this PD began to lead. */
+  readonly #offsetAtStartMs: number;
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+    this.#offsetAtStartMs = this.#offsetMs();
+  }
+
+  /** Records that the expiry of `barrier` was computed from the wall clock just now. */
+  stamp(barrier: GcBarrier): GcBarrier {
+    this.#offsets.set(barrier, this.#offsetMs());
+    return barrier;
+  }
+
+  /** Returns the state with every expiry moved by as much as the wall clock has jumped since it was set. */
+  corrected(state: FullGcState): FullGcState {
+    const offsetMs = this.#offsetMs();
+    const barriers = state.barriers.map((barrier) => {
+      const jumpMs = Math.round(offsetMs - (this.#offsets.get(barrier) ?? this.#offsetAtStartMs));
+      if (barrier.expiresAtMs === undefined || Math.abs(jumpMs) < JITTER_MS) return barrier;
+      return this.stamp({ ...barrier, expiresAtMs: barrier.expiresAtMs + jumpMs });
+    });
+    return { ...state, barriers };
+  }
+
+  #offsetMs(): number {
+    return this.#clock.nowMs() - this.#clock.monotonicMs();
+  }
+}

@@ -1,0 +1,162 @@
+/** After the wall clock was ahead and has been corrected, timestamps go on, and times are translated or refused. */
+
+import assert from 'node:assert/strict';
+import { type TestContext, test } from 'node:test';
+import { type Clock, keyOf, MemoryDisk, physicalMsOf, realEnv } from '../../../base/index.ts';
+import { liveBarriers } from '../../../pd/gc.ts';
+import { BarrierClock } from '../../../pd/server/barrier-clock.ts';
+import { whyTimeIsUnreliable } from '../../../sql/index.ts';
+import { ClockHistory } from '../../../sql/session/clock-history.ts';
+import { MemoryEngine, MemoryStore, openStorage } from '../../../tikv-lite/index.ts';
+import { openBackedServer } from '../../backup/backed-server.ts';
+import { SqlHarness } from '../support/sql-harness.ts';
+
+const DAY_MS = 86_400_000;
+const START_MS = Date.UTC(2026, 0, 1);
+
+/** Stands still until it is moved. */
+class HandClock implements Clock {
+  elapsedMs = 0;
+  aheadMs = 0;
+  nowMs = (): number => START_MS + this.elapsedMs + this.aheadMs;
+  monotonicMs = (): number => this.elapsedMs;
+  nowMicros = (): number => this.nowMs() * 1000;
+}
+
+async function open() {
+  const clock = new HandClock();
+  const { timers } = realEnv;
+  const store = new MemoryStore({ engine: new MemoryEngine(), clock, timers });
+  const storage = await openStorage({ host: store.host, oracle: store.oracle, clock, timers });
+  const timestampMs = async (): Promise<number> => physicalMsOf(await storage.currentTs());
+  /** A day ahead for three seconds. */
+  const jump = async (): Promise<void> => {
+    clock.aheadMs = DAY_MS;
+    clock.elapsedMs += 3000;
+    await timestampMs();
+    clock.aheadMs = 0;
+  };
+  return { clock, store, storage, timestampMs, jump };
+}
+
+test('timestamps that are far ahead advance with the monotonic clock until the wall clock has caught up', async () => {
+  const { clock, timestampMs, jump } = await open();
+  await jump();
+  const before = await timestampMs();
+  clock.elapsedMs += 10_000;
+  assert.equal((await timestampMs()) - before, 9900);
+  for (let day = 0; day < 101; day++) {
+    clock.elapsedMs += DAY_MS;
+    await timestampMs();
+  }
+  assert.equal(await timestampMs(), clock.nowMs());
+});
+
+test('the locks of a long transaction live on while timestamps are ahead', async () => {
+  const { clock, storage, jump } = await open();
+  await jump();
+  const begin = async () => storage.begin(await storage.currentTs(), { mode: 'pessimistic', maxMemoryBytes: 1024 });
+  const holder = await begin();
+  clock.elapsedMs += 60_000;
+  await holder.lockKeys([keyOf('a')], { forUpdateTs: await storage.currentTs(), waitTimeoutMs: 0 });
+  const other = await begin();
+  await assert.rejects(async () => other.lockKeys([keyOf('a')], { forUpdateTs: other.startTs, waitTimeoutMs: 0 }), {
+    kind: 'lock-not-available',
+  });
+  await storage.close();
+});
+
+test('a GC barrier lives for its TTL whatever the wall clock does', () => {
+  const clock = new HandClock();
+  const barriers = new BarrierClock(clock);
+  const ts = 1n as never;
+  const barrier = barriers.stamp({ barrierId: 'b', ts, expiresAtMs: clock.nowMs() + 60_000 });
+  const state = { gcSafePoint: ts, txnSafePoint: ts, barriers: [barrier] };
+  const live = (): number => liveBarriers(barriers.corrected(state), clock.nowMs()).length;
+  clock.aheadMs = DAY_MS;
+  assert.equal(live(), 1);
+  clock.aheadMs = -DAY_MS;
+  clock.elapsedMs = 61_000;
+  assert.equal(live(), 0);
+});
+
+test('AS OF translates times since the jump, refuses times in it, and takes earlier ones as they are', async (t) => {
+  const { clock, storage, jump } = await open();
+  const sql = await SqlHarness.open(storage, { ...realEnv, clock });
+  t.after(() => sql.close());
+  const { clockHistory } = sql.session.server;
+  const pass = async (ms: number): Promise<number> => {
+    clock.elapsedMs += ms;
+    await clockHistory.observe();
+    return clock.nowMs();
+  };
+  const idsAt = async (ms: number) =>
+    (await sql.query(`SELECT GROUP_CONCAT(id) FROM d.t AS OF TIMESTAMP FROM_UNIXTIME(${ms / 1000})`)).rows[0]?.[0];
+  for (const text of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', 'INSERT INTO d.t VALUES (1)'])
+    await sql.query(text);
+  const before = await pass(2000);
+  const during = (await pass(2000)) + 1000;
+  await jump();
+  await sql.query('INSERT INTO d.t VALUES (2)');
+  await pass(2000);
+  const after = await pass(2000);
+  await pass(2000);
+  await sql.query('DELETE FROM d.t');
+  await pass(2000);
+  assert.equal(await idsAt(before), '1');
+  assert.equal(await idsAt(after), '1,2');
+  await assert.rejects(idsAt(during), { errno: 8135, message: /timestamps were 86400 s ahead of the clock/ });
+});
+
+test('a wall clock that was behind for a moment leaves no period behind', async () => {
+  const { clock, storage } = await open();
+  const history = new ClockHistory(clock, storage);
+  await history.observe();
+  clock.aheadMs = -DAY_MS;
+  clock.elapsedMs += 3000;
+  await history.observe();
+  assert.notEqual(whyTimeIsUnreliable(await history.periods(), clock.nowMs()), undefined);
+  clock.aheadMs = 0;
+  clock.elapsedMs += 3000;
+  await history.observe();
+  assert.deepEqual(await history.periods(), []);
+});
+
+/** Moves the wall clock of this process. */
+function movableWallClock(t: TestContext): { aheadMs: number } {
+  const state = { aheadMs: 0 };
+  const nowMs = realEnv.clock.nowMs.bind(realEnv.clock);
+  t.mock.method(realEnv.clock, 'nowMs', () => nowMs() + state.aheadMs);
+  return state;
+}
+
+test('a restore to a time after the jump is refused, and works with the TSO', async (t) => {
+  const wall = movableWallClock(t);
+  const disk = new MemoryDisk();
+  await using old = await openBackedServer(disk, '11111111-2222-4333-8444-555555555555');
+  await using fresh = await openBackedServer(disk, '99999999-2222-4333-8444-555555555555');
+  const target = "'local:///backup'";
+  for (const text of ['CREATE DATABASE d', 'CREATE TABLE d.t (id INT PRIMARY KEY)', `BACKUP LOGS TO ${target}`])
+    await old.sql.query(text);
+  await old.sql.query(`BACKUP DATABASE * TO ${target}`);
+  wall.aheadMs = 2 * DAY_MS;
+  await old.sql.query('INSERT INTO d.t VALUES (1)');
+  wall.aheadMs = 0;
+  await old.sql.query('INSERT INTO d.t VALUES (2)');
+  const [moment] = await old.rows('SELECT NOW(3)');
+  const { storage } = old.sql.session.server;
+  const committedMs = physicalMsOf(await storage.currentTs());
+  let tso = await storage.currentTs();
+  while (physicalMsOf(tso) <= committedMs) tso = await storage.currentTs();
+  while (physicalMsOf(await storage.currentTs()) <= physicalMsOf(tso) + 1);
+  await old.sql.query('DELETE FROM d.t');
+  while (((await old.backups.logStatus())?.reachedMs ?? 0) <= physicalMsOf(tso) + 1)
+    await old.sql.query('DO SLEEP(0.02)');
+  await assert.rejects(
+    fresh.sql.query(`RESTORE DATABASE * FROM ${target} RESTORED_TS = '${moment}'`),
+    /clock jump.*TSO/,
+  );
+  await fresh.sql.query(`RESTORE DATABASE * FROM ${target} RESTORED_TS = '${tso}'`);
+  assert.deepEqual(await fresh.rows('SELECT id FROM d.t'), ['1', '2']);
+  assert.ok(physicalMsOf(await fresh.sql.session.server.storage.currentTs()) < realEnv.clock.nowMs() + DAY_MS);
+});

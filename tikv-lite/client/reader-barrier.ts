@@ -1,0 +1,57 @@
+/**
+ * The GC barrier of one process in a cluster. PD moves the safe point only up to the lowest barrier, so the collectors of
+ * other processes respect the readers of this one.
+ *
+ * The barrier is never above the life time, even while nothing reads. A reader that begins between two renewals is
+ * therefore protected already.
+ */
+
+import { Rounds, type Timers, type Ts, within } from '../../base/index.ts';
+import type { PdClient } from '../../pd/index.ts';
+
+/** A process that died, or cannot reach PD, holds garbage collection back for this many renewals. */
+const RENEWALS_PER_TTL = 10;
+const RELEASE_TIMEOUT_MS = 1000;
+
+export interface ReaderBarrierOptions {
+  readonly pd: PdClient;
+  readonly timers: Timers;
+  /** Unique in the cluster. */
+  readonly name: string;
+  readonly intervalMs: number;
+  /** Returns the oldest timestamp that this process needs. */
+  readonly needed: () => Promise<Ts>;
+}
+
+export class ReaderBarrier {
+  readonly #options: ReaderBarrierOptions;
+  readonly #renewals: Rounds;
+  #ts: Ts | undefined;
+
+  constructor(options: ReaderBarrierOptions) {
+    const { timers, intervalMs } = options;
+    this.#options = options;
+    // After a failed renewal the previous barrier still holds.
+    this.#renewals = new Rounds({ timers, intervalMs, round: () => this.#renew() });
+    this.#renewals.startNow();
+  }
+
+  async #renew(): Promise<void> {
+    const { pd, name, intervalMs, needed } = this.#options;
+    const wanted = await needed();
+    // PD refuses a barrier below the safe point, as after the life time was raised.
+    const { txnSafePoint } = await pd.getGcState();
+    if (this.#renewals.isClosed) return;
+    this.#ts = wanted > txnSafePoint ? wanted : txnSafePoint;
+    await pd.setGcBarrier(name, this.#ts, Math.ceil((RENEWALS_PER_TTL * intervalMs) / 1000));
+  }
+
+  /** If PD does not answer, the barrier expires by itself. */
+  async close(): Promise<void> {
+    const { pd, timers, name } = this.#options;
+    this.#renewals.close();
+    if (this.#ts === undefined) return;
+    const released = pd.setGcBarrier(name, this.#ts, 1).catch(() => undefined);
+    await within(timers, RELEASE_TIMEOUT_MS, released);
+  }
+}

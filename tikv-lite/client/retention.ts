@@ -1,0 +1,61 @@
+/**
+ * How long garbage collection keeps history. The setting is one record in the store, so that every process that collects
+ * reads the same value, also after a restart.
+ */
+
+import { earlierTs, type Key, keyOf, NO_TS, type Ts } from '../../base/index.ts';
+import type { Storage, Transaction } from './storage.ts';
+
+export interface Retention {
+  /** Every timestamp that is younger can be read (TiDB's tidb_gc_life_time). */
+  readonly lifeMs: number;
+  /** A running reader keeps its timestamp readable until it is this old (TiDB's tidb_gc_max_wait_time). */
+  readonly maxWaitMs: number;
+}
+
+export const DEFAULT_RETENTION: Retention = { lifeMs: 600_000, maxWaitMs: 86_400_000 };
+
+const RETENTION_KEY: Key = keyOf('mshoal:gc:retention');
+
+interface RetentionRecord extends Partial<Retention> {
+  /** History below this timestamp may have been collected under an earlier, shorter life time. */
+  readonly floorTs?: string;
+}
+
+export interface StoredRetention extends Retention {
+  readonly floorTs: Ts;
+}
+
+function decode(value: Uint8Array | undefined): RetentionRecord {
+  return value === undefined ? {} : (JSON.parse(Buffer.from(value).toString()) as RetentionRecord);
+}
+
+function withDefaults(record: RetentionRecord, defaults: Partial<Retention>): StoredRetention {
+  return {
+    lifeMs: record.lifeMs ?? defaults.lifeMs ?? DEFAULT_RETENTION.lifeMs,
+    maxWaitMs: record.maxWaitMs ?? defaults.maxWaitMs ?? DEFAULT_RETENTION.maxWaitMs,
+    floorTs: record.floorTs === undefined ? NO_TS : (BigInt(record.floorTs) as Ts),
+  };
+}
+
+/** Throws TransactionError. */
+export async function readRetention(
+  storage: Pick<Storage, 'getLatest'>,
+  defaults: Partial<Retention> = {},
+): Promise<StoredRetention> {
+  return withDefaults(decode(await storage.getLatest(RETENTION_KEY)), defaults);
+}
+
+/** Returns the newest timestamp up to which a collector may have run by `now`. */
+export function mayBeCollected({ lifeMs, floorTs }: StoredRetention, now: Ts): Ts {
+  const byAge = earlierTs(now, lifeMs);
+  return byAge > floorTs ? byAge : floorTs;
+}
+
+/** Adds the change of the setting to `transaction`. */
+export async function changeRetention(transaction: Transaction, change: Partial<Retention>): Promise<void> {
+  const before = decode(await transaction.get(RETENTION_KEY));
+  const floorTs = String(mayBeCollected(withDefaults(before, {}), transaction.startTs));
+  const record: RetentionRecord = { ...before, ...change, floorTs };
+  transaction.put(RETENTION_KEY, Buffer.from(JSON.stringify(record)));
+}
