@@ -159,6 +159,7 @@ export class SqlPlanner implements StatementPlanner {
       fixedSlots: [...context.fixedSlots],
       needs: context.environment.needs,
       namedTables: context.namedTables,
+      lockingReads: context.lockingReads,
       plan,
     });
   }
@@ -214,7 +215,9 @@ export class SqlPlanner implements StatementPlanner {
         const epoch = this.#columnar?.epoch;
         const prepared = yield* this.#prepare(statement, environment, request);
         const isPoint = prepared.context.warnings.length === 0;
-        const plan = (isPoint ? pointSelect(prepared) : undefined) ?? renewed(new SelectPlan(prepared), values);
+        const plan =
+          (isPoint ? pointSelect(prepared) : undefined) ??
+          renewed(new SelectPlan(prepared).guardedBy(this.catalog.metadataLocks), values);
         return this.#mayReadColumns(prepared) ? this.#renewedWithCopies(plan, epoch) : plan;
       }
       case 'insert': {

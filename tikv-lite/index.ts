@@ -36,6 +36,7 @@ export {
   type TransactionOptions,
 } from './client/storage.ts';
 export { hasTikvStores } from './client/store-maker.ts';
+export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
 export type { BlockView } from './columnar/block.ts';
 export { type ChangeBatch, decodeChanges, encodeChanges } from './columnar/change-batch.ts';

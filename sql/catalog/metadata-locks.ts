@@ -1,7 +1,7 @@
 /**
- * Metadata locks (MySQL manual 8.11.4): a transaction that wrote a table holds a shared lock on it until it ends; a
- * schema change takes it exclusively, so that no write made under the old schema commits beside the new one. Readers need
- * none: they see versions, and a table's data goes away only after its readers.
+ * Metadata locks (MySQL manual 8.11.4): a transaction that wrote a table, or locked rows of it, holds a shared lock on it
+ * until it ends; a schema change takes it exclusively, so that no write made under the old schema commits beside the new one.
+ * Other readers need none: they see versions, and a table's data goes away only after its readers.
  *
  * Taking a free shared lock is synchronous. A schema change that waits goes first, but for a moment only: then it lets the
  * others pass until the transactions that were in its way have ended, and tries again.
@@ -30,6 +30,8 @@ export type TableLockMode = 'read' | 'write';
 interface TableLock {
   /** With the schema versions under which they took the lock. */
   readonly holders: PassingMap<object, number>;
+  /** Those of them that have only read FOR SHARE, which goes together with LOCK TABLES … READ. */
+  readonly readers: Set<object>;
   exclusive: boolean;
   /** Of LOCK TABLES, by their names. */
   readonly locks: Map<string, TableLockMode>;
@@ -60,6 +62,15 @@ export interface ExclusiveClaim {
 function isFree(lock: TableLock, own: string | undefined): boolean {
   if (lock.exclusive || lock.holders.size > 0) return false;
   return lock.locks.size === 0 || (own !== undefined && lock.locks.size === 1 && lock.locks.has(own));
+}
+
+/** No LOCK TABLES … WRITE holds the table. */
+function allowsReaders(lock: TableLock): boolean {
+  return [...lock.locks.values()].every((mode) => mode === 'read');
+}
+
+function hasWriters({ holders, readers }: TableLock): boolean {
+  return holders.size > readers.size;
 }
 
 function isTimeout(error: unknown): boolean {
@@ -122,15 +133,21 @@ export class MetadataLocks {
     owner: object,
     timeoutMs: () => number,
     checkInterrupted?: () => void,
+    mode: TableLockMode = 'write',
   ): Promise<void> | undefined {
     const lock = this.#lockOf(tableId);
-    if (lock.holders.has(owner)) return undefined;
-    if (!lock.exclusive && lock.waiting.length === 0 && lock.locks.size === 0) {
-      this.#grant(tableId, lock, owner);
+    const isHeld = lock.holders.has(owner);
+    if (isHeld && (mode === 'read' || !lock.readers.has(owner))) return undefined;
+    const isCompatible = mode === 'read' ? allowsReaders(lock) : lock.locks.size === 0;
+    // A holder does not queue behind a schema change that waits for it.
+    if (isCompatible && (isHeld || (!lock.exclusive && lock.waiting.length === 0))) {
+      if (!isHeld) this.#grant(tableId, lock, owner);
+      if (mode === 'read') lock.readers.add(owner);
+      else if (isHeld) lock.readers.delete(owner);
       return undefined;
     }
     return this.#wait(lock.heldBack, timeoutMs(), checkInterrupted).then(() =>
-      this.lockShared(tableId, owner, timeoutMs, checkInterrupted),
+      this.lockShared(tableId, owner, timeoutMs, checkInterrupted, mode),
     );
   }
 
@@ -146,9 +163,10 @@ export class MetadataLocks {
     this.#held.delete(owner);
     this.#held.set(next, tables);
     for (const tableId of tables) {
-      const holders = this.#tables.get(tableId)?.holders;
+      const { holders, readers } = this.#tables.get(tableId) ?? {};
       const since = holders?.get(owner);
       if (since !== undefined && holders?.delete(owner) === true) holders.set(next, since);
+      if (readers?.delete(owner) === true) readers.add(next);
     }
     for (const { awaited } of this.#departures) if (awaited.delete(owner)) awaited.add(next);
   }
@@ -162,6 +180,7 @@ export class MetadataLocks {
       const lock = this.#tables.get(tableId);
       if (lock === undefined) continue;
       lock.holders.delete(owner);
+      lock.readers.delete(owner);
       this.#advance(tableId, lock);
     }
     for (const departure of this.#departures) {
@@ -198,8 +217,9 @@ export class MetadataLocks {
   /** The same for a lock of LOCK TABLES with the name `name`. */
   claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveClaim {
     return this.#claim(tableId, (lock) => {
-      const isShared = mode === 'read' && [...lock.locks.values()].every((other) => other === 'read');
-      if (lock.exclusive || lock.holders.size > 0 || !(isShared || lock.locks.size === 0)) return undefined;
+      const isGranted =
+        mode === 'read' ? !lock.exclusive && allowsReaders(lock) && !hasWriters(lock) : isFree(lock, undefined);
+      if (!isGranted) return undefined;
       lock.locks.set(name, mode);
       this.#lockedForWriting += mode === 'write' ? 1 : 0;
       return () => {
@@ -313,7 +333,14 @@ export class MetadataLocks {
   #lockOf(tableId: number): TableLock {
     let lock = this.#tables.get(tableId);
     if (lock === undefined) {
-      lock = { holders: new PassingMap(), exclusive: false, locks: new Map(), waiting: [], heldBack: [] };
+      lock = {
+        holders: new PassingMap(),
+        readers: new Set(),
+        exclusive: false,
+        locks: new Map(),
+        waiting: [],
+        heldBack: [],
+      };
       this.#tables.set(tableId, lock);
     }
     return lock;
@@ -329,10 +356,11 @@ export class MetadataLocks {
   /** Lets the next one go on after something was given up. */
   #advance(tableId: number, lock: TableLock): void {
     if (lock.exclusive) return;
-    if (lock.holders.size > 0 && lock.waiting.length > 0) return;
+    if (hasWriters(lock) && lock.waiting.length > 0) return;
     if (lock.waiting.length > 0) {
-      // Who cannot have it yet queues up again, in the same order.
+      // Who cannot have it yet queues up again, in the same order. A reader may wait to become a writer, and they for it.
       for (const next of lock.waiting.splice(0)) next();
+      if (lock.readers.size > 0) for (const resume of lock.heldBack.splice(0)) resume();
       return;
     }
     if (lock.locks.size > 0) return;

@@ -5,7 +5,13 @@ import type { FieldType, Operator } from '../../engine/index.ts';
 import type { PreparedPlan } from '../planner/prepare-query.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { compilePlan } from './compile-plan.ts';
-import { type ExecutionContext, type OperatorFactory, openExecution, type RowAccess } from './execution-context.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  type OperatorFactory,
+  openExecution,
+  type RowAccess,
+} from './execution-context.ts';
 import { type CompiledInitialSubquery, compileInitial, evaluateInitial } from './initial-subqueries.ts';
 
 export class CompiledQuery {
@@ -14,7 +20,7 @@ export class CompiledQuery {
   readonly #initial: readonly CompiledInitialSubquery[];
   readonly #slotCount: number;
   readonly #access: RowAccess;
-  readonly #readsTables: boolean;
+  readonly #tableReads: number;
 
   constructor({ plan, initial, slotCount }: PreparedPlan, access: RowAccess, readsTables: boolean) {
     this.#output = plan.columns.map((column) => column.type);
@@ -22,12 +28,12 @@ export class CompiledQuery {
     this.#initial = compileInitial(initial);
     this.#slotCount = slotCount;
     this.#access = access;
-    this.#readsTables = readsTables;
+    this.#tableReads = access === 'read' && !readsTables ? 0 : countReads({ plan, initial });
   }
 
   /** The operator of one execution, not yet opened. */
   open(statement: StatementContext): ValueOrPromise<Operator> {
-    const opened = openExecution(statement, this.#slotCount, this.#access, this.#readsTables);
+    const opened = openExecution(statement, this.#slotCount, this.#access, this.#tableReads);
     return chain(opened, (context) => {
       if (this.#initial.length === 0) return this.#make(context);
       return new WithInitial(this.#initial, this.#make, context, this.#output);

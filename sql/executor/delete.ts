@@ -12,7 +12,7 @@ import { RowChangers } from '../table/row-changer.ts';
 import type { StoredRow } from '../table/stored-row.ts';
 import { WriteSession } from '../table/write-session.ts';
 import { compilePlan } from './compile-plan.ts';
-import { type ExecutionContext, locksOf, type OperatorFactory } from './execution-context.ts';
+import { countReads, type ExecutionContext, locksOf, type OperatorFactory } from './execution-context.ts';
 import type { CatalogOf } from './guarded-write.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from './initial-subqueries.ts';
 import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
@@ -28,6 +28,7 @@ export class DeletePlan {
   readonly #catalogOf: CatalogOf;
   readonly #source: OperatorFactory;
   readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #tableReads: number;
   readonly #targets: readonly TargetRows[];
   readonly #removesWhileReading: boolean;
 
@@ -38,12 +39,19 @@ export class DeletePlan {
     this.#catalogOf = catalogOf;
     this.#source = compilePlan(bound.plan.plan);
     this.#initial = compileInitial(bound.plan.initial);
+    this.#tableReads = countReads(bound.plan);
     this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
     this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial, this.#bound.plan.plan);
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+    );
     return chain(opened, (context) => this.#read(statement, context));
   }
 

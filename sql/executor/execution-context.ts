@@ -5,6 +5,8 @@ import type { Datum, EvaluationContext, Operator, Spool } from '../../engine/ind
 import { deriveEvaluation } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
 import type { CteDefinition } from '../planner/logical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
+import type { PreparedPlan } from '../planner/prepare-query.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import type { LockContext } from '../table/write-session.ts';
 
@@ -35,6 +37,14 @@ function withSlots(evaluation: EvaluationContext, slotCount: number): Evaluation
   while (parameters.length < slotCount) parameters.push(null);
   return deriveEvaluation(evaluation, { parameters });
 }
+
+const READING_STEPS: ReadonlySet<PhysicalPlan['kind']> = new Set([
+  'point-get',
+  'scan',
+  'reader',
+  'text-search',
+  'stored-call',
+]);
 
 export type OperatorFactory = (context: ExecutionContext) => Operator;
 
@@ -99,18 +109,18 @@ export function withEvaluation(context: ExecutionContext, evaluation: Evaluation
  */
 export type RowAccess = 'read' | 'share' | 'write' | 'write-one';
 
-/** Opens the reader that the statement needs: a consistent one, or a current one that can lock. */
+/** Opens the reader that the statement needs: a consistent one, or a current one that can lock. `tableReads`: see `countReads`. */
 export function openExecution(
   statement: StatementContext,
   slotCount: number,
   access: RowAccess,
-  readsTables = true,
+  tableReads: number,
 ): ValueOrPromise<ExecutionContext> {
   const evaluation =
     slotCount > statement.evaluation.parameters.length
       ? withSlots(statement.evaluation, slotCount)
       : statement.evaluation;
-  if (!readsTables && access === 'read') return new Execution(statement, evaluation, noReader, undefined);
+  if (tableReads === 0 && access === 'read') return new Execution(statement, evaluation, noReader, undefined);
   if (access === 'read') {
     const reader = statement.transaction.consistentReader();
     if (isPromise(reader)) return reader.then((late) => new Execution(statement, evaluation, late, undefined));
@@ -123,8 +133,22 @@ export function openExecution(
       const waitTimeoutMs = own.lockWaitTimeoutMs;
       // A lock that ends at once keeps nobody from anything.
       const locksMissingKeys = !(access === 'write-one' && own.isAutocommit) && own.locksMissingKeys;
-      const locks = { transaction, forUpdateTs, waitTimeoutMs, locksMissingKeys, evaluation };
+      const locks = {
+        transaction,
+        forUpdateTs,
+        waitTimeoutMs,
+        locksMissingKeys,
+        readsMore: tableReads > 1,
+        evaluation,
+      };
       return new Execution(statement, evaluation, reader, locks);
     }),
   );
+}
+
+/** Counts the steps of a statement that read tables, calls of stored functions included. */
+export function countReads({ plan, initial }: Pick<PreparedPlan, 'plan' | 'initial'>): number {
+  const count = (step: PhysicalPlan): number =>
+    physicalChildren(step).reduce((sum, child) => sum + count(child), READING_STEPS.has(step.kind) ? 1 : 0);
+  return initial.reduce((sum, subquery) => sum + count(subquery.plan), count(plan));
 }

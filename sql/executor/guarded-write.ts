@@ -16,6 +16,7 @@ import {
   type StatementOutcome,
 } from '../statement/statement-context.ts';
 import type { WrittenTable } from '../table/row-changer.ts';
+import { type GuardedTables, lockTables } from './table-guard.ts';
 
 /** The catalog that has a table: the cluster's, or the session's own for temporary ones. */
 export type CatalogOf = (table: TableInfo) => Catalog;
@@ -32,6 +33,8 @@ export interface GuardedWriteOptions {
   readonly needs: readonly Need[];
   /** Ids of the tables that the statement names, those that it changes included. */
   readonly namedTables: ReadonlySet<number>;
+  /** Tables that its queries read FOR UPDATE or FOR SHARE. */
+  readonly lockingReads?: GuardedTables;
   readonly plan: Pick<ExecutablePlan, 'execute'>;
 }
 
@@ -69,7 +72,7 @@ export class GuardedWrite implements ExecutablePlan {
   readonly needs: readonly Need[];
   readonly #options: GuardedWriteOptions;
   /** Those of the cluster: temporary tables have no other writers. */
-  readonly #tables: readonly WrittenTable[];
+  readonly #tables: GuardedTables;
   readonly writesOwnOnly: boolean;
   readonly namedTables: ReadonlySet<number>;
 
@@ -79,41 +82,22 @@ export class GuardedWrite implements ExecutablePlan {
     this.fixedSlots = options.fixedSlots;
     this.needs = options.needs;
     this.namedTables = options.namedTables;
-    this.#tables = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
-    this.writesOwnOnly = this.#tables.length === 0;
+    const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
+    this.#tables = new Map([
+      ...(options.lockingReads ?? []),
+      ...written.map(({ table }) => [table.id, 'write'] as const),
+    ]);
+    this.writesOwnOnly = written.length === 0;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
     for (const { table } of this.#options.targets) statement.refuseNamedOutside(table);
     return chain(statement.transaction.writable(), (transaction) => {
-      const { metadataLocks } = this.#options.catalog;
-      const { ownLocks } = statement;
-      for (const { table } of this.#tables) {
-        if (ownLocks?.covers(table.id) === true) continue;
-        const wait = metadataLocks.lockShared(
-          table.id,
-          transaction,
-          () => lockTimeoutMs(statement),
-          () => statement.evaluation.checkInterrupted(),
-        );
-        if (isPromise(wait)) {
-          return whileWaiting(statement, wait).then(() => this.execute(statement));
-        }
-      }
+      const wait = lockTables(this.#options.catalog.metadataLocks, this.#tables, transaction, statement);
+      if (isPromise(wait)) return wait.then(() => this.execute(statement));
       const { newest, snapshot, plan } = this.#options;
       if (newest().version !== snapshot.version) throw new SchemaMoved();
       return plan.execute(statement);
     });
   }
-}
-
-function whileWaiting(statement: StatementContext, wait: Promise<void>): Promise<void> {
-  statement.stage = 'Waiting for table metadata lock';
-  return wait.finally(() => {
-    statement.stage = undefined;
-  });
-}
-
-export function lockTimeoutMs(statement: StatementContext): number {
-  return Number(statement.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
 }

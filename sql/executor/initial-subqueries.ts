@@ -50,10 +50,11 @@ export function openWriting(
   statement: StatementContext,
   slotCount: number,
   subqueries: readonly CompiledInitialSubquery[],
+  tableReads: number,
   source?: PhysicalPlan,
 ): ValueOrPromise<ExecutionContext> {
   const access = source?.kind === 'point-get' && subqueries.length === 0 ? 'write-one' : 'write';
-  return chain(openExecution(statement, slotCount, access), (context) =>
+  return chain(openExecution(statement, slotCount, access, tableReads), (context) =>
     subqueries.length === 0 ? context : evaluateInitial(subqueries, context).then(() => context),
   );
 }

@@ -30,6 +30,8 @@ export class InsertPlan {
   readonly #insertsWhileReading: boolean;
   /** Several rows: the answer counts records, duplicates and warnings. */
   readonly #isBulk: boolean;
+  /** An upsert reads the row that it meets, and its subqueries read beside that. */
+  readonly #tableReads: number;
 
   static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
     const plan = new InsertPlan(bound, catalog);
@@ -48,11 +50,12 @@ export class InsertPlan {
     this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
     this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
+    this.#tableReads = 1 + (bound.onDuplicate.length > 0 ? subqueries.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial);
+    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial, this.#tableReads);
     return chain(opened, (context) => this.#run(statement, context));
   }
 

@@ -63,7 +63,7 @@ export class LoadPlan {
 
   execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
     const { initial, repeatsInitial } = this.#bound;
-    const opened = openWriting(statement, initial.slotCount, repeatsInitial ? [] : this.#initial);
+    const opened = openWriting(statement, initial.slotCount, repeatsInitial ? [] : this.#initial, 1);
     return chain(opened, (context) => {
       const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
       const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);

@@ -85,13 +85,14 @@ class PointGet implements Operator {
     if (lock === undefined || locks === undefined) {
       return chain(this.#context.reader.get(key), (value) => this.#decode(key, value));
     }
-    // Locking first makes the read repeatable without a retry: the lock is taken on the newest version.
+    // The lock is taken on the newest version, so a statement that reads nothing else needs no retry.
     const { transaction, forUpdateTs } = locks;
     const taken = transaction.lockKeys([key], {
       forUpdateTs,
       waitTimeoutMs: lock.wait === 'wait' ? locks.waitTimeoutMs : 0,
       skipLocked: lock.wait === 'skip-locked',
       returnValues: true,
+      failsIfChanged: locks.readsMore,
       onlyIfExists: via === undefined && !locks.locksMissingKeys,
     });
     return chain(taken, ({ locked, values }) => {

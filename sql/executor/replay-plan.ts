@@ -62,7 +62,7 @@ export class ReplayPlan {
   }
 
   async execute(statement: StatementContext): Promise<StatementOutcome> {
-    const context = await openExecution(statement, 0, 'write');
+    const context = await openExecution(statement, 0, 'write', 1);
     // What the source has stored is stored here, too, whatever the session's sql_mode says of it.
     const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
     const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });

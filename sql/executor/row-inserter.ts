@@ -477,7 +477,7 @@ export class RowInserter {
     input: readonly Datum[] | undefined,
   ): Promise<void> {
     const { session, records: number } = run;
-    const before = await this.#changer.writer.read(session, handle);
+    const before = await this.#changer.writer.read(session, handle, session.readsMore);
     if (before === undefined) return;
     const values = before.values.slice();
     const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];

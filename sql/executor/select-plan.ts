@@ -1,7 +1,8 @@
 /** Queries: a compiled plan that answers rows. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator } from '../../engine/index.ts';
+import type { MetadataLocks } from '../catalog/metadata-locks.ts';
 import { isRestricted } from '../planner/key-ranges.ts';
 import type { RowLock } from '../planner/logical-plan.ts';
 import type { PhysicalPlan } from '../planner/physical-plan.ts';
@@ -12,6 +13,8 @@ import type { Need } from '../statement/needs.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { CompiledQuery } from './compiled-query.ts';
+import type { RowAccess } from './execution-context.ts';
+import { lockTables } from './table-guard.ts';
 
 export class SelectPlan implements ExecutablePlan {
   readonly columns: readonly ResultColumn[];
@@ -32,6 +35,8 @@ export class SelectPlan implements ExecutablePlan {
   /** EXPLAIN ANALYZE: the answer is what its steps did. */
   readonly isAnalyzed: boolean;
   readonly #compiled: CompiledQuery;
+  readonly #access: RowAccess;
+  #metadataLocks: MetadataLocks | undefined;
 
   /** `analysis`: what answers instead of the query, with what its steps did. */
   constructor(prepared: PreparedQuery, analysis?: Pick<ExecutablePlan, 'columns' | 'needs'>) {
@@ -53,11 +58,28 @@ export class SelectPlan implements ExecutablePlan {
     this.readTables = this.isWrite || tables.size === 0 ? undefined : [...tables];
     this.readsWholeTable = plans.some(readsWholeTable);
     this.columnarTables = [...new Set(plans.flatMap(columnarTables))];
-    const access = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';
-    this.#compiled = new CompiledQuery(prepared, access, this.readTables !== undefined);
+    this.#access = !this.isWrite ? 'read' : locks.every(({ kind }) => kind === 'share') ? 'share' : 'write';
+    this.#compiled = new CompiledQuery(prepared, this.#access, this.readTables !== undefined);
+  }
+
+  /** Row locks belong to keys, which a copying ALTER TABLE changes. So a locking read keeps schema changes waiting, as a write does. */
+  guardedBy(metadataLocks: MetadataLocks): this {
+    if (this.isWrite) this.#metadataLocks = metadataLocks;
+    return this;
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const locks = this.#metadataLocks;
+    if (locks === undefined) return this.#execute(statement);
+    const { transaction } = statement;
+    return chain(this.#access === 'share' ? transaction.lockable() : transaction.writable(), (begun) => {
+      // A schema that has changed during the wait is noticed when the statement takes its timestamp.
+      const wait = lockTables(locks, this.physical.context.lockingReads, begun, statement);
+      return isPromise(wait) ? wait.then(() => this.execute(statement)) : this.#execute(statement);
+    });
+  }
+
+  #execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
     for (const warning of this.physical.context.warnings) statement.warn(warning);
     return chain(this.open(statement), (source) => ({ kind: 'rows', columns: this.columns, source }));
   }

@@ -15,7 +15,13 @@ import type { RowValue } from '../table/table-rules.ts';
 import { WriteSession } from '../table/write-session.ts';
 import { type AssignedValue, assignedColumn, assignedValue } from './assigned-value.ts';
 import { compilePlan } from './compile-plan.ts';
-import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from './execution-context.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOf,
+  type OperatorFactory,
+  withEvaluation,
+} from './execution-context.ts';
 import type { CatalogOf } from './guarded-write.ts';
 import { type CompiledInitialSubquery, compileInitial, openWriting } from './initial-subqueries.ts';
 import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
@@ -41,6 +47,7 @@ export class UpdatePlan {
   readonly #bound: BoundUpdate;
   readonly #source: OperatorFactory;
   readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #tableReads: number;
   readonly #targets: readonly Target[];
   /** Several assignments, or several tables: those of the first table are seen by what follows them. */
   readonly #showsChanges: boolean;
@@ -55,6 +62,7 @@ export class UpdatePlan {
     this.#bound = bound;
     this.#source = compilePlan(bound.plan.plan);
     this.#initial = compileInitial(bound.plan.initial);
+    this.#tableReads = countReads(bound.plan);
     this.#targets = bound.targets.map((target, i) => {
       const assignments = assignmentsOf(bound, target, i);
       const assigned = new Set(assignments.map(({ offset }) => offset));
@@ -70,7 +78,13 @@ export class UpdatePlan {
   }
 
   execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
-    const opened = openWriting(statement, this.#bound.plan.slotCount, this.#initial, this.#bound.plan.plan);
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+    );
     return chain(opened, (context) => this.#read(statement, context));
   }
 

@@ -120,6 +120,8 @@ export class BindContext {
   readonly #steps: BinderSteps;
   /** Ids of the stored tables that the statement names, also by way of views. */
   readonly namedTables = new Set<number>();
+  /** Those of them that it reads FOR UPDATE ('write') or only FOR SHARE ('read'). */
+  readonly lockingReads = new Map<number, 'read' | 'write'>();
   /** Those that the statement names, and how: id → alias. */
   readonly temporaryTables = new Map<number, string>();
   /** Set while the FROM of a statement that writes is bound: the views in it that can be written through. */

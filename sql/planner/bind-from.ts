@@ -153,7 +153,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
     table.view === undefined
       ? bindStoredTable(context, table, relation, reference)
       : bindView(context, table, relation);
-  return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, new Set(), lock) };
+  return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
 }
 
 /** A table as a DataSource with all its public columns and the hidden row id. */

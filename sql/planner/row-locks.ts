@@ -2,6 +2,7 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { LogicalPlan, RowLock } from './logical-plan.ts';
 import { mapChildren } from './plan-walk.ts';
 import type { Relation } from './scope.ts';
@@ -22,10 +23,12 @@ export function checkLockedNames(relations: readonly Relation[], clauses: readon
   }
 }
 
-/** Marks all sources, or those with an alias in `names`. */
-export function lockSources(plan: LogicalPlan, names: ReadonlySet<string>, lock: RowLock): LogicalPlan {
-  if (plan.kind === 'data-source') {
-    return names.size === 0 || names.has(plan.alias) ? { ...plan, lock } : plan;
+/** Marks all sources, and adds their tables to `locked`. */
+export function lockSources(plan: LogicalPlan, lock: RowLock, locked: Map<number, 'read' | 'write'>): LogicalPlan {
+  if (plan.kind !== 'data-source') return mapChildren(plan, (child) => lockSources(child, lock, locked));
+  const { table } = plan;
+  if (!isTemporaryTable(table) && locked.get(table.id) !== 'write') {
+    locked.set(table.id, lock.kind === 'share' ? 'read' : 'write');
   }
-  return mapChildren(plan, (child) => lockSources(child, names, lock));
+  return { ...plan, lock };
 }

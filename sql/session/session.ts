@@ -197,6 +197,7 @@ export class Session implements SqlSession, RunningSession, Process {
     this.decoder = server.openDecoder?.();
     this.transaction = new TransactionControl(server.storage, {
       tracer: server.env.tracer,
+      timers: server.env.timers,
       serverLocks: server.planner.locks.serverLocks,
       heldLocks: this.locks,
       autocommit: () => this.state.autocommit,

@@ -16,6 +16,8 @@ export class StatementScope {
   forUpdateTs: ValueOrPromise<Ts> | undefined;
   checkpoint: Checkpoint | undefined;
   attempt = 1;
+  /** For a metadata lock, after its transaction had begun. */
+  hasWaited = false;
   writesOwnOnly = false;
   /** Of the schema that it was planned for. */
   schemaVersion = 0;

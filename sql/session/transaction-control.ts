@@ -14,8 +14,10 @@ import {
   type InterruptibleWaits,
   isPromise,
   type Key,
+  type Timers,
   type Tracer,
   type Ts,
+  untilNextTurn,
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -23,7 +25,13 @@ import type { Checkpoint, Reader, ReadOptions, Snapshot, Spill, Storage, Transac
 import { type TextNote, writeBinlogNote, type XaNote } from '../catalog/binlog-records.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { ServerLocks } from '../catalog/server-locks.ts';
-import { type ExecutablePlan, SchemaMoved, type StatementTransaction } from '../statement/statement-context.ts';
+import {
+  type ExecutablePlan,
+  type IndexedTable,
+  SchemaMoved,
+  type StatementTransaction,
+} from '../statement/statement-context.ts';
+import { RepairedView } from '../table/repaired-view.ts';
 import { changesCluster, type RoutedStorage } from '../temporary/routed-storage.ts';
 import type { HeldLocks } from './held-locks.ts';
 import { MAX_SAVEPOINTS } from './limits.ts';
@@ -40,6 +48,7 @@ export interface TransactionCharacteristics {
 /** What the transaction takes from the session's variables. */
 export interface TransactionSettings {
   readonly tracer?: Tracer | undefined;
+  readonly timers: Timers;
   autocommit(): boolean;
   /** transaction_isolation and transaction_read_only. */
   defaults(): TransactionCharacteristics;
@@ -93,6 +102,8 @@ export class TransactionControl implements StatementTransaction {
   #savepoints: Savepoint[] = [];
   /** InnoDB's read view: what every consistent read of the transaction sees, from the first one on. */
   #view: Reader | undefined;
+  /** Stands for the view once the transaction has written rows with indexes after opening it. */
+  #repairedView: RepairedView | undefined;
   /** Where the view is not the transaction's own. */
   #viewTs: Ts | undefined;
   /** The schema of the view, or of the transaction's start while it has none. */
@@ -233,6 +244,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.schemaVersion = this.#settings.schema().version;
     this.#statement.forUpdateTs = undefined;
     this.#statement.attempt = 1;
+    this.#statement.hasWaited = false;
     this.#statement.ts = this.#nextStatementTs;
     this.#statement.checkpoint = this.#transaction?.checkpoint(
       this.#statement.outer === undefined && this.#savepoints.length === 0,
@@ -274,7 +286,7 @@ export class TransactionControl implements StatementTransaction {
     if (this.isAutocommit) {
       if (this.#transaction !== undefined) return this.#transaction;
     } else if (!this.#readsCommitted()) {
-      return this.#view ?? chain(this.#openView(), (view) => this.#planned(view));
+      return this.#repairedView ?? this.#view ?? chain(this.#openView(), (view) => this.#planned(view));
     }
     this.#touched = true;
     const statement = this.#statement.readersLeft;
@@ -287,6 +299,31 @@ export class TransactionControl implements StatementTransaction {
     });
     this.#statement.reader = reader;
     return reader;
+  }
+
+  noteWrite(table: IndexedTable, recordKey: Key): void {
+    const { viewTs } = this;
+    // A view that is opened later has the rows as they were when they were locked.
+    if (viewTs === undefined) return;
+    this.#repairedView ??= new RepairedView({
+      transaction: () => defined(this.#transaction, 'a transaction has written'),
+      view: () => defined(this.#view, 'a view'),
+      snapshot: this.#snapshot(viewTs, this.#settings.reads()),
+      yieldTurn: async () => {
+        await untilNextTurn(this.#settings.timers);
+        this.#checkInterrupted();
+      },
+    });
+    this.#repairedView.noteWrite(table, recordKey);
+  }
+
+  #rollBackTo(checkpoint: Checkpoint): void {
+    this.#transaction?.rollbackTo(checkpoint);
+    this.#repairedView?.rolledBackTo(checkpoint);
+  }
+
+  noteWait(): void {
+    this.#statement.hasWaited = true;
   }
 
   get committedReadTs(): Ts | undefined {
@@ -361,8 +398,8 @@ export class TransactionControl implements StatementTransaction {
 
   forUpdateTs(): ValueOrPromise<Ts> {
     if (this.#statement.forUpdateTs === undefined) {
-      const begunHere =
-        this.#statement.attempt === 1 && this.#statement.checkpoint === undefined ? this.#transaction : undefined;
+      const { attempt, checkpoint, hasWaited } = this.#statement;
+      const begunHere = attempt === 1 && checkpoint === undefined && !hasWaited ? this.#transaction : undefined;
       const ts = begunHere?.startTs ?? this.#freshTs();
       this.#statement.forUpdateTs = isPromise(ts) ? ts.then((late) => this.#planned(late)) : this.#planned(ts);
     }
@@ -401,9 +438,8 @@ export class TransactionControl implements StatementTransaction {
   /** The statement failed: its changes are undone, the transaction stays. */
   rollbackStatement(): ValueOrPromise<void> {
     this.#statement.leaveReader();
-    const transaction = this.#transaction;
     if (this.isAutocommit) return this.rollback();
-    if (transaction !== undefined) transaction.rollbackTo(this.#statementStart());
+    this.#rollBackTo(this.#statementStart());
   }
 
   /** Undoes the statement's changes so that it can run again on newer data. */
@@ -411,7 +447,7 @@ export class TransactionControl implements StatementTransaction {
     this.#statement.attempt++;
     this.#statement.forUpdateTs = undefined;
     this.#statement.leaveReader();
-    this.#transaction?.rollbackTo(this.#statementStart());
+    this.#rollBackTo(this.#statementStart());
   }
 
   #statementStart(): Checkpoint {
@@ -550,6 +586,7 @@ export class TransactionControl implements StatementTransaction {
   #forget(): void {
     this.#transaction = undefined;
     this.#view = undefined;
+    this.#repairedView = undefined;
     this.#viewTs = undefined;
     this.#pinned = undefined;
     this.#readTables = undefined;
@@ -620,7 +657,7 @@ export class TransactionControl implements StatementTransaction {
     const at = this.#requireSavepoint(name);
     const savepoint = this.#savepoints[at];
     this.#savepoints.length = at + 1;
-    this.#transaction?.rollbackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
+    this.#rollBackTo((savepoint?.checkpoint ?? this.#beginCheckpoint) as Checkpoint);
   }
 
   /** Forgets the savepoint and those after it. Throws 1305. */

@@ -21,6 +21,11 @@ import type { ProgramInfo } from './program-info.ts';
 import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
 
+export interface IndexedTable {
+  /** Returns the index entries of the row that is stored as `value` under `key`. */
+  entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array>;
+}
+
 /** The transaction as one statement sees it; opened lazily, so that a statement without tables costs nothing. */
 export interface StatementTransaction {
   /** For consistent (non-locking) reads at the session's isolation level, with the transaction's own writes on top. */
@@ -40,6 +45,10 @@ export interface StatementTransaction {
   acceptSchema(): void;
   /** The timestamp that locking reads and writes of this attempt of the statement use; fresh per attempt. */
   forUpdateTs(): ValueOrPromise<Ts>;
+  /** The statement waits for a table before it reads, so it must not read at the timestamp with which it began. */
+  noteWait?(): void;
+  /** The statement has written or deleted a row of a table with indexes. */
+  noteWrite?(table: IndexedTable, recordKey: Key): void;
   /** The newest committed value of a key; only where `readsNewest`. */
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined>;
   /** True outside BEGIN … COMMIT with autocommit on: the statement is its own transaction (1PC, point get at latest). */

@@ -9,6 +9,7 @@ import { chain, isPromise, type Key, type ValueOrPromise } from '../../base/inde
 import {
   type Datum,
   type FieldType,
+  findTimeZone,
   type Handle,
   type IndexCodec,
   type IndexEntry,
@@ -20,7 +21,12 @@ import {
   takeCodePoints,
   textFunction,
 } from '../../engine/index.ts';
-import { type Transaction, TransactionError, type TransactionErrorKind } from '../../tikv-lite/index.ts';
+import {
+  type StatementOrder,
+  type Transaction,
+  TransactionError,
+  type TransactionErrorKind,
+} from '../../tikv-lite/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { ArrayEntry } from './array-index.ts';
 import { isSameValue, type StoredRow } from './stored-row.ts';
@@ -66,6 +72,8 @@ export interface Conflict {
 
 const NO_ENTRIES: readonly ArrayEntry[] = [];
 const NOTE = new Uint8Array([1]);
+/** Rows that are decoded only to be encoded again must not pass through a zone with ambiguous hours. */
+const UTC = findTimeZone('+00:00') as TimeZone;
 
 /** Another transaction's lock, or a row. */
 const IN_THE_WAY: ReadonlySet<TransactionErrorKind> = new Set(['key-exists', 'lock-not-available']);
@@ -82,12 +90,16 @@ export class TableWriter {
   readonly #hasRowId: boolean;
   /** Nobody else hears of the changes of temporary tables. */
   readonly #isOwn: boolean;
+  /** It has indexes, and other sessions write them, too. */
+  readonly #hasSharedIndexes: boolean;
 
   constructor(table: TableInfo) {
     this.table = table;
     this.codec = tableCodec(table);
     this.#hasRowId = !table.pkIsHandle && !table.isCommonHandle;
     this.#isOwn = isTemporaryTable(table);
+    const { indexes, arrays, texts } = this.codec;
+    this.#hasSharedIndexes = !this.#isOwn && indexes.length + arrays.length + texts.length > 0;
   }
 
   encode(session: WriteSession, row: StoredRow): NewRow {
@@ -143,10 +155,28 @@ export class TableWriter {
   put(session: WriteSession, row: NewRow): void {
     const { transaction, zone } = session;
     const order = this.#isOwn ? 0 : session.nextOrder();
-    session.change(this.codec.recordKey(row.handle), this.codec.encodeRow(row.values, zone), order);
+    this.#changeRecord(session, row.handle, this.codec.encodeRow(row.values, zone), order);
     for (const { key, value } of row.entries) transaction.put(key, value);
     this.#putWords(transaction, row, zone);
     this.note(transaction, row.handle);
+  }
+
+  #changeRecord(session: WriteSession, handle: Handle, value: Uint8Array | undefined, order: StatementOrder): void {
+    const key = this.codec.recordKey(handle);
+    session.change(key, value, order);
+    if (this.#hasSharedIndexes) session.statement.transaction.noteWrite?.(this, key);
+  }
+
+  entriesOfRecord(key: Key, value: Uint8Array): ReadonlyMap<Key, Uint8Array> {
+    const { codec } = this;
+    const handle = codec.handleOf(key);
+    const values = codec.rowDecoder().decode(handle, value, UTC);
+    const entries = new Map<Key, Uint8Array>();
+    const encoded = codec.indexes.map((index) => index.encode(values, handle, UTC));
+    for (const entry of [...encoded, ...this.#arrayEntries({ handle, values }, UTC)])
+      entries.set(entry.key, entry.value);
+    for (const index of codec.texts) for (const word of index.keys(values, handle, UTC)) entries.set(word, WORD_VALUE);
+    return entries;
   }
 
   /** Whether `putUnclaimed` may write rows of the transaction. */
@@ -298,8 +328,8 @@ export class TableWriter {
   replace(session: WriteSession, { before, after, entries }: RowChange): void {
     const { transaction, zone } = session;
     const order = this.#isOwn ? 0 : session.nextOrder();
-    if (before.handle !== after.handle) session.change(this.codec.recordKey(before.handle), undefined, order);
-    session.change(this.codec.recordKey(after.handle), this.codec.encodeRow(after.values, zone), order);
+    if (before.handle !== after.handle) this.#changeRecord(session, before.handle, undefined, order);
+    this.#changeRecord(session, after.handle, this.codec.encodeRow(after.values, zone), order);
     this.note(transaction, after.handle);
     if (before.handle !== after.handle) this.note(transaction, before.handle);
     for (const { before: old, after: next } of entries) {
@@ -337,7 +367,7 @@ export class TableWriter {
   #deleteRow(session: WriteSession, row: StoredRow): void {
     const { transaction, zone } = session;
     const order = this.#isOwn ? 0 : session.nextOrder();
-    session.change(this.codec.recordKey(row.handle), undefined, order);
+    this.#changeRecord(session, row.handle, undefined, order);
     this.note(transaction, row.handle);
     for (const index of this.codec.indexes) {
       transaction.delete(index.encodeKey(row.values, row.handle, zone));
@@ -364,17 +394,15 @@ export class TableWriter {
    * DUPLICATE KEY UPDATE. In the order of the indexes, primary key first; what was looked at is locked.
    */
   async conflicts(session: WriteSession, row: NewRow, { all }: { readonly all: boolean }): Promise<Conflict[]> {
-    const { transaction, forUpdateTs, waitTimeoutMs } = session;
+    const { transaction, forUpdateTs, waitTimeoutMs, readsMore } = session;
+    const locking = { forUpdateTs, waitTimeoutMs, returnValues: true, failsIfChanged: readsMore };
     const conflicts: Conflict[] = [];
     // A row may meet another one with each element of an array.
     const hasUniqueArray = this.codec.arrays.some(({ index }) => index.unique);
     const lastUnique = hasUniqueArray ? null : this.codec.indexes.findLast(({ index }) => index.unique);
     for (const { key, index } of this.#uniqueKeys(row)) {
       const buffered = transaction.buffered(key);
-      const value =
-        buffered === undefined
-          ? (await transaction.lockKeys([key], { forUpdateTs, waitTimeoutMs, returnValues: true })).values.get(key)
-          : buffered;
+      const value = buffered === undefined ? (await transaction.lockKeys([key], locking)).values.get(key) : buffered;
       if (value === undefined || value === null) continue;
       const handle = index === undefined ? this.codec.handleOf(key) : index.decodeHandle(key, value);
       // An index that is still being made may be given up again: no row goes or changes on its account.
@@ -388,7 +416,7 @@ export class TableWriter {
   }
 
   /** The row at `handle`, read after locking it; undefined when it is gone. */
-  read(session: WriteSession, handle: Handle): ValueOrPromise<StoredRow | undefined> {
+  read(session: WriteSession, handle: Handle, failsIfChanged = false): ValueOrPromise<StoredRow | undefined> {
     const key = this.codec.recordKey(handle);
     const buffered = session.transaction.buffered(key);
     if (buffered !== undefined) return buffered === null ? undefined : this.#decode(session, handle, buffered);
@@ -396,6 +424,7 @@ export class TableWriter {
       forUpdateTs: session.forUpdateTs,
       waitTimeoutMs: session.waitTimeoutMs,
       returnValues: true,
+      failsIfChanged,
       onlyIfExists: !session.statement.transaction.locksMissingKeys,
     });
     return chain(locked, ({ values }) => {

@@ -13,6 +13,11 @@ export interface LockContext {
   readonly forUpdateTs: Ts;
   readonly waitTimeoutMs: number;
   readonly locksMissingKeys: boolean;
+  /**
+   * The statement reads more than the row that it locks by its key. If that row is newer than `forUpdateTs`, the rest would be
+   * from before it, so the statement has to run again.
+   */
+  readonly readsMore: boolean;
   /** Of the statement that locks. */
   readonly evaluation: EvaluationContext;
 }
@@ -30,6 +35,8 @@ export class WriteSession {
   readonly forUpdateTs: Ts;
   readonly waitTimeoutMs: number;
   readonly zone: TimeZone;
+  /** See `LockContext`. */
+  readonly readsMore: boolean;
   /** Since when all rows that the statement changes are locked, where they were all read first. */
   lockedSince: Ts | undefined;
   #hasChanged: boolean;
@@ -56,6 +63,7 @@ export class WriteSession {
     this.evaluation = evaluation;
     this.transaction = locks.transaction;
     this.forUpdateTs = locks.forUpdateTs;
+    this.readsMore = locks.readsMore;
     this.waitTimeoutMs = statement.transaction.lockWaitTimeoutMs;
     this.zone = evaluation.timeZone;
   }

@@ -302,6 +302,8 @@ export interface LockOptions {
   readonly skipLocked?: boolean;
   /** Answer the newest values as of the lock, own writes on top. With it the lock never fails with 'write-conflict': it is taken on the newest version. */
   readonly returnValues?: boolean;
+  /** Goes with `returnValues`: fail with 'write-conflict' all the same, because the caller reads other keys at `forUpdateTs`. */
+  readonly failsIfChanged?: boolean;
   /** 'key-exists' when a committed value exists (INSERT's duplicate check). */
   readonly shouldNotExist?: boolean;
   /** Goes with `returnValues`: a key without a committed value is not locked, and not among those that are. */

@@ -439,13 +439,11 @@ export class ClientTransaction implements Transaction {
     if (heldAt !== undefined && reply.lockedWithConflictTs > heldAt) throw lostLock(key, reply.lockedWithConflictTs);
     (this.#locked ?? this.#firstLock(key)).set(key, reply.forUpdateTs);
     if (reply.forUpdateTs > this.#forUpdateTs) this.#forUpdateTs = reply.forUpdateTs;
-    if (locking.options.returnValues !== true) {
-      if (reply.lockedWithConflictTs > locking.options.forUpdateTs)
-        throw changedSince(key, locking, reply.lockedWithConflictTs);
-      locking.locked.push(key);
-      return;
-    }
+    const { returnValues = false, failsIfChanged = false, forUpdateTs } = locking.options;
+    if ((!returnValues || failsIfChanged) && reply.lockedWithConflictTs > forUpdateTs)
+      throw changedSince(key, locking, reply.lockedWithConflictTs);
     locking.locked.push(key);
+    if (!returnValues) return;
     const own = this.#buffer.get(key);
     const value = own === undefined ? reply.value : (own.value ?? undefined);
     if (value !== undefined) locking.values.set(key, value);

@@ -10,7 +10,7 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { RecordCount } from '../txn/region-service.ts';
-import type { BufferedWrite, Membuffer } from './membuffer.ts';
+import type { Membuffer } from './membuffer.ts';
 import type { SnapshotReader } from './snapshot.ts';
 import type { DagSelect, DagStream, Reader, Scanner, ScanOptions } from './storage.ts';
 
@@ -47,10 +47,7 @@ export class UnionReader implements Reader {
   scan(range: KeyRange, options: ScanOptions): Scanner {
     if (this.#buffer.size === 0) return this.#snapshot.scan(range, options);
     const reverse = options.reverse === true;
-    const own = this.#buffer.view(range, reverse);
-    const first = own.next();
-    if (first.done === true) return this.#snapshot.scan(range, options);
-    return new MergeScanner(this.#snapshot.scan(range, options), own, first.value, reverse);
+    return overlayScanner(this.#snapshot.scan(range, options), this.#buffer.view(range, reverse), reverse);
   }
 
   scanKnown(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
@@ -74,7 +71,14 @@ export class UnionReader implements Reader {
 
 const MAX_HIDDEN_PAGE = 256;
 
-type Own = readonly [Key, BufferedWrite];
+/** null deletes. */
+type Own = readonly [Key, { readonly value: Uint8Array | null }];
+
+/** Lays `writes`, which come in the order of the scan, over what `scanner` returns. */
+export function overlayScanner(scanner: Scanner, writes: Iterator<Own>, reverse: boolean): Scanner {
+  const first = writes.next();
+  return first.done === true ? scanner : new MergeScanner(scanner, writes, first.value, reverse);
+}
 
 class MergeScanner implements Scanner {
   readonly #snapshot: Scanner;

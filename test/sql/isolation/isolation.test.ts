@@ -3,6 +3,7 @@ import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import type { SqlServer } from '../session/sql-server.ts';
 import { startStoreServer } from '../support/store-server.ts';
+import { CONSISTENCY_SCENARIOS } from './consistency-scenarios.ts';
 import { LOCKING_SCENARIOS } from './locking-scenarios.ts';
 import { runScenario } from './run-scenario.ts';
 import { SCENARIOS } from './scenarios.ts';
@@ -21,7 +22,7 @@ after(async () => {
   await server.close();
 });
 
-for (const scenario of [...SCENARIOS, ...LOCKING_SCENARIOS, ...SCHEMA_SCENARIOS]) {
+for (const scenario of [...SCENARIOS, ...LOCKING_SCENARIOS, ...SCHEMA_SCENARIOS, ...CONSISTENCY_SCENARIOS]) {
   test(scenario.name, async () => {
     const open: Connection[] = [];
     try {

@@ -17,6 +17,7 @@ const B = keyOf('b');
 const NO_SCHEMA = new CatalogSnapshot(0, NO_TS, new Map(), new Map());
 
 class Settings {
+  readonly timers = realEnv.timers;
   followSchema = (): undefined => undefined;
   isAutocommit = true;
   current: TransactionCharacteristics = { isolation: 'REPEATABLE-READ', readOnly: false };
