@@ -9,6 +9,8 @@ import { runRegions } from './cluster/regions-run.ts';
 import { runTransactions } from './cluster/transactions-run.ts';
 import { COLUMNAR_MARKS, runColumnar } from './columnar/run.ts';
 import { DRIVER_MARKS, planDrivers, runDrivers } from './drivers/run.ts';
+import { planHistory, runHistory } from './history/run.ts';
+import { HISTORY_MARKS } from './history/workload.ts';
 import { planOneStore, runOneStore } from './one-store/run.ts';
 import { OPERATION_MARKS, planOperations, runOperations } from './operations/run.ts';
 import { planReplicated, runReplicated } from './replicated/run.ts';
@@ -53,6 +55,7 @@ export const SCENARIOS: readonly Scenario[] = [
     run: (plan) => runOperations(plan),
     marks: [...OPERATION_MARKS, ...REGION_MARKS],
   },
+  { name: 'history', seconds: 40, plan: planHistory, run: (plan) => runHistory(plan), marks: HISTORY_MARKS },
   { name: 'regions', plan: planCluster, run: (plan) => runRegions(plan), marks: REGION_MARKS },
   {
     name: 'cluster',

@@ -1,7 +1,9 @@
 /** A SQL gateway on a machine of its own, as `shoal sql` runs it, and the clients' way to it. */
 
-import { TemporaryFiles } from '../../../base/index.ts';
+import { type SimulatedMachine, TemporaryFiles } from '../../../base/index.ts';
+import type { PdClient } from '../../../pd/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
+import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
 import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/index.ts';
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
@@ -19,12 +21,21 @@ const GARBAGE = {
 export interface GatewayLife {
   readonly sql: SqlLayer;
   readonly storage: ClusterStorage;
+  readonly pd: PdClient;
+  readonly machine: SimulatedMachine;
+}
+
+export interface GatewayOptions {
+  readonly garbage?: Pick<ClusterStorageOptions, 'gc' | 'safePointTimes'>;
+  /** What the gateway talks to in the place of its PD client. */
+  readonly pd?: ((pd: PdClient) => PdClient) | undefined;
 }
 
 export class GatewayProcess implements Process {
   readonly host: Host;
   readonly #cluster: ClusterWorld;
   readonly #nodes: readonly NodeProcess[];
+  readonly #options: GatewayOptions;
   #life: GatewayLife | undefined;
 
   readonly #storage: (storage: ClusterStorage) => ClusterStorage;
@@ -35,7 +46,9 @@ export class GatewayProcess implements Process {
     name: string,
     nodes: readonly NodeProcess[] = [],
     storage: (storage: ClusterStorage) => ClusterStorage = (sound) => sound,
+    options: GatewayOptions = {},
   ) {
+    this.#options = options;
     this.host = new Host(cluster.world, name);
     this.#cluster = cluster;
     this.#nodes = nodes;
@@ -61,7 +74,9 @@ export class GatewayProcess implements Process {
     const { host } = this;
     const { machine } = host;
     const links = linksOf(this.#cluster, host);
-    const storage = this.#storage(openClusterStorage({ ...links, ...machine, ...GARBAGE }));
+    const pd = this.#options.pd?.(links.pd) ?? links.pd;
+    const garbage = this.#options.garbage ?? GARBAGE;
+    const storage = this.#storage(openClusterStorage({ ...links, ...machine, pd, ...garbage }));
     const nodes = this.#nodes;
     const uuid = await serverUuid(storage, machine.random);
     const sql = await openSql({
@@ -74,7 +89,7 @@ export class GatewayProcess implements Process {
       variables: { bind_address: host.name, port: 4000 },
       temporaryFiles: await TemporaryFiles.open(machine.disk, { directory: '/tmp', quotaBytes: 1 << 30 }),
     });
-    this.#life = { sql, storage };
+    this.#life = { sql, storage, pd, machine };
     host.started();
   }
 
