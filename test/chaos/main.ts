@@ -1,7 +1,7 @@
 /**
  * `npm run test:chaos -- [--rounds 200] [--clients 8] [--seed N]`
  *
- * Each round: transfers on 8 connections, kill -9 at a random instant, restart on the same directory, audit. The ledger
+ * Each round: transfers on 8 connections beside copying ALTERs, kill -9 at a random instant, restart on the same directory, audit. The ledger
  * of acknowledged commits is kept across all rounds; the database grows with them. With `--cluster` see cluster/main.ts.
  */
 
@@ -14,7 +14,7 @@ import { SeededRandom } from '../../base/index.ts';
 import { startServer } from '../support/server-process.ts';
 import { audit } from './audit.ts';
 import { runCluster } from './cluster/main.ts';
-import { createSchema, type Progress, runClient } from './transfers.ts';
+import { createSchema, type Progress, runAlters, runClient } from './transfers.ts';
 
 const argv = process.argv.slice(2);
 const MIN_LIFE_MS = 30;
@@ -40,7 +40,7 @@ async function main(): Promise<number> {
   for (let round = 1; round <= rounds; round++) {
     const { url } = server;
     const clients = Array.from({ length: Number(flags.clients) }, () => runClient(url, random.fork(), progress));
-    const everyone = Promise.all(clients);
+    const everyone = Promise.all([...clients, runAlters(url, random.fork())]);
     await Promise.race([everyone, delay(MIN_LIFE_MS + random.below(MAX_LIFE_MS))]);
     await server.kill();
     await everyone;

@@ -19,6 +19,15 @@ export async function createSchema(url: string): Promise<void> {
   await connection.end();
 }
 
+export function lockBalance(account: number): string {
+  return `SELECT balance FROM bank.account WHERE id = ${account} FOR UPDATE`;
+}
+
+/** Gives every row of the accounts another key. */
+export function copyAccounts(random: SeededRandom): string {
+  return `ALTER TABLE bank.account MODIFY note VARCHAR(${40 + random.below(40)}) NOT NULL, ALGORITHM = COPY`;
+}
+
 interface Transfer {
   readonly id: number;
   readonly payer: number;
@@ -28,9 +37,15 @@ interface Transfer {
 
 async function transfer(connection: Connection, { id, payer, payee, amount }: Transfer): Promise<void> {
   await connection.query('BEGIN');
+  // Every other transfer computes the balance itself, so only the row lock protects it from other writers.
+  let balance = 'balance';
+  if (id % 2 === 0) {
+    const [rows] = await connection.query({ sql: lockBalance(payer), rowsAsArray: true });
+    balance = String((rows as unknown as number[][])[0]?.[0]);
+  }
   await connection.query('INSERT INTO bank.ledger VALUES (?, ?, ?, ?)', [id, payer, payee, amount]);
   await connection.query(
-    'UPDATE bank.account SET balance = balance - ?, bucket = (bucket + 1) % ?, note = ? WHERE id = ?',
+    `UPDATE bank.account SET balance = ${balance} - ?, bucket = (bucket + 1) % ?, note = ? WHERE id = ?`,
     [amount, BUCKETS, `paid ${id}`, payer],
   );
   await connection.query('UPDATE bank.account SET balance = balance + ?, note = ? WHERE id = ?', [
@@ -52,12 +67,26 @@ export interface Progress {
 }
 
 /** One client: transfers until the server dies under it. Rejects on any error that a crash does not explain. */
-export async function runClient(url: string, random: SeededRandom, progress: Progress): Promise<void> {
+export function runClient(url: string, random: SeededRandom, progress: Progress): Promise<void> {
+  return untilCrash(url, (connection) => transferForever(connection, random, progress));
+}
+
+/** One client that rebuilds the accounts again and again, and ends in the same way. */
+export function runAlters(url: string, random: SeededRandom): Promise<void> {
+  return untilCrash(url, async (connection) => {
+    for (;;) {
+      await connection.query(`DO SLEEP(${random.below(100) / 1000})`);
+      await connection.query(copyAccounts(random));
+    }
+  });
+}
+
+async function untilCrash(url: string, work: (connection: Connection) => Promise<never>): Promise<void> {
   let connection: Connection | undefined;
   try {
     connection = await createConnection({ uri: url });
     connection.on('error', () => undefined);
-    await transferForever(connection, random, progress);
+    await work(connection);
   } catch (error) {
     const { errno, message } = error as { errno?: number; message: string };
     // The server's own errors carry MySQL's numbers; a dead connection does not.

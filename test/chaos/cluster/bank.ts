@@ -1,7 +1,7 @@
 /** Transfers between accounts and sums over them; the ledger of what was acknowledged outlives all faults. */
 
 import type { SeededRandom } from '../../../base/index.ts';
-import { ACCOUNTS, OPENING_BALANCE } from '../transfers.ts';
+import { ACCOUNTS, lockBalance, OPENING_BALANCE } from '../transfers.ts';
 import { type ChaosClient, type Outcome, type Query, WrongResult } from './client.ts';
 import type { Copies } from './copies.ts';
 
@@ -30,13 +30,12 @@ export class Bank {
     const amount = 1 + random.below(20);
     const id = this.#nextId++;
     const outcome = await client.transaction('BEGIN', async (query) => {
+      const balance = id % 2 === 0 ? String((await query(lockBalance(payer)))[0]?.[0]) : 'balance';
       await query('INSERT INTO bank.ledger VALUES (?, ?, ?, ?)', [id, payer, payee, amount]);
-      await query('UPDATE bank.account SET balance = balance - ?, bucket = (bucket + 1) % ?, note = ? WHERE id = ?', [
-        amount,
-        BUCKETS,
-        `paid ${id}`,
-        payer,
-      ]);
+      await query(
+        `UPDATE bank.account SET balance = ${balance} - ?, bucket = (bucket + 1) % ?, note = ? WHERE id = ?`,
+        [amount, BUCKETS, `paid ${id}`, payer],
+      );
       await query('UPDATE bank.account SET balance = balance + ?, note = ? WHERE id = ?', [amount, `got ${id}`, payee]);
     });
     if (outcome === 'committed') this.acknowledged.add(id);

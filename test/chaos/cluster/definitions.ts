@@ -4,7 +4,7 @@
  */
 
 import type { SeededRandom } from '../../../base/index.ts';
-import { ACCOUNTS } from '../transfers.ts';
+import { ACCOUNTS, copyAccounts } from '../transfers.ts';
 import type { ChaosClient, Outcome, Query } from './client.ts';
 
 const LOCK_WAIT_SECONDS = 8;
@@ -22,6 +22,14 @@ export function changeIndex(client: ChaosClient, random: SeededRandom): Promise<
   return client.transaction('BEGIN', async (query) => {
     await query(`SET lock_wait_timeout = ${1 + random.below(LOCK_WAIT_SECONDS)}`);
     await query((await hasIndex(query)) ? DROP : CREATE);
+  });
+}
+
+/** A copying ALTER beside transactions that hold accounts FOR UPDATE. */
+export function rebuildAccounts(client: ChaosClient, random: SeededRandom): Promise<Outcome> {
+  return client.transaction('BEGIN', async (query) => {
+    await query(`SET lock_wait_timeout = ${1 + random.below(LOCK_WAIT_SECONDS)}`);
+    await query(copyAccounts(random));
   });
 }
 

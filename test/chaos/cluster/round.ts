@@ -6,7 +6,7 @@ import type { Member } from '../../support/cluster-process.ts';
 import { urlOf } from '../../support/make-account.ts';
 import type { Bank } from './bank.ts';
 import { ChaosClient, type Outcome, WrongResult } from './client.ts';
-import { changeIndex, splitTable } from './definitions.ts';
+import { changeIndex, rebuildAccounts, splitTable } from './definitions.ts';
 import type { Lists } from './lists.ts';
 
 /** In which every gateway must acknowledge a write after everything healed. */
@@ -73,11 +73,12 @@ export class Round {
     }
   }
 
-  /** One schema change somewhere in the round. */
+  /** Two schema changes somewhere in the round. */
   async #define(gateway: Member): Promise<void> {
     const client = new ChaosClient(urlOf(gateway));
     await delay(this.#random.below(MAX_DEFINITION_DELAY_MS));
     if (!this.#isOver) this.definition = await changeIndex(client, this.#random.fork());
+    if (!this.#isOver) await rebuildAccounts(client, this.#random.fork());
     client.close();
   }
 
