@@ -351,18 +351,23 @@ export class Subscription implements FeedSubscription {
       } else if (event.kind === 'held-up') this.#heldUp(registered, event.transaction);
       else this.#unregister(registered);
     }
-    if (scanned.length > 0) this.#verify(scanned).catch((error: unknown) => this.#fail(error));
+    if (scanned.length > 0) this.#verify(scanned);
     return { changes, committed, written };
   }
 
   /** An initial scan that garbage collection has overtaken may have missed changes, and no store would say so. */
-  async #verify(scanned: readonly Registered[]): Promise<void> {
-    const safePoint = await this.#safePoint();
+  #verify(scanned: readonly Registered[]): void {
+    this.#safePoint()
+      .then((safePoint) => this.#verifyAgainst(scanned, safePoint))
+      .catch((error: unknown) => this.#fail(error));
+  }
+
+  #verifyAgainst(scanned: readonly Registered[], safePoint: Ts | undefined): void {
     for (const registered of scanned) {
       const { requestId, parts, withheldTs } = registered;
       if (!this.#registered.has(requestId)) continue;
       if (safePoint === undefined) {
-        this.#timers.after(MAX_RETRY_MS, () => this.#verify([registered]).catch((error: unknown) => this.#fail(error)));
+        this.#timers.after(MAX_RETRY_MS, () => this.#verify([registered]));
         continue;
       }
       requireHistory(parts, safePoint);
