@@ -12,11 +12,16 @@ const root = join(import.meta.dirname, '..');
 const tests = join(root, 'dist', 'test');
 const shared = join(root, 'dist', 'test-processes');
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
-/** Files named `*.slow.test.ts` run with `--slow`, or where a word asks for them. */
+/**
+ * Files named `*.slow.test.ts` run with `--slow`, or where a word asks for them. Files named `*.external.test.ts` need data
+ * that is not in the repository, and run only with `--external`.
+ */
 const isSlow = process.argv.includes('--slow');
-const words = process.argv.slice(2).filter((word) => word !== '--slow');
+const isExternal = process.argv.includes('--external');
+const words = process.argv.slice(2).filter((word) => !word.startsWith('--'));
 const files = readdirSync(tests, { recursive: true })
   .filter((name) => name.endsWith('.test.js'))
+  .filter((name) => name.endsWith('.external.test.js') === isExternal)
   .filter((name) => words.length > 0 || name.endsWith('.slow.test.js') === isSlow)
   .filter((name) => words.length === 0 || words.some((word) => join('dist', 'test', name).includes(word)))
   .sort();

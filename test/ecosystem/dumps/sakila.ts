@@ -4,13 +4,13 @@
  * this repository; `DUMPS_SAKILA` names their folder, without which they are looked for beside the checkout.
  */
 
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { externalData, hasExternalData } from '../../support/external-data.ts';
 import { answersOf, compare, type Portrait, portraitOf } from './portrait.ts';
 import { FOR_MYSQL, install, run, type Server } from './programs.ts';
 
-const root = join(import.meta.dirname, '..', '..', '..', '..');
 const SOURCE = 'sakila';
 const COPY = 'sakila_copy';
 
@@ -113,12 +113,12 @@ export async function carrySakila(
   mySql: Server,
   report: (name: string, from: Server, to: Server, work: () => Promise<void>) => Promise<void>,
 ): Promise<void> {
-  const folder = process.env['DUMPS_SAKILA'] ?? join(root, '..', 'shared', 'data');
-  const files = ['sakila-schema.sql', 'sakila-data.sql'].map((name) => join(folder, name));
-  if (!files.every((name) => existsSync(name))) {
-    console.log(`Sakila: left out, as it is not in ${folder}`);
+  const folder = process.env['DUMPS_SAKILA'] ?? (hasExternalData ? externalData('data') : undefined);
+  if (folder === undefined) {
+    console.log('Sakila is not tried: neither DUMPS_SAKILA nor SHOAL_EXTERNAL_DATA is set');
     return;
   }
+  const files = ['sakila-schema.sql', 'sakila-data.sql'].map((name) => join(folder, name));
   const texts = [...files.map((name) => readFileSync(name)), Buffer.from(ADDITIONS)];
   let source = undefined as Portrait | undefined;
   await report('Sakila as it is published', mySql, own, async () => {

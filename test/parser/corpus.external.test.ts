@@ -1,31 +1,25 @@
-/**
- * The statement collections outside the repository: what drivers send, two dumps, the sqllogictest sample. The folder is
- * taken from SHOAL_SHARED or found beside the repository; without it the tests are skipped.
- */
+/** The statement collections outside the repository: what drivers send, two dumps, the sqllogictest sample. */
 
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, readFileSync } from 'node:fs';
+import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import test from 'node:test';
 import { parse } from '../../parser/parse.ts';
 import { splitScript } from '../../parser/split-script.ts';
+import { externalData } from '../support/external-data.ts';
 
-const candidates = [process.env['SHOAL_SHARED'], join(process.cwd(), '../shared'), join(process.cwd(), '../../shared')];
-const shared = candidates.find((path) => path !== undefined && existsSync(join(path, 'conformance')));
-const options = { skip: shared === undefined ? 'no shared folder' : false };
-
-test('what drivers, ORMs and change-data tools send', options, () => {
+test('what drivers, ORMs and change-data tools send', () => {
   const sets = JSON.parse(
-    readFileSync(join(shared!, 'conformance/statements/driver-statements.json'), 'utf8'),
+    readFileSync(externalData('conformance/statements/driver-statements.json'), 'utf8'),
   ) as Record<string, string[]>;
   for (const [sender, statements] of Object.entries(sets)) {
     for (const sql of statements) assert.ok(parse(sql), `${sender}: ${sql}`);
   }
 });
 
-test('dumps', options, () => {
+test('dumps', () => {
   for (const file of ['chinook.sql', 'sakila-schema.sql', 'sakila-data.sql']) {
-    const statements = splitScript(readFileSync(join(shared!, 'data', file)));
+    const statements = splitScript(readFileSync(externalData('data', file)));
     assert.ok(statements.length > 20, file);
     for (const { sql } of statements) assert.ok(parse(sql), file);
   }
@@ -45,8 +39,8 @@ function* records(text: string): Generator<string> {
   }
 }
 
-test('the sqllogictest sample', options, () => {
-  const root = join(shared!, 'conformance/slt');
+test('the sqllogictest sample', () => {
+  const root = externalData('conformance/slt');
   let count = 0;
   for (const file of readdirSync(root, { recursive: true, encoding: 'utf8' })) {
     if (!file.endsWith('.test')) continue;

@@ -1,17 +1,14 @@
 /**
  * What drivers, ORMs, dump and change-data tools send, from the collection outside the repository (see
- * `test/parser/shared-corpus.test.ts`): each statement answers as MySQL does. The few that fail there fail here.
+ * `test/parser/corpus.external.test.ts`): each statement answers as MySQL does. The few that fail there fail here.
  */
 
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
+import { externalData } from '../../support/external-data.ts';
 import { startLoggedServer } from '../support/logged-server.ts';
-
-const candidates = [process.env['SHOAL_SHARED'], join(process.cwd(), '../shared'), join(process.cwd(), '../../shared')];
-const shared = candidates.find((path) => path !== undefined && existsSync(join(path, 'conformance')));
 
 const SETUP = [
   'CREATE DATABASE db',
@@ -47,8 +44,8 @@ async function send(connection: Connection, text: string): Promise<void> {
   else await connection.execute(sql, new Array<number>(markers).fill(1));
 }
 
-test('every statement of every sender', { skip: shared === undefined ? 'no shared folder' : false }, async (t) => {
-  const path = join(shared ?? '', 'conformance/statements/driver-statements.json');
+test('every statement of every sender', async (t) => {
+  const path = externalData('conformance/statements/driver-statements.json');
   const senders = JSON.parse(readFileSync(path, 'utf8')) as Record<string, string[]>;
   const server = await startLoggedServer();
   t.after(() => server.close());

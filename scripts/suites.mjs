@@ -1,0 +1,77 @@
+/**
+ * The test suites: `CI` must fit into 30 minutes on two cores, and `npm run test:all` runs `MORE` after them.
+ *
+ * A suite has a name and a command, and may have `env`. Two suites run at a time, in the order given here, unless one is
+ * `alone`, because it uses both cores or depends on latency. Two that `installs` marks do not run together, as package
+ * managers lock their folders. `minutes` is the time after which it is killed and fails.
+ */
+import { readdirSync } from 'node:fs';
+import { join } from 'node:path';
+
+const npmRun = (script, ...args) => ['npm', 'run', '--silent', script, '--', ...args];
+const unitTests = (...args) => ['node', 'scripts/run-tests.mjs', ...args];
+
+function corpus(name, env) {
+  return { name: `corpus-${name}`, command: unitTests('sql/cases'), env, minutes: 10 };
+}
+
+function ecosystem(name, ...args) {
+  return { name, command: npmRun('test:ecosystem', name, ...args), minutes: 15, installs: true };
+}
+
+export const CI = [
+  { name: 'unit', command: ['npm', 'test'], minutes: 10, alone: true },
+  { name: 'check', command: npmRun('check'), minutes: 5, alone: true },
+  ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
+  corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),
+  corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
+  corpus('prepared', { SHOAL_TEST_PREPARED: '1' }),
+  corpus('spilling', { SHOAL_TEST_SPILL: '1' }),
+  corpus('helper', { SHOAL_TEST_HELPER: 'all' }),
+  corpus('columns', { SHOAL_TEST_COLUMNS: '1' }),
+  ecosystem('clients'),
+  corpus('columns-small', { SHOAL_TEST_COLUMNS: '2' }),
+  corpus('columns-spilling', { SHOAL_TEST_COLUMNS: '1', SHOAL_TEST_SPILL: '1' }),
+  { name: 'package', command: npmRun('test:package'), minutes: 10 },
+  { name: 'fuzz', command: npmRun('fuzz', 'diff', '--statements', '5000', '--seed', '1'), minutes: 10, installs: true },
+  ecosystem('replica'),
+  { name: 'sim', command: npmRun('sim', '--seed=1', '--count=6', '--jobs=1'), minutes: 10 },
+  { name: 'chaos', command: npmRun('test:chaos', '--rounds', '20', '--seed', '20'), minutes: 5 },
+  {
+    name: 'chaos-cluster',
+    command: npmRun('test:chaos', '--cluster', '--rounds', '6', '--columnars', '2', '--seed', '10'),
+    minutes: 10,
+    alone: true,
+  },
+  { name: 'upgrade', command: npmRun('test:upgrade'), minutes: 10, alone: true },
+];
+
+/** These need public data that is not in the repository. */
+function external(folder) {
+  const cases = (name) => join(folder, 'conformance', name);
+  const slt = readdirSync(cases('slt')).filter((name) => !name.endsWith('.md'));
+  const inSlt = (names) => names.map((name) => join(cases('slt'), name));
+  return [
+    { name: 'slt', command: npmRun('conformance:slt', ...inSlt(slt)) },
+    { name: 'slt-columns', command: npmRun('conformance:slt', '--columns', ...inSlt(['evidence', 'select1.test'])) },
+    { name: 'raft', command: npmRun('conformance:raft', cases('raft')) },
+    { name: 'binlog', command: npmRun('conformance:binlog', cases('binlog')) },
+    { name: 'reports', command: npmRun('conformance:reports', join(folder, 'data', 'chinook.sql')) },
+    { name: 'external', command: unitTests('--external') },
+  ].map((suite) => ({ ...suite, minutes: 20 }));
+}
+
+const externalData = process.env['SHOAL_EXTERNAL_DATA'];
+
+export const MORE = [
+  { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },
+  { name: 'hostile', command: npmRun('test:hostile'), minutes: 15, alone: true },
+  { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
+  { name: 'sim-long', command: npmRun('sim', '--seed=7', '--count=44', '--jobs=1'), minutes: 40 },
+  ...(externalData === undefined ? [] : external(externalData)),
+  { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
+  { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
+  ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>
+    ecosystem(name),
+  ),
+];
