@@ -1,7 +1,7 @@
 /** The rows of an open cursor: all of them as of its OPEN, as in MySQL. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, FieldType, HeldRows, Operator } from '../../engine/index.ts';
+import type { Batch, Datum, Decimal, FieldType, HeldRows, Operator } from '../../engine/index.ts';
 
 export class Cursor {
   readonly types: readonly FieldType[];
@@ -21,7 +21,12 @@ export class Cursor {
   next(): ValueOrPromise<readonly Datum[] | undefined> {
     if (this.#batch === null || this.#at >= this.#batch.length) return this.#nextBatch();
     const at = this.#at++;
-    return this.#batch.columns.map(({ values }) => values[at] ?? null);
+    return this.#batch.columns.map(({ values }, i) => {
+      const { computedScale, scale } = this.types[i] as FieldType;
+      const value = values[at] ?? null;
+      // MySQL keeps the rows in a temporary table, which rounds quotients.
+      return value === null || computedScale === undefined ? value : (value as Decimal).round(scale);
+    });
   }
 
   async #nextBatch(): Promise<readonly Datum[] | undefined> {

@@ -37,7 +37,7 @@ function toDecimalNode(expression: Expression, type: FieldType): Expression {
 
 /** The digits of a text that is a date or time. */
 export function numberOfDate(expression: Expression): Expression {
-  return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(bigintType(), true) };
+  return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(decimalType(20, 6), true) };
 }
 
 /** Unlike CAST(… AS JSON), makes a JSON string of a text. */

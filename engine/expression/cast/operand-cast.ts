@@ -218,7 +218,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     const power = 10 ** call.type.scale;
     return (_context, value) => Math.round((value as number) * power) / power;
   }),
-  ofText('number of date', () => (_context, text) => Number(text.replace(/\..*|(?!^-)\D/g, ''))),
+  ofText('number of date', () => (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
   exactNumberFunction,
   fixedYearFunction,
   dateNumberFunction('date number', true),

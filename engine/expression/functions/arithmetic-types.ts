@@ -34,7 +34,7 @@ export function numericClassOf(expression: Expression): NumericClass {
     case 'bytes':
       return expression.kind === 'constant' && expression.isHexLiteral === true ? 'int' : 'real';
     default:
-      return isTemporalSum(expression) ? 'int' : 'real';
+      return 'real';
   }
 }
 

@@ -38,7 +38,7 @@ import {
   timeType,
   withNullable,
 } from '../result-types.ts';
-import { commonNumericClass, numericClassOf } from './arithmetic-types.ts';
+import { commonNumericClass, isTemporalSum, numericClassOf } from './arithmetic-types.ts';
 import { compileIn } from './in-list.ts';
 import { isNumeric, isTemporal, isTextual } from './type-groups.ts';
 
@@ -81,7 +81,11 @@ function isWritten(expression: Expression): boolean {
 /** A number written as text; ENUM, SET and hex literals are numbers of their own. */
 function isSpelled(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
-  return (typeClass === 'string' || typeClass === 'bytes') && numericClassOf(expression) === 'real';
+  return (
+    (typeClass === 'string' || typeClass === 'bytes') &&
+    numericClassOf(expression) === 'real' &&
+    !isTemporalSum(expression)
+  );
 }
 
 function comparisonClass(expression: Expression) {

@@ -92,6 +92,8 @@ async function carryInFiles(from: Server, to: Server): Promise<void> {
   try {
     chmodSync(directory, 0o777);
     await from.connection.query(`ALTER TABLE ${SOURCE}.people DROP COLUMN j`);
+    // MySQL 8.0 does not escape BIT values, so no server can read back those that equal a tab or a newline.
+    await from.connection.query(`UPDATE ${SOURCE}.bytes SET n = n + 100 WHERE n IN (9, 10)`);
     run('mysqldump', from, [...FOR_MYSQL, `--tab=${directory}`, SOURCE]);
     await to.connection.query(`DROP DATABASE IF EXISTS ${COPY}; CREATE DATABASE ${COPY}; SET GLOBAL local_infile = 1`);
     const files = readdirSync(directory).map((name) => join(directory, name));

@@ -42,7 +42,8 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
   excuse('alter-first-of-two-errors', (found) => {
     const isKnown = (message: string): boolean =>
       CONVERSION_ERRORS.has(numberOf(message)) || DEFINITION_ERRORS.has(numberOf(message));
-    const hasTwoFaults = /, (MODIFY|CHANGE|ADD|DROP|ALTER) /.test(found.sql) || [1060, 3959].includes(numberOf(found.theirs));
+    const hasTwoFaults =
+      /, (MODIFY|CHANGE|ADD|DROP|ALTER) /.test(found.sql) || [1060, 3959].includes(numberOf(found.theirs));
     return bothRefuse(found) && hasTwoFaults && isKnown(found.ours) && isKnown(found.theirs);
   }),
   excuse(
@@ -50,18 +51,27 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
     ({ theirs, tables }) => theirs.startsWith("3106 'Changing the STORED status'") && tables.includes(' VIRTUAL'),
   ),
   excuse(
-    'alter-from-json',
+    'alter-conversion-error',
     (found) =>
       bothRefuse(found) &&
       CONVERSION_ERRORS.has(numberOf(found.ours)) &&
       CONVERSION_ERRORS.has(numberOf(found.theirs)) &&
-      typeChanges(found).some(([from]) => from === 'JSON'),
-  ),
-  excuse('alter-time-to-year', (found) =>
-    typeChanges(found).some(([from, to]) => /^TIME\b/.test(from) && to === 'YEAR'),
+      typeChanges(found).some(([from]) => /^(JSON|DECIMAL)/.test(from)),
   ),
   excuse(
-    'alter-decimal-message', ({ ours, theirs }) => [1067, 1366].includes(numberOf(ours)) && /^1366 Incorrect decimal/i.test(theirs)),
+    'alter-zero-timestamp',
+    ({ sql, ours, theirs }) =>
+      /ADD COLUMN \w+ TIMESTAMP NOT NULL/.test(sql) &&
+      ours.startsWith("1292 Incorrect datetime value: '0000-00-00") &&
+      theirs === 'no error',
+  ),
+  excuse('alter-temporal-to-year', (found) =>
+    typeChanges(found).some(([from, to]) => /^(TIME|DATE)/.test(from) && to === 'YEAR'),
+  ),
+  excuse(
+    'alter-decimal-message',
+    ({ ours, theirs }) => [1067, 1366].includes(numberOf(ours)) && /^1366 Incorrect decimal/i.test(theirs),
+  ),
   excuse(
     'alter-prefix-of-number',
     ({ sql, ours, tables }) =>

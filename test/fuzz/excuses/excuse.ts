@@ -18,11 +18,13 @@ export interface Excuse {
 /** Returns the errors or warnings in one side of a difference, each starting with its number. */
 export function messagesIn(side: string): readonly string[] {
   if (side === 'none' || side === 'no error') return [];
-  return side
-    .split(/ \/ (?=(?:Warning|Note|Error) \d)/)
-    .map((message) => message.replace(/^(Warning|Note|Error) /, ''));
+  return side.split(/ \/ (?=(?:Warning|Note|Error) \d)/).map(withoutLevel);
 }
 
 export function numberOf(message: string): number {
   return Number.parseInt(message, 10);
+}
+
+export function withoutLevel(message: string): string {
+  return message.replace(/^(Warning|Note|Error) /, '');
 }

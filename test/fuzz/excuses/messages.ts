@@ -1,10 +1,18 @@
 /** Known differences in errors and warnings. */
 
 import type { Answer } from '../answers.ts';
-import { type Case, type Excuse, messagesIn, numberOf } from './excuse.ts';
+import { type Case, type Excuse, messagesIn, numberOf, withoutLevel } from './excuse.ts';
 
-function raises({ error, warnings }: Answer, number: number): boolean {
-  return messagesIn(error ?? warnings.join(' / ')).some((message) => numberOf(message) === number);
+/** Returns the number of a message and, for the many kinds of 1292, the value that it is about. */
+function topicOf(message: string): string {
+  const number = numberOf(message);
+  return number === 1292 ? `${number} ${/ value: '(.*?)'(?: for |$)/s.exec(message)?.[1]}` : String(number);
+}
+
+function raises({ error, warnings }: Answer, message: string): boolean {
+  return (error === undefined ? warnings : [error]).some(
+    (raised) => topicOf(withoutLevel(raised)) === topicOf(message),
+  );
 }
 
 /** MySQL warns of deprecated syntax, and that it compares or tests JSON values in a way that may surprise. */
@@ -20,9 +28,9 @@ const ROW_ERRORS: ReadonlySet<number> = new Set([1048, 1062, 1264, 1265, 1292, 1
 
 /** Returns true if both servers raise such a message for some subexpression, once they have to evaluate it for all rows. */
 function isRaisedByBoth({ subexpressions }: Case, message: string): boolean {
-  const number = numberOf(message);
   return (
-    DATA_ERRORS.has(number) && subexpressions.some(({ ours, theirs }) => raises(ours, number) && raises(theirs, number))
+    DATA_ERRORS.has(numberOf(message)) &&
+    subexpressions.some(({ ours, theirs }) => raises(ours, message) && raises(theirs, message))
   );
 }
 
@@ -78,19 +86,28 @@ const RULES: readonly MessageRule[] = [
   },
   {
     kind: 'non-numeric-string',
-    covers: (message, side, { isShrunk, subexpressions }) => {
-      if (!isShrunk) return false;
-      if (side === 'ours') return truncatedNumber(message) !== undefined;
-      if (message === NO_DECIMAL || truncatedNumber(message) === '') return true;
-      return truncatedNumber(message) !== undefined && subexpressions.some(({ shape, type }) => /^(MIN|MAX|IF|NULLIF)\(|^CASE /.test(shape) && type === 'VARCHAR');
+    covers: (message, side, { isShrunk, sql, subexpressions }) => {
+      const text = truncatedNumber(message);
+      if (!isShrunk || text === undefined) return isShrunk && side === 'theirs' && message === NO_DECIMAL;
+      if (side === 'ours' || text === '') return true;
+      // MySQL converts the literals of a condition before it reads a row.
+      const isLiteral = / (WHERE|ON|HAVING) /.test(sql) && subexpressions.some((one) => one.sql === `'${text}'`);
+      return (
+        isLiteral ||
+        subexpressions.some(({ shape, type }) => /^(MIN|MAX|IF|NULLIF)\(|^CASE /.test(shape) && type === 'VARCHAR')
+      );
     },
   },
   {
     kind: 'time-dropped-note',
     covers: (message, side, { aspect, sql, ours, theirs }) => {
-      const isNote = aspect === 'warnings' && /^1292 Incorrect date value: '[\d-]{10} [\d:.]+' for column/.test(message);
+      const isNote =
+        aspect === 'warnings' && /^1292 Incorrect date value: '([\d-]{10} |-)?\d+:[\d:.]+' for column/.test(message);
       const other = side === 'ours' ? theirs : ours;
-      return isNote && (other.startsWith('Note 1292 Incorrect date value') || (side === 'theirs' && / (IN|ANY) \(SELECT /.test(sql)));
+      return (
+        isNote &&
+        (other.startsWith('Note 1292 Incorrect date value') || (side === 'theirs' && / (IN|ANY) \(SELECT /.test(sql)))
+      );
     },
   },
   {
@@ -99,9 +116,9 @@ const RULES: readonly MessageRule[] = [
       isShrunk &&
       invalidTemporal(message) !== undefined &&
       (/ for column '(min|max)\(/i.test(message) ||
-        (/ (WHERE|ON|HAVING|ORDER BY) |^SELECT /.test(sql) &&
+        (/ WHERE |^SELECT /.test(sql) &&
           subexpressions.some(
-            ({ operands }) => operands.length > 1 && (operands.some(({ type }) => /^(DATE|TIME)/.test(type)) || operands.some(({ type }) => type === 'NULL')),
+            ({ operands }) => operands.length > 1 && operands.some(({ type }) => /^(DATE|TIME|NULL)/.test(type)),
           ))),
   },
   {
@@ -114,6 +131,11 @@ const RULES: readonly MessageRule[] = [
         tables.includes(`${column} JSON NOT NULL`) && theirs.includes(`1265 Data truncated for column '${column}'`)
       );
     },
+  },
+  {
+    kind: 'group-concat-row',
+    covers: (_message, _side, { ours, theirs }) =>
+      [ours, theirs].every((side) => side !== 'none' && messagesIn(side).every((one) => numberOf(one) === 1260)),
   },
   {
     kind: 'expression-in-message',
@@ -130,7 +152,7 @@ const RULES: readonly MessageRule[] = [
 ];
 
 /** Returns the messages of a difference that no rule covers. */
-export function uncoveredMessages(found: Case): readonly string[] {
+function uncoveredMessages(found: Case): readonly string[] {
   return (['ours', 'theirs'] as const).flatMap((side) =>
     messagesIn(found[side]).filter((message) => !RULES.some(({ covers }) => covers(message, side, found))),
   );

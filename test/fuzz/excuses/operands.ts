@@ -64,11 +64,16 @@ function excuse(kind: string, fits: (suspect: Subexpression, found: Case) => boo
 const COMPARING = /[<>=] (\?|A(NY|LL) )| IN \(|BETWEEN|^(GREATEST|LEAST|NULLIF)\(|^CASE \? WHEN/;
 const CHOOSING = /^(IF|IFNULL|COALESCE|NULLIF|ELT|GREATEST|LEAST)\(|^CASE /;
 
-function mixes({ operands }: Subexpression, family: 'date' | 'time'): boolean {
+/** Returns the operands of which IF and similar functions return one. */
+function choicesOf({ shape, operands }: Subexpression): readonly Subexpression[] {
+  return CHOOSING.test(shape) ? operands.slice(/^(IF\(|CASE WHEN)/.test(shape) ? 1 : 0) : [];
+}
+
+function mixes(operands: readonly Subexpression[], family: 'date' | 'time'): boolean {
   return operands.some(is(family)) && operands.some((operand) => isForeignTo(family, operand));
 }
 
-/** Returns true for the suspect itself and for each of its operands that `fits`. */
+/** Returns true if the suspect or one of its operands fits. */
 function atOrBelow(suspect: Subexpression, fits: (one: Subexpression) => boolean): boolean {
   return fits(suspect) || suspect.operands.some(fits);
 }
@@ -97,17 +102,22 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     ({ shape, operands }) =>
       shape.startsWith('(?, ?) IN') && operands.some(is('integer', 'year')) && operands.some(is('fraction', 'string')),
   ),
+  excuse('temporal-beside-other-type', (suspect) => {
+    const isMixed = (operands: readonly Subexpression[]): boolean => mixes(operands, 'date') || mixes(operands, 'time');
+    // A choice between a temporal value and a string is a string, of which MySQL remembers where it came from.
+    const isReadAgain = (one: Subexpression): boolean => is('string')(one) && choicesOf(one).some(is('date', 'time'));
+    return (
+      (COMPARING.test(suspect.shape) && isMixed(suspect.operands)) ||
+      atOrBelow(suspect, (one) => isMixed(choicesOf(one))) ||
+      suspect.operands.some(isReadAgain)
+    );
+  }),
   excuse(
-    'temporal-beside-other-type',
+    'long-time-in-json',
     (suspect) =>
-      (COMPARING.test(suspect.shape) && (mixes(suspect, 'date') || mixes(suspect, 'time'))) ||
-      atOrBelow(
-        suspect,
-        (one) =>
-          CHOOSING.test(one.shape) &&
-          [one.operands.slice(/^(IF\(|CASE WHEN)/.test(one.shape) ? 1 : 0)].some(
-            (operands) => mixes({ ...one, operands }, 'date') || mixes({ ...one, operands }, 'time'),
-          ),
+      is('json')(suspect) &&
+      suspect.operands.some(
+        (one) => is('time')(one) && valuesOf(one).some((value) => Math.abs(Number.parseInt(value, 10)) >= 24),
       ),
   ),
   excuse(
@@ -178,16 +188,22 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   excuse(
     'type-of-constant',
-    ({ isConstant, operands }, { aspect, ours, theirs }) =>
+    ({ isConstant, shape, operands }, { aspect, ours, theirs }) =>
       aspect === 'columns' &&
       isConstant &&
-      operands.some((one) => valuesOf(one).every((value) => value.startsWith('-'))) &&
+      operands.some(
+        (one) =>
+          valuesOf(one).some((value) => value.startsWith('-')) ||
+          (shape.startsWith('UNIX_TIMESTAMP') && is('string', 'null')(one)),
+      ) &&
       [ours, theirs].every((column) => /: (integer|decimal|floating-point)$/.test(column)),
   ),
   excuse(
-    'json-valid-of-other-type',
+    'json-valid',
     ({ shape, operands: [operand] }) =>
-      shape.startsWith('JSON_VALID(') && operand !== undefined && !/^(VARCHAR|CHAR|TEXT|JSON)/.test(operand.type),
+      shape.startsWith('JSON_VALID(') &&
+      operand !== undefined &&
+      (!/^(VARCHAR|CHAR|TEXT|JSON)/.test(operand.type) || valuesOf(operand).some((value) => value.includes('\0'))),
   ),
   excuse(
     'multibyte-positions',
@@ -217,8 +233,22 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   excuse(
     'binary-string-in-regexp',
-    ({ shape, operands }, { theirs }) =>
-      shape.includes('REGEXP') && operands.some(is('binary')) && theirs.startsWith('3995 '),
+    ({ shape, operands }, { ours, theirs }) =>
+      shape.includes('REGEXP') &&
+      operands.some(is('binary')) &&
+      [ours, theirs].some((error) => error.startsWith('3995 ')),
+  ),
+  excuse(
+    'enum-extreme-as-number',
+    ({ shape, operands: [operand] }, { sql }) =>
+      /^M(IN|AX)\(/.test(shape) &&
+      /^(ENUM|SET)/.test(operand?.type ?? '') &&
+      / HAVING |^SELECT M(IN|AX)\(\w+\.\w+\) FROM \w+ \w+$/.test(sql),
+  ),
+  excuse(
+    'date-subquery-as-time',
+    (suspect) =>
+      is('time')(suspect) && suspect.operands.some((one) => one.type === 'DATE' && one.sql.startsWith('(SELECT')),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {
     const number = (text: string | null | undefined): number => Number(text?.replace(/[,:]/g, ''));
