@@ -61,7 +61,7 @@ function external(folder) {
   ].map((suite) => ({ ...suite, minutes: 20 }));
 }
 
-const externalData = process.env['SHOAL_EXTERNAL_DATA'];
+const externalData = process.env['EXTERNAL_TEST_DATA'];
 
 export const MORE = [
   { name: 'slow', command: npmRun('test:slow'), minutes: 30, alone: true },

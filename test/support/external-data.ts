@@ -2,12 +2,12 @@
 
 import { join } from 'node:path';
 
-const folder = process.env['SHOAL_EXTERNAL_DATA'];
+const folder = process.env['EXTERNAL_TEST_DATA'];
 
 export const hasExternalData = folder !== undefined;
 
 /** Returns the path of a file below the folder. Throws if no folder is named. */
 export function externalData(...names: readonly string[]): string {
-  if (folder === undefined) throw new Error('set SHOAL_EXTERNAL_DATA to the folder with the external test data');
+  if (folder === undefined) throw new Error('set EXTERNAL_TEST_DATA to the folder with the external test data');
   return join(folder, ...names);
 }

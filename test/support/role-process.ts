@@ -69,7 +69,9 @@ export async function startRole(
     '--json',
     ...args,
   ];
-  const env = { ...process.env, ...options.environment };
+  // A server refuses SHOAL_ variables that it does not know.
+  const inherited = Object.entries(process.env).filter(([name]) => !name.startsWith('SHOAL_TEST_'));
+  const env = { ...Object.fromEntries(inherited), ...options.environment };
   const child = spawn(words[0] ?? '', words.slice(1), { stdio: ['ignore', 'pipe', serverLog()], env });
   const roles = await readUntilReady(child);
   const isRunning = (): boolean => child.exitCode === null && child.signalCode === null;
