@@ -19,7 +19,7 @@ import {
 import { type ClusterView, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { type Manifest, makeMark, requireMark } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
-import { openClientTarget } from './open-target.ts';
+import { openTarget, refuseForeignEndpoint } from './open-target.ts';
 import { adoptGtids, copyFor, logBehind, replayLog } from './replay.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
@@ -171,7 +171,7 @@ export class BackupService implements Backups {
   ): Promise<BackupRecord> {
     const { env } = this.#options;
     const { clock } = env;
-    const target = await openClientTarget(env, url);
+    const target = await openTarget(env, url);
     const other = this.#records.find(({ state }) => state === 'Running');
     if (other !== undefined)
       throw new BackupError(`a ${other.kind} with ${other.target} is under way on this server: wait until it ends`);
@@ -199,6 +199,10 @@ export class BackupService implements Backups {
     } finally {
       record.finishedMs = clock.nowMs();
     }
+  }
+
+  refuseForeignEndpoint(target: string, isStored: boolean): void {
+    refuseForeignEndpoint(target, isStored);
   }
 
   shipLog(target: string): Promise<void> {

@@ -17,7 +17,7 @@ import {
 import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import { makeMark, manifestsIn, readMark } from './layout.ts';
 import { readAccess, readOrder, readShipper, type ShippingOrder, takeLog, writeOrder } from './log-record.ts';
-import { openClientTarget } from './open-target.ts';
+import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { addSettings, logFolder, readSettings, readShipped, type SettingsAt, writeShipped } from './shipped-log.ts';
 import { BackupError, type BackupTarget } from './target.ts';
@@ -249,7 +249,7 @@ export class LogShipper {
   /** Throws BackupError for a place that is no target. */
   async begin(url: string): Promise<void> {
     const { env, storage } = this.#options;
-    const target = await openClientTarget(env, url);
+    const target = await openTarget(env, url);
     const { id } = await makeMark(target, env.random);
     const order = { target: target.url, targetId: id, sinceMs: physicalMsOf(await storage.currentTs()) };
     const stored = withoutTemporaryCredentials(url);
@@ -355,8 +355,8 @@ export class LogShipper {
 
   async #open({ target, sinceMs }: ShippingOrder): Promise<BackupTarget> {
     const { storage, env } = this.#options;
-    if (this.#temporaryAccess?.sinceMs === sinceMs) return openClientTarget(env, this.#temporaryAccess.url);
-    return openClientTarget(env, (await readAccess(storage)) ?? target);
+    if (this.#temporaryAccess?.sinceMs === sinceMs) return openTarget(env, this.#temporaryAccess.url);
+    return openTarget(env, (await readAccess(storage)) ?? target);
   }
 
   async #leave(): Promise<void> {

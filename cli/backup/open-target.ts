@@ -2,7 +2,7 @@
 
 import type { Env } from '../../base/index.ts';
 import { DirectoryTarget } from './directory-target.ts';
-import { isS3, s3LocationOf } from './s3/s3-location.ts';
+import { isS3, s3LocationOf, withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 /** Throws BackupError for an URL that names no target. Nothing is asked of the place yet. */
@@ -14,17 +14,13 @@ export async function openTarget(env: Env, url: string): Promise<BackupTarget> {
 }
 
 /**
- * Like `openTarget`, for a URL that a client gave to the server. Throws BackupError if the server would sign requests to an endpoint
- * of the client's choice with its own credentials.
+ * Throws BackupError if the server would sign requests to an endpoint of the client's choice with its own credentials.
+ * `isStored`: the URL is kept for later, without credentials that are temporary.
  */
-export async function openClientTarget(env: Env, url: string): Promise<BackupTarget> {
-  if (isS3(url)) {
-    const { credentials, endpoint, shown } = s3LocationOf(url, process.env);
-    if (credentials === undefined && endpoint !== s3LocationOf(shown, process.env).endpoint) {
-      const remedy =
-        "add access-key and secret-access-key to the URL, or set AWS_ENDPOINT_URL in the server's environment";
-      throw new BackupError(`${shown}: the server uses its own credentials only with its own endpoint: ${remedy}`);
-    }
-  }
-  return openTarget(env, url);
+export function refuseForeignEndpoint(url: string, isStored: boolean): void {
+  if (!isS3(url)) return;
+  const { credentials, endpoint, shown } = s3LocationOf(isStored ? withoutTemporaryCredentials(url) : url, process.env);
+  if (credentials !== undefined || endpoint === s3LocationOf(shown, process.env).endpoint) return;
+  const remedy = 'add a lasting access-key and secret-access-key to the URL, or use an account with SUPER';
+  throw new BackupError(`${shown}: the server uses its own credentials only with its own endpoint: ${remedy}`);
 }

@@ -59,6 +59,8 @@ export interface LogBackupStatus {
 /** Calls reject with ExpectedError, whose message says what to do, with SqlError, and with what `checkInterrupted` throws. */
 export interface Backups {
   backUp(options: BackupOptions): Promise<BackupRecord>;
+  /** Throws if the server would send its own credentials to an endpoint that the target names. `isStored`: for BACKUP LOGS. */
+  refuseForeignEndpoint(target: string, isStored: boolean): void;
   restore(options: RestoreOptions): Promise<BackupRecord>;
   /** The newest first. */
   readonly records: readonly BackupRecord[];

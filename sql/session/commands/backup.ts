@@ -46,6 +46,10 @@ export async function runBackup(session: Session, statement: BackupStatement, an
     throw sqlErrors.notSupportedYet(`${action.toUpperCase()} of single databases (use DATABASE *)`);
   const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
   if (action !== 'stop-log') await checkDirectory(session, target);
+  if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
+    const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
+    await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
+  }
   const common = { target, connectionId: session.connectionId, checkInterrupted: () => session.checkKilled() };
   switch (action) {
     case 'ship-log':

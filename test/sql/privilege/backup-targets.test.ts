@@ -63,5 +63,6 @@ test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the creden
   // The endpoint is this test's own server, which is no object store.
   const bucket = `s3://bucket/folder?endpoint=http://127.0.0.1:${server.port}`;
   await assert.rejects(operator.query(`BACKUP DATABASE * TO '${bucket}'`), /only with its own endpoint/);
-  await assert.rejects(root.query(`RESTORE DATABASE * FROM '${bucket}'`), /only with its own endpoint/);
+  const temporary = `${bucket}&access-key=a&secret-access-key=b&session-token=c`;
+  await assert.rejects(operator.query(`BACKUP LOGS TO '${temporary}'`), /only with its own endpoint/);
 });
