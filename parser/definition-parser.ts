@@ -417,7 +417,7 @@ export class DefinitionParser extends DmlParser {
 
   #references(): ForeignKeyReference {
     this.expect('REFERENCES');
-    const table = this.tableName();
+    const table = this.clause(this.index, this.tableName());
     const columns = this.optionalIdentifiersInParentheses();
     let match: ForeignKeyReference['match'];
     if (this.accept('MATCH')) {

@@ -232,25 +232,26 @@ class Reading {
   }
 
   get events(): TransactionEvents {
-    this.#events ??= this.#newEvents(this.#parts.out);
+    this.#events ??= this.#newEvents(this.#parts.out, () => this.#branch);
     return this.#events;
   }
 
-  #newEvents(out: EventBuffer): TransactionEvents {
+  /** Rows of tables without transactions are no part of an XA transaction: their `branch` is undefined. */
+  #newEvents(out: EventBuffer, branch: () => XaNote | undefined): TransactionEvents {
     return new TransactionEvents(out, this.#parts.temporaryFiles, {
       origin: this.#origin(),
       metadata: this.settings.rowMetadata,
       isExact: this.#isExact(),
       knowsUniqueKeys: this.#format >= WRITES_FORMAT,
-      frameOf: (order) => this.#frameOf(order),
+      frameOf: (order) => this.#frameOf(order, branch()),
     });
   }
 
-  #frameOf(order: number): TransactionFrame {
+  #frameOf(order: number, branch: XaNote | undefined): TransactionFrame {
     if (!this.#isExact()) return EARLIER_FRAME;
     const frame = this.#parts.sessions.of(sessionKindOf(order));
-    if (this.#session === undefined && this.#branch === undefined) return frame;
-    return ownFrame(this.#session ?? frame.session, this.#branch);
+    if (this.#session === undefined && branch === undefined) return frame;
+    return ownFrame(this.#session ?? frame.session, branch);
   }
 
   take(items: readonly TransactionItem[], from: number, to: number): void {
@@ -370,8 +371,9 @@ class Reading {
       return;
     }
     const change = { beforeKey, before, afterKey, after };
-    if (this.#isExact() && !table.hasTransactions && this.#branch === undefined) {
-      this.#changeApart(order, table, change);
+    if (this.#isExact() && !table.hasTransactions && (this.#branch === undefined || this.#format >= REPLICA_FORMAT)) {
+      // A replica could not roll these rows back.
+      if (this.#branch?.isRolledBack !== true) this.#changeApart(order, table, change);
       return;
     }
     this.#writes.add(table, beforeKey, afterKey);
@@ -390,7 +392,7 @@ class Reading {
     const statement = statementOf(order);
     if (this.#apart?.statement !== statement) {
       this.#finishApart();
-      const events = this.#newEvents(new EventBuffer());
+      const events = this.#newEvents(new EventBuffer(), () => undefined);
       // A replica refuses a statement that maps tables with and without transactions (1785).
       const mapped = this.#format >= REPLICA_FORMAT ? { tables: undefined } : {};
       if (this.#settings !== undefined)
@@ -421,10 +423,10 @@ class Reading {
     this.#finishApart();
     const entry = this.#last();
     const end = entry && this.#endOfBranch();
-    const entries = [...this.#done, entry, end].filter((each) => each !== undefined);
-    if (this.#loggedForm(this.job) === undefined) return entries;
-    // The GTID that the client chose can stand for only one transaction.
-    return entries.map((each, i) => (i === entries.length - 1 ? each : { ...each, gtid: undefined }));
+    const entries = [...this.#done, entry].filter((each) => each !== undefined);
+    // The GTID that the client chose can stand for only one transaction of the log.
+    const keepsGtid = (i: number): boolean => this.#format < REPLICA_FORMAT || i === entries.length - 1;
+    return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
   }
 
   /** Everything but what stands apart. */
@@ -505,9 +507,13 @@ class Reading {
   }
 
   /** Each statement is a transaction of its own. */
-  #addStatements(job: DdlJob, { statements, hasRows, usesClock, invoker }: LoggedForm): void {
-    // Rows of other tables may refer to the table while it is empty.
-    const session = hasRows === true ? { ...job.session, foreign_key_checks: 0 } : job.session;
+  #addStatements(job: DdlJob, { statements, hasRows, usesClock, sqlMode, invoker }: LoggedForm): void {
+    const session = {
+      ...job.session,
+      ...(sqlMode === undefined ? {} : { sql_mode: sqlMode }),
+      // Rows of other tables may refer to the table while it is empty.
+      ...(hasRows === true ? { foreign_key_checks: 0 } : {}),
+    };
     for (const text of statements) {
       const record = { ...job, query: text, session };
       const telling = { eventFormat: this.#format, hasChanged: true, usesClock, invoker };

@@ -30,6 +30,8 @@ export interface LoggedForm {
   readonly hasRows?: boolean | undefined;
   /** The result depends on the session's time zone and on the statement's exact time. */
   readonly usesClock?: boolean | undefined;
+  /** The sql_mode for the statements, where it is not the session's. */
+  readonly sqlMode?: string | undefined;
   /** The account, as `user@host`, that stands for the current user on a replica. */
   readonly invoker?: string | undefined;
 }

@@ -14,7 +14,7 @@ import { columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../
 import { engineOf, isShownOption } from '../table-options.ts';
 import { columnsOf, optionsOf } from './ignored-clauses.ts';
 import { instantChangesOf, mayBeInstant } from './instant-columns.ts';
-import { dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
+import { checksOldDates, dependsOnClock, fillsRowsDifferently, hasUnsafeDefault } from './row-differences.ts';
 
 /** Actions that mean nothing to MySQL, or that it refuses where Shoal ignores them. */
 const UNLOGGED_ACTIONS: ReadonlySet<ddl.AlterTableAction['kind']> = new Set([
@@ -64,6 +64,7 @@ function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.Alter
   const engine = `ENGINE=${engineOf(table)}`;
   editor.replace('obsolete-engine', engine);
   for (const option of optionsOf(node)) if (!isLoggedOption(option)) editor.omit(option);
+  nameReferencedColumns(editor, node, table);
   for (const { name, options } of columnsOf(node)) {
     const column = columnNamed(table, name);
     for (const option of options) {
@@ -72,6 +73,34 @@ function editOptions(editor: DefinitionEditor, node: ddl.CreateTable | ddl.Alter
         editor.replace(option, column === undefined ? '' : defaultParts(column).join(' '));
     }
   }
+}
+
+/** MySQL 8.0 does not take the parent's primary key for a missing list of columns. */
+function nameReferencedColumns(
+  editor: DefinitionEditor,
+  node: ddl.CreateTable | ddl.AlterTable,
+  table: TableInfo,
+): void {
+  const constraints =
+    node.kind === 'create-table'
+      ? node.constraints
+      : node.actions.flatMap((action) => (action.kind === 'add-constraint' ? [action.constraint] : []));
+  for (const constraint of constraints) {
+    if (constraint.kind !== 'foreign-key' || constraint.references.columns.length > 0) continue;
+    const own = constraint.columns.map(({ name }) => name.toLowerCase()).join();
+    const parent = constraint.references.table;
+    const key = table.foreignKeys.find(
+      ({ columns, referencedTable }) => referencedTable === parent.name.name && columns.join().toLowerCase() === own,
+    );
+    editor.append(parent, `(${key?.referencedColumns.map(quoteIdentifier).join(', ') ?? ''})`);
+  }
+}
+
+/** Returns the session's sql_mode without the modes that match, or undefined if it has none of them. */
+function sqlModeWithout({ statement }: DefinitionContext, unwanted: RegExp): string | undefined {
+  const modes = String(statement.variable('sql_mode').value).split(',');
+  const kept = modes.filter((mode) => !unwanted.test(mode));
+  return kept.length < modes.length ? kept.join(',') : undefined;
 }
 
 export function logDatabaseChange(context: DefinitionContext): void {
@@ -98,7 +127,9 @@ export function logCreatedTable(context: DefinitionContext, database: string, ta
   if (node.kind !== 'create-table') return;
   editOptions(editor, node, table);
   const hasRows = node.as !== undefined;
-  if (!editor.isEdited && (!hasRows || fitsOneTransaction(table))) return;
+  // SHOW CREATE TABLE escapes with backslashes.
+  const sqlMode = sqlModeWithout(context, /^NO_BACKSLASH_ESCAPES$/);
+  if (!editor.isEdited && (!hasRows || (fitsOneTransaction(table) && sqlMode === undefined))) return;
   if (table.view !== undefined) {
     job.logAs({ statements: [] });
     return;
@@ -107,7 +138,11 @@ export function logCreatedTable(context: DefinitionContext, database: string, ta
   const shown = showCreateTable(database, local, BigInt(table.autoIncrementStart));
   const name = node.table.schema === undefined ? quoteIdentifier(table.name) : nameText({ database, name: table.name });
   const head = `CREATE TABLE ${node.ifNotExists ? 'IF NOT EXISTS ' : ''}${name}`;
-  job.logAs({ statements: [head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length)], hasRows });
+  job.logAs({
+    statements: [head + shown.slice(`CREATE TABLE ${quoteIdentifier(table.name)}`.length)],
+    hasRows,
+    sqlMode,
+  });
 }
 
 /** Whether CREATE TABLE … SELECT can be logged as CREATE TABLE … START TRANSACTION, which carries only part of a definition. */
@@ -165,7 +200,10 @@ export function logAlteredTable(context: DefinitionContext, change: AlteredTable
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = editor.isEdited ? editor.toString() : job.query;
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following];
-  job.logAs(editor.isEdited || hasRows || usesClock ? { statements, hasRows, usesClock } : undefined);
+  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after);
+  const sqlMode = mayRefuseZeros ? sqlModeWithout(context, /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/) : undefined;
+  const isAsWritten = !editor.isEdited && !hasRows && !usesClock && sqlMode === undefined;
+  job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, sqlMode });
 }
 
 /** Returns the actions that have to follow in statements of their own. */
@@ -175,7 +213,9 @@ function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: Alt
     if (action.kind === 'add-column') return editAddedColumn(editor, action.column, after);
     if (action.kind !== 'set-default') return [];
     const column = columnNamed(after, action.column);
-    const isAccepted = isMysqlDefault(action) && (action.parenthesised || action.value.kind !== 'call');
+    const isPlain = action.parenthesised || (isMysqlDefault(action) && action.value.kind !== 'call');
+    // Outside strict mode Shoal ignores DEFAULT '' of a TEXT column, which MySQL refuses here.
+    const isAccepted = isPlain && column?.default.kind !== 'none';
     if (column !== undefined && !isAccepted) editor.replace(action, `MODIFY ${columnLine(after, column)}`);
     return [];
   });

@@ -73,6 +73,8 @@ function rowSizeRefusal({ columns }: TableInfo): SqlError | undefined {
 
 function innoDbRefusal(table: TableInfo): SqlError | undefined {
   if (table.columns.length > MAX_INNODB_COLUMNS) return sqlErrors.tooManyFields();
+  const reserved = table.columns.find(hasReservedName);
+  if (reserved !== undefined) return sqlErrors.wrongColumnName(reserved.name);
   const format = table.options['row_format']?.toLowerCase() ?? 'default';
   const blockSize = table.options['key_block_size'] ?? '0';
   if (!/^(default|dynamic|compact|redundant|compressed|fixed)$/.test(format))
@@ -82,6 +84,12 @@ function innoDbRefusal(table: TableInfo): SqlError | undefined {
   const limit = format === 'redundant' ? MAX_REDUNDANT_RECORD_BYTES : MAX_RECORD_BYTES;
   if (recordBytes(table) < limit) return undefined;
   return sqlErrors.tooBigRecord(limit, keepsPrefixes(table) ? INLINE_PREFIX_BYTES : 0);
+}
+
+/** InnoDB has hidden columns of these names. A table may define FTS_DOC_ID itself, as BIGINT NOT NULL. */
+function hasReservedName({ name, type }: ColumnInfo): boolean {
+  if (/^FTS_DOC_ID$/i.test(name)) return name !== 'FTS_DOC_ID' || type.name !== 'bigint' || type.nullable;
+  return /^DB_(ROW_ID|TRX_ID|ROLL_PTR)$/i.test(name);
 }
 
 function otherEngineRefusal(table: TableInfo): SqlError | undefined {
@@ -94,6 +102,8 @@ function otherEngineRefusal(table: TableInfo): SqlError | undefined {
   if (engine === 'MEMORY' && columns.some(isStoredAsBlob)) return sqlErrors.tableCantHandleBlob();
   if (engine === 'MEMORY' && columns.some(({ generated }) => generated !== undefined))
     return sqlErrors.unsupportedActionOnGeneratedColumn('Specified storage engine');
+  if (indexes.some((index) => index.columns.some(({ columnOffset }) => isVirtual(columns[columnOffset]))))
+    return sqlErrors.illegalHaCreateOption(engine, 'Index on virtual generated column');
   if (engine === 'CSV' && indexes.length > 0) return sqlErrors.tooManyKeys(0);
   if (engine === 'CSV' && columns.some(({ type }) => type.nullable))
     return sqlErrors.checkNotImplemented('nullable columns');

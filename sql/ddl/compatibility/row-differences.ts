@@ -1,8 +1,8 @@
 /** Decides whether a MySQL replica that runs an ALTER TABLE computes the same values for existing rows as Shoal does. */
 
-import type { ColumnInfo, FieldType, TableInfo } from '../../../engine/index.ts';
+import { type ColumnInfo, DateTime, type FieldType, type TableInfo } from '../../../engine/index.ts';
 import type { DefinitionContext } from '../definition-context.ts';
-import { isVolatileDefault, sameForm } from '../stored-form.ts';
+import { isCopyInMysql, isVolatileDefault, sameForm } from '../stored-form.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
 /** Functions whose results depend on the server or on chance. */
@@ -84,4 +84,18 @@ export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
         (old.generated?.text !== column.generated?.text && hasTimestamps),
     )
   );
+}
+
+/**
+ * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
+ * default in each ALTER TABLE, and every value when it copies the table.
+ */
+export function checksOldDates(before: TableInfo, after: TableInfo): boolean {
+  const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
+  const hasZeroDefault = dates.some(
+    ([, { default: given }]) => given.kind === 'value' && given.value instanceof DateTime && given.value.hasZeroPart,
+  );
+  const addsConstraint =
+    after.foreignKeys.length > before.foreignKeys.length || after.checks.length > before.checks.length;
+  return hasZeroDefault || (dates.length > 0 && (addsConstraint || isCopyInMysql(before, after)));
 }

@@ -31,7 +31,7 @@ export function checkedForReplicas(
   const refusal =
     (isKnown ? undefined : ofTable) ??
     (before && changeRefusal(context, database, before, table)) ??
-    parentRefusal(context, table, before);
+    parentRefusal(context, database, table, before);
   if (refusal !== undefined) reportUnreplicable(context.statement, refusal);
   return withSupportedForeignKeys(context, table, before);
 }
@@ -44,8 +44,17 @@ function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableI
   return table.foreignKeys.filter(({ name }) => before?.foreignKeys.some((old) => old.name === name) !== true);
 }
 
-function parentRefusal({ catalog }: DefinitionContext, table: TableInfo, before?: TableInfo): SqlError | undefined {
-  if (!isInnoDb(table)) return undefined;
+function parentRefusal(
+  { catalog }: DefinitionContext,
+  database: string,
+  table: TableInfo,
+  before?: TableInfo,
+): SqlError | undefined {
+  if (!isInnoDb(table)) {
+    // Its children may have been created first, with foreign_key_checks off.
+    const children = before === undefined ? catalog.snapshot().referencing(database, table.name) : [];
+    return children.some((child) => isInnoDb(child.table)) ? sqlErrors.fkCannotOpenParent(table.name) : undefined;
+  }
   for (const { referencedDatabase, referencedTable } of newForeignKeys(table, before)) {
     const parent = catalog.snapshot().table(referencedDatabase, referencedTable);
     if (parent !== undefined && parent.id !== before?.id && !isInnoDb(parent))

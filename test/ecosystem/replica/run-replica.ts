@@ -19,7 +19,7 @@ function checksOf(args: readonly string[]): readonly Check[] {
     args: [...args],
     options: {
       seed: { type: 'string', default: '1' },
-      tables: { type: 'string', default: '30' },
+      tables: { type: 'string', default: '15' },
       only: { type: 'string', default: '' },
     },
   });

@@ -10,6 +10,30 @@ DELETE FROM search WHERE id = 1;
 UPDATE item JOIN search USING (id) SET item.id = 5, search.id = 6;
 COMMIT;
 
+-- Both kinds of tables in XA transactions, and under a GTID of the client's choice.
+CREATE TABLE safe (id INT PRIMARY KEY);
+CREATE TABLE plain (id INT PRIMARY KEY) ENGINE=MyISAM;
+XA START 'kept';
+INSERT INTO safe VALUES (1);
+INSERT INTO plain VALUES (1);
+XA END 'kept';
+XA PREPARE 'kept';
+XA COMMIT 'kept';
+XA START 'undone';
+INSERT INTO safe VALUES (2);
+INSERT INTO plain VALUES (2);
+XA END 'undone';
+XA PREPARE 'undone';
+XA ROLLBACK 'undone';
+SET gtid_next = '7c1d3a52-0000-4000-8000-000000000001:1';
+BEGIN;
+INSERT INTO plain VALUES (3);
+INSERT INTO safe VALUES (3);
+COMMIT;
+SET gtid_next = '7c1d3a52-0000-4000-8000-000000000001:2';
+ALTER TABLE safe ADD u CHAR(36) DEFAULT (UUID());
+SET gtid_next = AUTOMATIC;
+
 -- A foreign key on a MyISAM table.
 CREATE TABLE parent (id INT PRIMARY KEY);
 CREATE TABLE child (id INT, FOREIGN KEY (id) REFERENCES parent (id) ON DELETE CASCADE) ENGINE=MyISAM;

@@ -59,3 +59,13 @@ CREATE TABLE a (v CHAR(1)) CHARSET utf8mb4;
 CREATE TABLE b (v CHAR(1) CHARSET utf8mb4, w CHAR(1)) CHARSET latin1;
 CREATE TABLE c (v CHAR(1)) CHARSET latin1;
 ALTER TABLE c CONVERT TO CHARACTER SET utf8mb4;
+
+-- Zero dates from a lenient session, in tables that a strict one alters.
+SET sql_mode = '';
+CREATE TABLE a (day DATE NOT NULL DEFAULT '0000-00-00');
+CREATE TABLE b (day DATE, n INT);
+INSERT INTO b VALUES ('0000-00-00', 1), ('2020-00-01', 2);
+SET sql_mode = DEFAULT;
+ALTER TABLE a ADD n INT;
+CREATE INDEX i ON a (n);
+ALTER TABLE b MODIFY n BIGINT;
