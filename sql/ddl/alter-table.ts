@@ -36,6 +36,7 @@ import { restartAutoIncrement } from './auto-increment.ts';
 import { addEntries, backfillIndexes, copyTable } from './backfill.ts';
 import { withInstantChange, withoutInstantChanges } from './compatibility/instant-columns.ts';
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
+import { inspectRows } from './compatibility/row-differences.ts';
 import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
 import { changeSchema, type DefinitionContext, databaseFor, qualify } from './definition-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
@@ -185,8 +186,7 @@ async function apply(
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
-    const { hasRows = false, usesClock = false } = context.job?.logged ?? {};
-    if ((hasRows || usesClock) && (await isEmpty(context, before))) log('none');
+    if (context.job?.logged !== undefined) log(await inspectRows(context, before));
     if (needsCopy(before, after)) return copyAltered(context, database, before, after, log);
     return alterInPlace(context, database, before, after);
   });

@@ -10,6 +10,7 @@ import type { JobNote } from '../../catalog/job-note.ts';
 import { quoteIdentifier } from '../../planner/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
 import type { DefinitionContext, QualifiedName } from '../definition-context.ts';
+import { withReferencedColumns } from '../foreign-key.ts';
 import { columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
 import { columnsOf, optionsOf } from './ignored-clauses.ts';
@@ -164,15 +165,16 @@ export interface AlteredTable {
   readonly after: TableInfo;
   /** The positions of the actions that did nothing because of IF EXISTS or IF NOT EXISTS. */
   readonly skipped: ReadonlySet<number>;
-  /** Whether rows that exist get new AUTO_INCREMENT values, or whether there are none at all. */
-  readonly rows?: 'numbered' | 'none' | undefined;
+  /** What is known of the existing rows: they get new AUTO_INCREMENT values, there are none, or none has a zero date. */
+  readonly rows?: 'numbered' | 'none' | 'without-zero-dates' | undefined;
 }
 
 /** For ALTER TABLE, CREATE INDEX and DROP INDEX. May be called again as more becomes known about the rows. */
 export function logAlteredTable(context: DefinitionContext, change: AlteredTable): void {
   const { job } = context;
   if (job === undefined) return;
-  const { place, before, after, skipped, rows } = change;
+  const { place, before, skipped, rows } = change;
+  const after = withResolvedKeys(context, change.after);
   const editor = editorOf(context, job);
   const node = editor.statement;
   const actions = node.kind === 'alter-table' ? node.actions : [];
@@ -193,17 +195,29 @@ export function logAlteredTable(context: DefinitionContext, change: AlteredTable
     for (const action of actions.filter(isUnlogged)) editor.omit(action);
     editOptions(editor, logged, after);
     following.push(
-      ...editActions(editor, logged, change).map((text) => `ALTER TABLE ${nameText(change.target)} ${text}`),
+      ...editActions(editor, logged, { ...change, after }).map(
+        (text) => `ALTER TABLE ${nameText(change.target)} ${text}`,
+      ),
     );
   }
   const hasRows = rows === 'numbered' || (rows !== 'none' && fillsRowsDifferently(context, before, after));
   const usesClock = rows !== 'none' && dependsOnClock(before, after);
   const text = editor.isEdited ? editor.toString() : job.query;
   const statements = [...(hasRows ? [`TRUNCATE TABLE ${nameText(place)}`] : []), text, ...following];
-  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after);
+  const mayHaveZeros = rows !== 'none' && rows !== 'without-zero-dates';
+  const mayRefuseZeros = context.statement.evaluation.sqlMode.strict && checksOldDates(before, after, mayHaveZeros);
   const sqlMode = mayRefuseZeros ? sqlModeWithout(context, /^(NO_ZERO_(IN_)?DATE|TRADITIONAL)$/) : undefined;
   const isAsWritten = !editor.isEdited && !hasRows && !usesClock && sqlMode === undefined;
   job.logAs(isAsWritten ? undefined : { statements, hasRows, usesClock, sqlMode });
+}
+
+/** New foreign keys that name no columns of their parent get them only when the change is committed. */
+function withResolvedKeys({ catalog }: DefinitionContext, table: TableInfo): TableInfo {
+  const foreignKeys = table.foreignKeys.map((key) => {
+    const parent = catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
+    return parent === undefined ? key : withReferencedColumns(key, parent.id === table.id ? table : parent);
+  });
+  return { ...table, foreignKeys };
 }
 
 /** Returns the actions that have to follow in statements of their own. */

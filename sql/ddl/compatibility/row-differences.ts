@@ -1,6 +1,8 @@
 /** Decides whether a MySQL replica that runs an ALTER TABLE computes the same values for existing rows as Shoal does. */
 
 import { type ColumnInfo, DateTime, type FieldType, type TableInfo } from '../../../engine/index.ts';
+import { tableCodec } from '../../table/table-codec.ts';
+import { eachPage, scanRecords } from '../../table/table-scan.ts';
 import type { DefinitionContext } from '../definition-context.ts';
 import { isCopyInMysql, isVolatileDefault, sameForm } from '../stored-form.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
@@ -90,12 +92,36 @@ export function dependsOnClock(before: TableInfo, after: TableInfo): boolean {
  * Whether MySQL may refuse the change for zero dates that were there before and that Shoal leaves alone. MySQL checks every
  * default in each ALTER TABLE, and every value when it copies the table.
  */
-export function checksOldDates(before: TableInfo, after: TableInfo): boolean {
+export function checksOldDates(before: TableInfo, after: TableInfo, mayHaveZeros: boolean): boolean {
   const dates = keptColumns(before, after).filter(([, { type }]) => type.class === 'datetime');
   const hasZeroDefault = dates.some(
     ([, { default: given }]) => given.kind === 'value' && given.value instanceof DateTime && given.value.hasZeroPart,
   );
   const addsConstraint =
     after.foreignKeys.length > before.foreignKeys.length || after.checks.length > before.checks.length;
-  return hasZeroDefault || (dates.length > 0 && (addsConstraint || isCopyInMysql(before, after)));
+  return hasZeroDefault || (mayHaveZeros && dates.length > 0 && (addsConstraint || isCopyInMysql(before, after)));
+}
+
+const MAX_INSPECTED_ROWS = 1000;
+
+/** Looks at the rows of a small table, so that its statements can be logged as they were written. It must have no writers. */
+export async function inspectRows(
+  { catalog: { storage }, statement }: DefinitionContext,
+  table: TableInfo,
+): Promise<'none' | 'without-zero-dates' | undefined> {
+  const codec = tableCodec(table);
+  const decoder = codec.decoder(
+    table.columns.flatMap(({ type, offset }) => (type.class === 'datetime' ? [offset] : [])),
+  );
+  const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, { limit: MAX_INSPECTED_ROWS });
+  let count = 0;
+  let hasZeros = false;
+  await eachPage(scanner, statement.evaluation, (page) => {
+    count += page.length;
+    hasZeros ||= page
+      .flatMap(({ key, value }) => decoder.decode(codec.handleOf(key), value, statement.evaluation.timeZone))
+      .some((value) => value instanceof DateTime && value.hasZeroPart);
+  });
+  if (count === 0) return 'none';
+  return hasZeros || count >= MAX_INSPECTED_ROWS ? undefined : 'without-zero-dates';
 }

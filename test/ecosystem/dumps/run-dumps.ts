@@ -23,6 +23,9 @@ const COPY = 'copied';
 /** The databases that this suite loads into Shoal. */
 const REPLICATED = [SOURCE, COPY, 'kept', 'sakila', 'sakila_copy'];
 
+/** Whatever would raise a compatibility warning is refused, and so fails the load. */
+const STRICT = { extraArguments: ['--strict-compatibility'] };
+
 const TABLES = `
 CREATE TABLE bytes (id BINARY(4) PRIMARY KEY, b LONGBLOB, v VARBINARY(300), t TEXT, n BIT(8), KEY (v(10)));
 CREATE TABLE people (id INT AUTO_INCREMENT PRIMARY KEY, name VARCHAR(50) NOT NULL, l VARCHAR(50) CHARACTER SET latin1,
@@ -117,7 +120,7 @@ export async function runDumps(): Promise<number> {
     console.error(missing);
     return 2;
   }
-  const [peer, shoal] = await Promise.all([startMySql(['--log-bin=binlog']), startServer()]);
+  const [peer, shoal] = await Promise.all([startMySql(['--log-bin=binlog']), startServer(STRICT)]);
   const replica = await AttachedReplica.start(shoal.sqlPort);
   let passed = 0;
   let failed = 0;

@@ -75,7 +75,12 @@ function inManyFiles(options: readonly string[], tables?: readonly string[]): Wa
       const folder = mkdtempSync(join(tmpdir(), 'shoal-mydumper-'));
       try {
         run('mydumper', from, [...options, ...regex, `--database=${SOURCE}`, `--outputdir=${folder}`]);
-        run('myloader', to, [`--source-db=${SOURCE}`, `--database=${COPY}`, `--directory=${folder}`]);
+        run('myloader', to, [
+          '--enable-binlog',
+          `--source-db=${SOURCE}`,
+          `--database=${COPY}`,
+          `--directory=${folder}`,
+        ]);
       } finally {
         rmSync(folder, { recursive: true });
       }
