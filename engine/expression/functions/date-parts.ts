@@ -88,6 +88,21 @@ function realDate(evaluate: (value: DateTime, context: EvaluationContext) => Dat
 
 const int = (length: number) => bigintType(false, length);
 
+/** A mode of NULL counts as 0. */
+function withWeekMode(definition: FunctionDefinition): FunctionDefinition {
+  return {
+    ...definition,
+    resolve: ([date, mode], options) => {
+      if (mode === undefined) return definition.resolve([date!], options);
+      if (!mode.type.nullable) return definition.resolve([date!, mode], options);
+      const number = castTo(mode, 'int', options.collationConnection);
+      const type = withNullable(number.type, false);
+      const args = [number, { kind: 'constant', value: 0, type } as const];
+      return definition.resolve([date!, { kind: 'call', name: 'ifnull', args, type }], options);
+    },
+  };
+}
+
 const week = scalar({
   name: 'week',
   args: ['datetime', 'int'],
@@ -320,14 +335,14 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
     const first = DateTime.of(value.year, value.month, 1);
     return first.plusMonths(1)?.plus(-1, 0) ?? null;
   }),
-  week,
+  withWeekMode(week),
   scalar({
     name: 'weekofyear',
     args: ['datetime'],
     result: withNullable(int(3), true),
     evaluate: (_context, value) => (value.hasZeroPart ? null : weekOf(value, weekFlags(3)).week),
   }),
-  yearWeek,
+  withWeekMode(yearWeek),
   timePart('hour', 4, (micros) => Math.floor(micros / MICROS_PER_HOUR)),
   timePart('minute', 3, (micros) => Math.floor(micros / MICROS_PER_MINUTE) % 60),
   timePart('second', 3, (micros) => Math.floor(micros / MICROS_PER_SECOND) % 60),

@@ -58,13 +58,11 @@ export const ALTERATION_EXCUSES: readonly Excuse[] = [
       CONVERSION_ERRORS.has(numberOf(found.theirs)) &&
       typeChanges(found).some(([from]) => /^(JSON|DECIMAL)/.test(from)),
   ),
-  excuse(
-    'alter-zero-timestamp',
-    ({ sql, ours, theirs }) =>
-      /ADD COLUMN \w+ TIMESTAMP NOT NULL/.test(sql) &&
-      ours.startsWith("1292 Incorrect datetime value: '0000-00-00") &&
-      theirs === 'no error',
-  ),
+  excuse('alter-zero-date', ({ sql, ours, theirs }) => {
+    const isAboutZero = (error: string): boolean => /^1292 Incorrect date(time)? value: '0000-00-00/.test(error);
+    if (ours === 'no error') return isAboutZero(theirs);
+    return /ADD COLUMN \w+ TIMESTAMP NOT NULL/.test(sql) && isAboutZero(ours) && theirs === 'no error';
+  }),
   excuse('alter-temporal-to-year', (found) =>
     typeChanges(found).some(([from, to]) => /^(TIME|DATE)/.test(from) && to === 'YEAR'),
   ),

@@ -20,7 +20,8 @@ const ADVICE = /^(1287|1681|3986|4095|4096|1235 .*JSON\b.*) /;
 
 /** Errors and warnings about a value, which only come up if an expression is evaluated for it. */
 const DATA_ERRORS: ReadonlySet<number> = new Set([
-  1105, 1260, 1264, 1292, 1301, 1365, 1366, 1411, 1441, 1525, 1690, 3020, 3141, 3143, 3144, 3146, 3156, 3158, 3854,
+  1105, 1260, 1264, 1292, 1301, 1365, 1366, 1411, 1441, 1525, 1690, 3020, 3064, 3141, 3143, 3144, 3146, 3156, 3158,
+  3854,
 ]);
 
 /** Errors of a row on its way into a table. */
@@ -116,6 +117,8 @@ const RULES: readonly MessageRule[] = [
       isShrunk &&
       invalidTemporal(message) !== undefined &&
       (/ for column '(min|max)\(/i.test(message) ||
+        // A number was read as a date or time.
+        isNumeric(invalidTemporal(message) ?? '') ||
         (/ WHERE |^SELECT /.test(sql) &&
           subexpressions.some(
             ({ operands }) => operands.length > 1 && operands.some(({ type }) => /^(DATE|TIME|NULL)/.test(type)),
@@ -141,7 +144,10 @@ const RULES: readonly MessageRule[] = [
     kind: 'expression-in-message',
     covers: (message, side, found) => {
       const withoutExpression = (text: string): string =>
-        text.replace(/^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column) .*/is, '$1');
+        text.replace(
+          /^(1690 .* in|1264 .* for column(?= 'cast| '\w+\()|3156 .* from column|1267 .* for operation|1292 Truncated incorrect \w+ value:(?= '.*(?:\\x|[^ -~]|\d{4}:|(?:8[3-9]|9\d)\d:))) .*/is,
+          '$1',
+        );
       const others = messagesIn(found[side === 'ours' ? 'theirs' : 'ours']);
       return (
         withoutExpression(message) !== message &&

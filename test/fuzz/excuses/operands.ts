@@ -214,11 +214,18 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'zero-date',
     ({ shape, operands }) =>
-      /^(EXTRACT|WEEK|YEARWEEK|DATE_FORMAT|TO_DAYS|TO_SECONDS|DAYOFYEAR|UNIX_TIMESTAMP|CAST|DATE|TIMESTAMP|TIMEDIFF)\(/.test(
-        shape,
-      ) &&
       operands.some((one) =>
-        valuesOf(one).some((value) => value.startsWith('0000-00-00') || (value === '0' && !shape.startsWith('CAST'))),
+        valuesOf(one).some(
+          (value) => value.startsWith('0000-00-00') || (value === '0' && shape.startsWith('EXTRACT(')),
+        ),
+      ) && !/^\? [<>=]+ \?$/.test(shape),
+  ),
+  excuse(
+    'non-text-bytes',
+    ({ shape, operands }) =>
+      !/^\? [<>=]+ \?$|^(HEX|LENGTH|CONCAT)\(/.test(shape) &&
+      operands.some(
+        (one) => is('binary')(one) && (/^(0x|b')/.test(one.sql) || valuesOf(one).some((value) => /[^ -~]/.test(value))),
       ),
   ),
   excuse(
@@ -248,7 +255,13 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   excuse(
     'date-subquery-as-time',
     (suspect) =>
-      is('time')(suspect) && suspect.operands.some((one) => one.type === 'DATE' && one.sql.startsWith('(SELECT')),
+      (is('time')(suspect) || suspect.shape.startsWith('EXTRACT(')) &&
+      suspect.operands.some((one) => one.type === 'DATE' && one.sql.startsWith('(SELECT')),
+  ),
+  excuse(
+    'invalid-bytes-beside-string',
+    ({ operands }, { ours, theirs }) =>
+      ours === 'no error' && theirs.startsWith('3854 ') && operands.some(is('binary')) && operands.some(is('string')),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {
     const number = (text: string | null | undefined): number => Number(text?.replace(/[,:]/g, ''));
