@@ -17,6 +17,7 @@ import { OWN_CONNECTION } from './session/limits.ts';
 import { openOwnSession, resultOf } from './session/own-session.ts';
 import type { Session } from './session/session.ts';
 import type { SqlSessionFactory } from './session/session-factory.ts';
+import { STRICT_COMPATIBILITY } from './statement/compatibility.ts';
 
 const LOOK_MS = 2_000;
 const RECORD_BYTES = 16 << 20;
@@ -107,6 +108,8 @@ export class JobRunner {
       for (const [name, value] of Object.entries(settings)) {
         if (value !== null) await run(`SET ${name} = ${typeof value === 'number' ? value : quote(value)}`);
       }
+      // The statement has passed the checks of its own session.
+      await run(`SET ${STRICT_COMPATIBILITY} = OFF`);
       if (typeof database === 'string') await run(`USE \`${database.replaceAll('`', '``')}\``);
       await run(query);
     } finally {

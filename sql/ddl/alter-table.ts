@@ -80,9 +80,8 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   const partitioned = await withPartitioning(context, draft.finish(), node.actions);
   const drafted = withInstantChange(before, withOriginDefaults(context, before, partitioned));
   await checkAltered(context, node, before, drafted);
-  // A job that is taken over has passed these checks under the settings of its own session.
-  if (resumed === undefined) checkAlgorithm(context, node, before, drafted);
-  const after = resumed === undefined ? checkedForReplicas(context, database, drafted, before) : drafted;
+  checkAlgorithm(context, node, before, drafted);
+  const after = checkedForReplicas(context, database, drafted, before);
   const rename = node.actions.findLast((action) => action.kind === 'rename-table');
   const named = rename && qualify(context, rename.to);
   const target = named?.name === name && named.database === database ? undefined : named;
