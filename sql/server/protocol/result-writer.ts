@@ -108,7 +108,13 @@ export class PacketResultWriter implements ResultWriter {
     const { out } = this.#output;
     const write = this.#format === 'text' ? writeTextRow : writeBinaryRow;
     for (let row = from; row < length; row++) {
-      write(out, this.#writers, vectors, row);
+      try {
+        write(out, this.#writers, vectors, row);
+      } catch (error) {
+        // Behind half a row the client would never see the error packet, and wait forever.
+        out.abandon();
+        throw error;
+      }
       if (out.position < FLUSH_BYTES) continue;
       const flushed = this.#output.flush();
       if (flushed !== undefined) return flushed.then(() => this.#writeRows(vectors, row + 1, length));

@@ -136,6 +136,13 @@ test('a defect is answered with 1105 and reported', async () => {
   await connection.ping();
 });
 
+test('a defect in the middle of a row is answered with 1105, too', async () => {
+  const columns = [column('n', fieldTypes.bigint()), column('d', fieldTypes.date())];
+  echo.answers.set('a number for a date', { columns, rows: [[1, 2]] });
+  await assert.rejects(connection.query('a number for a date'), { errno: 1105 });
+  await connection.ping();
+});
+
 test('several statements in one packet answer several results', async () => {
   const [results] = await connection.query('numbers 2;do it;numbers 1');
   const [first, second, third] = results as unknown as [object[], mysql.ResultSetHeader, object[]];
