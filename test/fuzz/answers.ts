@@ -78,6 +78,8 @@ const TYPE_NAMES: Readonly<Record<number, string>> = {
   245: 'JSON',
   246: 'DECIMAL',
 };
+/** A server that hangs ends the run. */
+const STATEMENT_TIMEOUT_MS = 120_000;
 const BINARY_CHARSET = 63;
 const UNSIGNED_FLAG = 32;
 
@@ -101,7 +103,7 @@ export async function openServer(name: string, url: string): Promise<Server> {
 
   async function run(sql: string): Promise<Answer> {
     try {
-      const [result, fields] = await connection.query({ sql, typeCast });
+      const [result, fields] = await connection.query({ sql, typeCast, timeout: STATEMENT_TIMEOUT_MS });
       if (Array.isArray(result)) {
         return {
           ...empty,
@@ -113,7 +115,7 @@ export async function openServer(name: string, url: string): Promise<Server> {
       const { affectedRows, info } = result as ResultSetHeader;
       return { ...empty, outcome: `${affectedRows} ${info}` };
     } catch (error) {
-      if (!isServerError(error)) throw error;
+      if (!isServerError(error)) throw new Error(`${name} did not answer ${sql}`, { cause: error });
       return { ...empty, error: `${error.errno} ${error.sqlMessage}` };
     }
   }

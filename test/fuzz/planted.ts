@@ -59,9 +59,9 @@ export const PLANTED: readonly Planted[] = [
   },
   {
     name: 'DESC sorts upwards',
-    module: 'engine/operator/key-order.js',
-    from: 'return descending ? -order : order;',
-    to: 'return order;',
+    module: 'engine/operator/sorted-rows.js',
+    from: 'type: expression.type, descending }',
+    to: 'type: expression.type, descending: false }',
   },
   {
     name: 'NULLIF answers its second value',

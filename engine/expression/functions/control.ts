@@ -5,6 +5,7 @@ import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { castNode, castTo, castToText, fractionOf, jsonText } from '../cast/implicit-cast.ts';
 import { dateOrText } from '../cast/operand-cast.ts';
+import { coercibilityOf } from '../collation-aggregation.ts';
 import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
@@ -118,6 +119,7 @@ const nullIf = control({
       name: 'nullif',
       args: [value!, compareExpressions('=', compared, other!, options)],
       type: withNullable(value!.type, true),
+      coercibility: coercibilityOf(value!),
     };
   },
   row: (_call, args) => {

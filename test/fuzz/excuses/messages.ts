@@ -136,6 +136,25 @@ const RULES: readonly MessageRule[] = [
     },
   },
   {
+    kind: 'mix-of-column-collations',
+    covers: (message, side, { aspect, sql, theirs }) =>
+      aspect === 'error' &&
+      side === 'ours' &&
+      theirs === 'no error' &&
+      / WHERE /.test(sql) &&
+      /^12(67|70) .*\((\w+),IMPLICIT\).*\((?!\2,)\w+,IMPLICIT\)/.test(message) &&
+      /( IN \(SELECT |FIELD\()/.test(sql),
+  },
+  {
+    kind: 'zero-fraction-in-message',
+    covers: (message, side, found) => {
+      const withoutFraction = (text: string): string => text.replace(/(:\d\d)\.0+'/, "$1'");
+      const others = messagesIn(found[side === 'ours' ? 'theirs' : 'ours']);
+      return numberOf(message) === 1292 && others.some((other) => withoutFraction(other) === withoutFraction(message));
+    },
+  },
+  { kind: 'sort-memory', covers: (message, side) => side === 'theirs' && numberOf(message) === 1038 },
+  {
     kind: 'group-concat-row',
     covers: (_message, _side, { ours, theirs }) =>
       [ours, theirs].every((side) => side !== 'none' && messagesIn(side).every((one) => numberOf(one) === 1260)),

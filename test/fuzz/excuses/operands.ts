@@ -131,7 +131,10 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
   ),
   excuse(
     'json-in-list',
-    ({ shape, operands }) => /BETWEEN| IN \(\?|^(GREATEST|LEAST)\(/.test(shape) && operands.some(is('json')),
+    ({ shape, operands }, { theirs }) =>
+      (/BETWEEN| IN \(\?|^(GREATEST|LEAST)\(/.test(shape) ||
+        (COMPARING.test(shape) && theirs.startsWith('Warning 3156 '))) &&
+      operands.some(is('json')),
   ),
   excuse(
     'year-column-conversion',
@@ -262,6 +265,12 @@ export const OPERAND_EXCUSES: readonly Excuse[] = [
     'invalid-bytes-beside-string',
     ({ operands }, { ours, theirs }) =>
       ours === 'no error' && theirs.startsWith('3854 ') && operands.some(is('binary')) && operands.some(is('string')),
+  ),
+  excuse(
+    'fraction-beyond-bigint',
+    ({ shape, operands }) =>
+      /^(HEX|BIN|OCT|MAKETIME|CHAR|BIT_\w+)\(|^~|[&|^]|<<|>>/.test(shape) &&
+      operands.some((one) => is('fraction')(one) && valuesOf(one).some((value) => Math.abs(Number(value)) >= 9.2e18)),
   ),
   excuse('rounding-of-last-digit', ({ shape, operands: [operand], ours, theirs }) => {
     const number = (text: string | null | undefined): number => Number(text?.replace(/[,:]/g, ''));
