@@ -14,16 +14,16 @@ export type RowAppender = (vectors: readonly Datum[][], key: Key, value: Uint8Ar
 
 /** Decodes records. `offsets` are table columns; −1 is the hidden row id. */
 export function recordAppender(table: TableInfo, offsets: readonly number[]): RowAppender {
-  const rowIdAt = offsets.indexOf(-1);
+  const rowIdsAt = offsets.flatMap((offset, i) => (offset < 0 ? [i] : []));
   const columns = offsets.filter((offset) => offset >= 0).map((offset) => table.columns[offset] as ColumnInfo);
   const decoder = new RowDecoder(table, columns);
   if (offsets.length === 0) return () => undefined;
-  if (rowIdAt < 0) return (vectors, key, value, zone) => decoder.appendRecord(vectors, key, value, zone);
+  if (rowIdsAt.length === 0) return (vectors, key, value, zone) => decoder.appendRecord(vectors, key, value, zone);
   return (vectors, key, value, zone) => {
     const handle = handleOfRecordKey(key);
-    (vectors[rowIdAt] as Datum[]).push(decodeIntHandle(handle));
+    for (const at of rowIdsAt) (vectors[at] as Datum[]).push(decodeIntHandle(handle));
     decoder.appendTo(
-      vectors.filter((_, i) => i !== rowIdAt),
+      vectors.filter((_, i) => (offsets[i] as number) >= 0),
       handle,
       value,
       zone,

@@ -15,7 +15,7 @@ import {
   STREAM_CONCURRENCY,
 } from '../coprocessor/limits.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
-import { clip } from '../kv/key-tree.ts';
+import { clip, endOf } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { DagStream } from './storage.ts';
 
@@ -153,8 +153,8 @@ export class RegionDagStream implements DagStream {
 }
 
 /**
- * The leading part (in scan order) of `ranges` that lies in `region`, and the others; both ascending. The first range
- * begins in the region.
+ * The leading part (in scan order) of `ranges` that lies in `region` and ascends, and the others, in the order of `ranges`. The
+ * first range begins in the region. The ranges of a table with partitions need not ascend, but a store takes no others.
  */
 export function divide(
   ranges: readonly KeyRange[],
@@ -165,7 +165,9 @@ export function divide(
   const outside: KeyRange[] = [];
   for (const range of reverse ? ranges.toReversed() : ranges) {
     const part = clip(range, region);
-    if (outside.length > 0 || (part.end !== undefined && part.end <= part.start)) {
+    const last = inside.at(-1);
+    const isInOrder = last === undefined || (reverse ? endOf(range) <= last.start : range.start >= endOf(last));
+    if (outside.length > 0 || !isInOrder || (part.end !== undefined && part.end <= part.start)) {
       outside.push(range);
       continue;
     }

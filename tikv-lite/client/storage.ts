@@ -157,7 +157,7 @@ export interface Reader {
 
 export interface DagSelect {
   readonly dag: DagRequest;
-  /** Of user keys, ascending and disjoint. */
+  /** Of user keys, disjoint. They are read in this order. */
   readonly ranges: readonly KeyRange[];
   /** Values of the DAG's parameters by index. */
   readonly parameters: readonly Datum[];

@@ -3,6 +3,7 @@ import { mkdirSync, mkdtempSync, readdirSync, readFileSync, realpathSync, rmSync
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { after, describe, it } from 'node:test';
+import { isDeepStrictEqual } from 'node:util';
 import { Opened, realOutsideFiles } from '../../../base/index.ts';
 import { SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
@@ -11,7 +12,7 @@ import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-h
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
 import { type CaseRecord, FILES, okLine, parseCases, rowLines } from './case-file.ts';
-import { type CaseStores, openCaseStores } from './stores.ts';
+import { type CaseStores, expectedOn, openCaseStores } from './stores.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'cases');
 
@@ -67,6 +68,7 @@ function comparable(lines: readonly string[], { sql }: CaseRecord): readonly str
 /** A session that runs the cases of one file. */
 type Cases = Pick<SqlHarness, 'run' | 'query' | 'close'>;
 
+const store = process.env['SHOAL_TEST_STORE'] ?? 'memory';
 let columnar: Promise<ColumnarHarness> | undefined;
 let stores: Promise<CaseStores> | undefined;
 
@@ -75,7 +77,7 @@ async function open(files: string, opened: Opened): Promise<Cases> {
     columnar ??= openColumnarHarness(testsSpill ? 'spilling' : columnsOfTests === '2' ? 'small-batches' : 'usual');
     return (await columnar).open();
   }
-  stores ??= openCaseStores(process.env['SHOAL_TEST_STORE'] ?? 'memory');
+  stores ??= openCaseStores(store);
   const { isShared, empty } = await stores;
   const variables = { secure_file_priv: `${files}${sep}` };
   return SqlHarness.open(await empty(opened), undefined, variables, { outsideFiles: realOutsideFiles, isShared });
@@ -100,11 +102,15 @@ describe('SQL cases answer as MySQL does', () => {
       await sql.query('use cases');
       const own = join(files, title);
       mkdirSync(own);
+      const differences: unknown[] = [];
       for (const record of parseCases(readFileSync(join(folder, name), 'utf8').replaceAll(FILES, own))) {
         const found = await answer(sql, record);
         if (isLeftOut(title, record.sql)) continue;
-        assert.deepEqual(comparable(found, record), comparable(record.expected, record), record.sql);
+        const expected = expectedOn(store, record);
+        if (isDeepStrictEqual(comparable(found, record), comparable(expected, record))) continue;
+        differences.push({ sql: record.sql, found, expected });
       }
+      assert.equal(differences.length, 0, JSON.stringify(differences, undefined, 1));
     });
   }
 });

@@ -35,7 +35,7 @@ const { ExprType } = tipb;
 const BACKSLASH = 92;
 const COLUMN_BYTES = 8;
 const MAX_DEPTH = 200;
-const NANOS_PER_MICRO = 1000n;
+const NANOS_PER_MICRO = 1000;
 
 /** A request that is malformed or asks for what is not known here. */
 export class WireError extends Error {
@@ -117,7 +117,7 @@ function constantToProto(value: Datum, type: FieldType): tipb.Expr {
     case 'datetime':
       return expr(ExprType.MysqlTime, type, binary(encodeUint64((value as DateTime).toPacked())));
     case 'time':
-      return expr(ExprType.MysqlDuration, type, binary(encodeInt64(BigInt(value as number) * NANOS_PER_MICRO)));
+      return expr(ExprType.MysqlDuration, type, binary(encodeInt64(Math.round((value as number) * NANOS_PER_MICRO))));
     default:
       throw new WireError(`a constant of type ${type.name}`);
   }
@@ -195,7 +195,7 @@ function constantFromProto({ tp, val }: tipb.Expr, type: FieldType): ConstantExp
       case ExprType.MysqlTime:
         return dateTimeOf(decodeUint64(text));
       case ExprType.MysqlDuration:
-        return Number(BigInt(decodeInt64(text)) / NANOS_PER_MICRO);
+        return Number(decodeInt64(text)) / NANOS_PER_MICRO;
       default:
         throw new WireError(`expression type ${tp} is not supported`);
     }
