@@ -33,6 +33,7 @@ tests:
       - expr: count by (alertname) (ALERTS{alertstate="firing", severity="page"})
         eval_time: 0s
         exp_samples:
+          - { labels: '{alertname="ShoalBinlogHistoryLost"}', value: 1 }
           - { labels: '{alertname="ShoalCertificateExpires"}', value: 1 }
       - expr: count by (alertname) (ALERTS{alertstate="firing"})
         eval_time: 200m
