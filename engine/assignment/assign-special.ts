@@ -121,6 +121,11 @@ function yearOfText(text: string, show: (text: string) => string, site: Site): D
   return year ?? 0;
 }
 
+/** A string that may stand for the index of an ENUM member or the bits of a SET. */
+const DIGITS = /^ *\+?\d+$/;
+/** MySQL reads a string that names no member of a SET as a number, unless it is longer than this. */
+const MAX_SET_NUMBER_LENGTH = 21;
+
 /** Members are found under the column's collation, trailing spaces ignored; a text that is a number is an index. */
 export function assignEnum(from: FieldType, to: FieldType): Assignment {
   const byText = from.class === 'string' || from.class === 'bytes' || from.class === 'enum' || from.class === 'set';
@@ -133,7 +138,7 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
     const given = trimEndSpaces(text(value));
     const index = findMember(given, to);
     if (index > 0) return index;
-    if (/^\d+$/.test(given)) return /^0+$/.test(given) ? 0 : memberIndex(BigInt(given), to, site);
+    if (DIGITS.test(given)) return BigInt(given) === 0n ? 0 : memberIndex(BigInt(given), to, site);
     truncated(site);
     return 0;
   };
@@ -179,8 +184,13 @@ export function assignSet(from: FieldType, to: FieldType): Assignment {
   return (value, site) => {
     const given = text(value);
     if (given === '') return 0;
-    const { mask, unknown } = maskOf(trimEndSpaces(given), to);
-    if (mask === 0n && /^\d{1,20}$/.test(given) && BigInt(given) <= all) return canonicalInt(BigInt(given));
+    const members = trimEndSpaces(given);
+    const { mask, unknown } = members === '' ? { mask: 0n, unknown: false } : maskOf(members, to);
+    if (mask === 0n && given.length <= MAX_SET_NUMBER_LENGTH) {
+      if (DIGITS.test(given) && BigInt(given) <= all) return canonicalInt(BigInt(given));
+      truncated(site);
+      return 0;
+    }
     if (unknown) truncated(site);
     return canonicalInt(mask);
   };

@@ -137,7 +137,8 @@ const CLOSE_ENOUGH = 1e-13;
 
 function isClose(left: string, right: string): boolean {
   const [a, b] = [Number(left), Number(right)];
-  return left === right || (left.length > 14 && Math.abs(a - b) <= CLOSE_ENOUGH * Math.max(Math.abs(a), Math.abs(b)));
+  const isLong = Math.max(left.length, right.length) > 14;
+  return left === right || (isLong && Math.abs(a - b) <= CLOSE_ENOUGH * Math.max(Math.abs(a), Math.abs(b)));
 }
 
 export function isSameValue(left: string | null, right: string | null): boolean {

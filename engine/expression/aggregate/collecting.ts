@@ -149,6 +149,8 @@ export class GroupConcat implements Accumulator {
   readonly #comparators: readonly Comparator[];
   readonly #groups: Collected[] = [];
   #bytes = 0;
+  /** Warning 1260 counts the values of all groups so far. */
+  #joinedRows = 0;
 
   constructor(
     args: readonly CompiledExpression[],
@@ -251,10 +253,11 @@ export class GroupConcat implements Accumulator {
     for (let i = 0; i < pieces.length; i++) {
       const added = i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
       text += added;
+      this.#joinedRows++;
       if (text.length * 4 <= maxLength) continue;
       bytes = bytes === undefined ? byteLength(text) : bytes + byteLength(added);
       if (bytes <= maxLength) continue;
-      reportDataError(context, sqlErrors.cutValueGroupConcat(i + 1));
+      reportDataError(context, sqlErrors.cutValueGroupConcat(this.#joinedRows));
       while (byteLength(text) > maxLength)
         text = text.slice(0, -Math.max(1, Math.floor((byteLength(text) - maxLength) / 4)));
       return text;

@@ -19,7 +19,14 @@ import { byteLength, datetimeType, stringType, textLength, withNullable, yearTyp
 import { binaryStringOf } from '../text/binary-string.ts';
 import { codePointLength, takeCodePoints } from '../text/code-points.ts';
 import { castDefinition, converter } from './cast.ts';
-import { castNode, isChoiceOfDates, isChoiceOfMembers, numberOfDate, withAnswers } from './implicit-cast.ts';
+import {
+  castNode,
+  isChoiceOfDates,
+  isChoiceOfMembers,
+  numberOfDate,
+  withAnswers,
+  withDateOfToday,
+} from './implicit-cast.ts';
 
 type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
@@ -54,6 +61,7 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
 /** '2020-02-29' + INTERVAL 1 DAY is a text, but one that is a date where a time or a number with a fraction is wanted. */
 function asTemporal(expression: Expression, { class: target, name }: FieldType): Expression {
   if (name === 'year') return expression;
+  if (target === 'datetime') return withDateOfToday(expression);
   if (target === 'time' && isDateSum(expression)) return castNode(expression, datetimeType(6));
   const isNumber = target === 'real' || target === 'decimal';
   const isDateOrText = expression.kind === 'call' && expression.name === 'date or text';

@@ -8,7 +8,7 @@ import type { FieldType, TypeClass } from '../../types/field-type.ts';
 import { jsonCollation } from '../collation-aggregation.ts';
 import type { ArgumentKind } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
-import { isDateSum, isTemporalSum, precisionOf } from '../functions/arithmetic-types.ts';
+import { isDateSum, isTemporalSum, isTimeSum, precisionOf } from '../functions/arithmetic-types.ts';
 import { isTemporal } from '../functions/type-groups.ts';
 import {
   bigintType,
@@ -38,6 +38,12 @@ function toDecimalNode(expression: Expression, type: FieldType): Expression {
 /** The digits of a text that is a date or time. */
 export function numberOfDate(expression: Expression): Expression {
   return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(decimalType(20, 6), true) };
+}
+
+/** Prepares a value for being read as a date: a time that ADDTIME or SUBTIME returns as a string counts from today, like a TIME. */
+export function withDateOfToday(expression: Expression): Expression {
+  if (!isTimeSum(expression)) return expression;
+  return { kind: 'call', name: 'with date of today', args: [expression], type: expression.type };
 }
 
 /** Unlike CAST(… AS JSON), makes a JSON string of a text. */
@@ -78,7 +84,8 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
     case 'bytes':
       return type.class === 'bytes' ? expression : castNode(expression, bytesType(byteLength(type)));
     case 'datetime':
-      return type.class === 'datetime' ? expression : castNode(expression, datetimeType(fractionOf(expression)));
+      if (type.class === 'datetime') return expression;
+      return castNode(withDateOfToday(expression), datetimeType(fractionOf(expression)));
     case 'time':
       if (type.class === 'time') return expression;
       if (isDateSum(expression))

@@ -20,7 +20,7 @@ import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
 import { decimalOfText, realOfText } from './number-text.ts';
-import { textToDateTime } from './temporal-cast.ts';
+import { statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { textFunction } from './text-of.ts';
 
 /** The same value for every row of one execution. */
@@ -219,6 +219,11 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     return (_context, value) => Math.round((value as number) * power) / power;
   }),
   ofText('number of date', () => (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
+  ofText('with date of today', () => (context, text) => {
+    const time = /^-?\d+:/.test(text) ? parseTime(text) : undefined;
+    if (time === undefined) return text;
+    return statementDateTime(context).dateOnly().plus(0, time.value)?.toString(6) ?? null;
+  }),
   exactNumberFunction,
   fixedYearFunction,
   dateNumberFunction('date number', true),

@@ -14,10 +14,14 @@ export function isDateSum(expression: Expression): boolean {
   return expression.kind === 'call' && DATE_SUMS.has(expression.name) && expression.type.class === 'string';
 }
 
+/** Returns true for ADDTIME and SUBTIME of a string. The result is a string that holds a time or a date. */
+export function isTimeSum(expression: Expression): boolean {
+  return expression.kind === 'call' && TIME_SUMS.has(expression.name) && expression.type.class === 'string';
+}
+
 /** A date or time all the same where a number is wanted. */
 export function isTemporalSum(expression: Expression): boolean {
-  const isTimeSum = expression.kind === 'call' && TIME_SUMS.has(expression.name) && expression.type.class === 'string';
-  return isTimeSum || isDateSum(expression);
+  return isTimeSum(expression) || isDateSum(expression);
 }
 
 /** The class in which a value takes part in arithmetic; strings, JSON, ENUM and SET act as DOUBLE. */

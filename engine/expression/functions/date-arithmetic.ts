@@ -7,7 +7,7 @@ import { canonicalInt, type Datum } from '../../types/datum.ts';
 import type { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime } from '../../types/time-value.ts';
-import { castNode, castTo, fractionOf, numericFractionOf } from '../cast/implicit-cast.ts';
+import { castNode, castTo, fractionOf, numericFractionOf, withDateOfToday } from '../cast/implicit-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
 import { timeText } from '../cast/text-of.ts';
 import { lift2 } from '../compiled-node.ts';
@@ -70,7 +70,7 @@ function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
       const [value, amount, unitArgument] = args as [Expression, Expression, Expression | undefined];
       const unit = unitOf(unitArgument);
       const type = withNullable(sumType(value, amount, unit, options), true);
-      const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : value;
+      const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withDateOfToday(value);
       const operand =
         type.class === 'string'
           ? castTo(date, 'text', options.collationConnection)

@@ -105,8 +105,8 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
   };
 }
 
-function collationOf({ type }: Expression): Collation {
-  if (type.class === 'json') return jsonCollation;
+function collationOf({ kind, type }: Expression): Collation {
+  if (type.class === 'json') return kind === 'column' ? binaryCollation : jsonCollation;
   return type.class === 'string' || type.class === 'enum' || type.class === 'set' ? type.collation : binaryCollation;
 }
 

@@ -11,6 +11,7 @@ import { Json, type JsonNode } from '../../types/json.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
 import { textFunction } from '../cast/text-of.ts';
+import { coercibilityOf } from '../collation-aggregation.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultShape } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -103,6 +104,8 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
 /** JSON_QUOTE and JSON_UNQUOTE take character strings only. */
 export function refuseNonText([argument]: readonly Expression[], functionName: string): void {
   if (argument === undefined || argument.kind === 'parameter') return;
+  // A string function of nothing but NULL has a binary type, and no value to refuse.
+  if (coercibilityOf(argument) === 6) return;
   if (argument.type.class === 'bytes') throw sqlErrors.invalidJsonCharset('binary');
   if (!['string', 'null', 'enum', 'set'].includes(argument.type.class))
     throw sqlErrors.incorrectArgumentType(1, functionName);
