@@ -10,6 +10,7 @@ import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from '../../types/da
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
+import type { Json, JsonTemporal } from '../../types/json.ts';
 import { parseTime, timeFromNumber } from '../../types/time-value.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -90,6 +91,11 @@ export function timeNumber(expression: Expression): Expression {
 /** A fixed text beside a TIME. */
 export function fixedTime(expression: Expression): Expression {
   return node('fixed time', expression, timeType(6));
+}
+
+/** Returns the date in a JSON value as a string of `type`, without quotes. It has a time only if the JSON value has one. */
+export function dateTextOfJson(expression: Expression, type: FieldType): Expression {
+  return { kind: 'call', name: 'date text of json', args: [expression], type: withNullable(type, true) };
 }
 
 /** A double rounded to the digits that both sides of a comparison are declared with. */
@@ -219,6 +225,16 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     return (_context, value) => Math.round((value as number) * power) / power;
   }),
   ofText('number of date', () => (_context, text) => Decimal.parse(text.replace(/(?!^-)[^\d.]/g, '')) ?? null),
+  castDefinition('date text of json', (call): Converter => {
+    const toDateTime = converter(call.args[0]!, datetimeType(6));
+    return (context, value) => {
+      const { root } = value as Json;
+      if (typeof root === 'string' && parseDateTime(root, LENIENT_DATES) !== undefined) return root;
+      const date = toDateTime(context, value) as DateTime | null;
+      if (date === null) return null;
+      return (root as JsonTemporal).kind === 'date' ? date.toDateString() : date.toString(6);
+    };
+  }),
   ofText('with date of today', () => (context, text) => {
     const time = /^-?\d+:/.test(text) ? parseTime(text) : undefined;
     if (time === undefined) return text;

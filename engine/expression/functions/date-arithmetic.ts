@@ -8,6 +8,7 @@ import type { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime } from '../../types/time-value.ts';
 import { castNode, castTo, fractionOf, numericFractionOf, withDateOfToday } from '../cast/implicit-cast.ts';
+import { dateTextOfJson } from '../cast/operand-cast.ts';
 import { isYearColumn, textToDateTime, textToTime } from '../cast/temporal-cast.ts';
 import { timeText } from '../cast/text-of.ts';
 import { lift2 } from '../compiled-node.ts';
@@ -58,6 +59,13 @@ function sumType(value: Expression, amount: Expression, unit: string, options: R
   return stringType(29, options.collationConnection);
 }
 
+/** Converts an operand of DATE_ADD that has no temporal type to a string of `type`. */
+function dateText(value: Expression, type: FieldType): Expression {
+  if (value.type.class === 'json') return dateTextOfJson(value, type);
+  const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withDateOfToday(value);
+  return castTo(date, 'text', type.collation);
+}
+
 /** DATE_ADD(value, INTERVAL amount unit): called with the unit as a constant behind. */
 function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
   return {
@@ -70,10 +78,9 @@ function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
       const [value, amount, unitArgument] = args as [Expression, Expression, Expression | undefined];
       const unit = unitOf(unitArgument);
       const type = withNullable(sumType(value, amount, unit, options), true);
-      const date = isYearColumn(value.type) ? castNode(value, datetimeType(0)) : withDateOfToday(value);
       const operand =
         type.class === 'string'
-          ? castTo(date, 'text', options.collationConnection)
+          ? dateText(value, type)
           : castTo(value, type.class as 'datetime' | 'time', options.collationConnection);
       const unitConstant: Expression = {
         kind: 'constant',

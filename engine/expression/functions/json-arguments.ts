@@ -63,7 +63,7 @@ export interface JsonFunctionSpec {
   readonly result: (args: readonly Expression[]) => ResultShape;
   /** True when any NULL argument answers NULL; else the body sees them. */
   readonly nullPropagates: boolean;
-  readonly evaluate: (args: JsonArguments, context: EvaluationContext) => Datum;
+  readonly evaluate: (args: JsonArguments, context: EvaluationContext, call: CallExpression) => Datum;
 }
 
 export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
@@ -95,7 +95,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
         }
         const given = new JsonArguments();
         given.values = read;
-        return spec.evaluate(given, context);
+        return spec.evaluate(given, context, call);
       });
     },
   };

@@ -1,5 +1,6 @@
 /** JSON functions that look into documents: JSON_EXTRACT, ->, ->>, JSON_VALUE, JSON_CONTAINS, JSON_SEARCH and others. */
 
+import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
 import { mysqlJsonSize } from '../../encoding/json-mysql-binary.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -14,8 +15,10 @@ import {
   type JsonTemporal,
 } from '../../types/json.ts';
 import { jsonText, opaqueText, temporalText } from '../../types/json-text.ts';
+import { coercibilityOf } from '../collation-aggregation.ts';
 import { type CompiledNode, lift1 } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultShape } from '../definition.ts';
+import type { Expression } from '../expression.ts';
 import { type JsonPath, locateJson, selectJson, selectOne } from '../json/json-path.ts';
 import { parseJsonText, tryParseJson } from '../json/parse-json.ts';
 import { prettyJson } from '../json/pretty-json.ts';
@@ -271,7 +274,7 @@ const jsonSearch = jsonFunction({
   role: (index) => (index === 0 ? 'document' : index < 4 ? 'text' : 'path'),
   result: JSON_RESULT,
   nullPropagates: false,
-  evaluate: (args) => {
+  evaluate: (args, _context, call) => {
     if (args.hasNull(0, 3) || args.hasNull(4)) return null;
     const all = wantsAll(args.text(1) as string, 'json_search');
     const escapeCharacter = args.text(3) || '\\';
@@ -281,13 +284,18 @@ const jsonSearch = jsonFunction({
       found.add(location);
       return all;
     };
-    const matches = likeMatcher(args.text(2) as string, escapeCharacter, binaryCollation);
+    const matches = likeMatcher(args.text(2) as string, escapeCharacter, searchCollation(call.args[2] as Expression));
     searchFrom(args, matches, add);
     const [first] = found;
     if (first === undefined) return null;
     return new Json(found.size === 1 ? first : [...found]);
   },
 });
+
+/** The strings of a document are binary. They take on the collation of a pattern that is less coercible than a literal. */
+function searchCollation(pattern: Expression): Collation {
+  return coercibilityOf(pattern) < 4 ? pattern.type.collation : binaryCollation;
+}
 
 function searchFrom(args: JsonArguments, matches: (text: string) => boolean, add: (at: string) => boolean): void {
   const root = args.node(0) as JsonNode;
