@@ -67,11 +67,16 @@ function aggregatedCall(
   };
 }
 
+/** WHERE compares a JSON value with 0. IF and CASE convert it to a number, so that JSON's false is false. */
+function branchCondition(condition: Expression): Expression {
+  return condition.type.class === 'json' ? castTo(condition, 'real', binaryCollation) : asTruthValue(condition);
+}
+
 const ifFunction = control({
   name: 'if',
   minArgs: 3,
   maxArgs: 3,
-  resolve: ([condition, ...values], options) => aggregatedCall('if', [asTruthValue(condition!)], values, options),
+  resolve: ([condition, ...values], options) => aggregatedCall('if', [branchCondition(condition!)], values, options),
   row: (_call, args) => {
     const [condition, then, otherwise] = args as [CompiledNode, CompiledNode, CompiledNode];
     const truth = truthOf(condition.type);
@@ -135,7 +140,7 @@ const caseFunction = control({
   maxArgs: Number.POSITIVE_INFINITY,
   resolve: (args, options) => {
     const hasElse = args.length % 2 === 1;
-    const conditions = args.filter((_, i) => i % 2 === 0 && i + 1 < args.length).map(asTruthValue);
+    const conditions = args.filter((_, i) => i % 2 === 0 && i + 1 < args.length).map(branchCondition);
     const values = args.filter((_, i) => i % 2 === 1 || i + 1 === args.length);
     const { type: common, coercibility } = aggregateTypes(values, 'case', options);
     const type = withoutZeros(common);
