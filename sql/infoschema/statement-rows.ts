@@ -4,8 +4,8 @@
  */
 
 import { createHash } from 'node:crypto';
+import { DateTime } from '../../engine/index.ts';
 import type { StatementSummary } from '../session/statement-summaries.ts';
-import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 /** performance_schema counts picoseconds. */
@@ -17,10 +17,19 @@ function digestOf({ text }: StatementSummary): string | null {
   return text === null ? null : createHash('sha256').update(text).digest('hex');
 }
 
+/** Converts the monotonic times of summaries to the session's time zone. It reads the clocks once, so the order is kept. */
+function timeConverter({ server, statement }: VirtualContext): (monotonicMs: number) => DateTime | null {
+  const originMs = server.summaries.dateOf(0);
+  return (monotonicMs) => {
+    const micros = Math.round((originMs + monotonicMs) * 1000);
+    return DateTime.fromEpochMicros(micros + statement.evaluation.timeZone.offsetSecondsAt(micros) * 1_000_000) ?? null;
+  };
+}
+
 function* summaries(context: VirtualContext): Generator<VirtualRow> {
-  const { summaries: known } = context.server;
-  for (const summary of known.all()) {
-    const lastSeen = timeOf(known.dateOf(summary.lastMs), context);
+  const timeOf = timeConverter(context);
+  for (const summary of context.server.summaries.all()) {
+    const lastSeen = timeOf(summary.lastMs);
     yield {
       SCHEMA_NAME: summary.schema,
       get DIGEST() {
@@ -38,7 +47,7 @@ function* summaries(context: VirtualContext): Generator<VirtualRow> {
       SUM_ROWS_SENT: summary.rowsSent,
       SUM_SELECT_SCAN: summary.scans,
       SUM_NO_INDEX_USED: summary.scans,
-      FIRST_SEEN: timeOf(known.dateOf(summary.firstMs), context),
+      FIRST_SEEN: timeOf(summary.firstMs),
       LAST_SEEN: lastSeen,
       QUANTILE_95: picoseconds(summary.quantileMs(0.95)),
       QUANTILE_99: picoseconds(summary.quantileMs(0.99)),
@@ -51,8 +60,8 @@ function* summaries(context: VirtualContext): Generator<VirtualRow> {
 }
 
 function* failures(context: VirtualContext): Generator<VirtualRow> {
-  const { summaries: known } = context.server;
-  for (const summary of known.all()) {
+  const timeOf = timeConverter(context);
+  for (const summary of context.server.summaries.all()) {
     if (summary.lastFailure === undefined) continue;
     yield {
       SCHEMA_NAME: summary.schema,
@@ -64,7 +73,7 @@ function* failures(context: VirtualContext): Generator<VirtualRow> {
       SUM_ERRORS: summary.errors,
       LAST_ERRNO: summary.lastFailure.errno,
       LAST_MESSAGE: summary.lastFailure.message,
-      LAST_SEEN: timeOf(known.dateOf(summary.lastMs), context),
+      LAST_SEEN: timeOf(summary.lastMs),
       QUERY_SAMPLE_TEXT: summary.sample,
     };
   }
