@@ -20,8 +20,8 @@ import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../../state
 import type { Answer, Session } from '../session.ts';
 
 const LARGEST_FILE_NUMBER = 2_000_000_000;
-const RESTART_LOOKS = 50;
-const RESTART_LOOK_MS = 200;
+const RESTART_POLLS = 50;
+const RESTART_POLL_MS = 200;
 
 /** PURGE BINARY LOGS TO, BEFORE. */
 export async function purgeBinaryLogs(
@@ -71,10 +71,10 @@ export async function resetBinaryLogs({ server, env }: Session, target: string):
     transaction.put(binlogStartKey, encodeBinlogRecord(start));
     if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
   });
-  // Whoever reads the log from now on reads the new one. A stopped node looks for it every few seconds.
-  for (let look = 0; look < RESTART_LOOKS; look++) {
+  // Wait for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds.
+  for (let poll = 0; poll < RESTART_POLLS; poll++) {
     if ((await statusUnlessStopped(binlog)) !== undefined) return;
-    await pause(env.timers, RESTART_LOOK_MS);
+    await pause(env.timers, RESTART_POLL_MS);
   }
   await binlog.status();
 }

@@ -26,7 +26,7 @@ const SCHEMA: readonly string[] = [
   'CREATE ROLE part',
 ];
 
-/** After these the schema and the accounts need not be made anew. */
+/** After these, the schema and the accounts do not have to be recreated. */
 const LEAVES_NO_TRACE: ReadonlySet<string> = new Set(
   'query explain show describe-table help do use prepare execute deallocate set lock-tables unlock-tables handler'.split(
     ' ',

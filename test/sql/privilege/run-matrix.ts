@@ -57,7 +57,7 @@ function unqualified(sql: string): string {
 function cellsOf(each: StatementCase, contexts: readonly Context[]): readonly Cell[] {
   const modes: Cell['mode'][] = each.refusal === undefined ? [] : ['without privileges'];
   if (each.refusal !== undefined && /\bd\.[tsv]\b/.test(each.sql)) modes.push('with temporary tables');
-  // This mode comes last, because the schema has to be built anew after each of its cells.
+  // This mode comes last, because the schema has to be recreated after each of its combinations.
   modes.push('with privileges');
   const all = modes.flatMap((mode) => contexts.flatMap((context) => PLACES.map((place) => ({ context, place, mode }))));
   return all.filter((cell) => applies(each, cell));
