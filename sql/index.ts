@@ -34,6 +34,13 @@ export { databasesAt } from './catalog/catalog.ts';
 export { type CatalogDatabase, CatalogSnapshot } from './catalog/catalog-snapshot.ts';
 export { inTransaction } from './catalog/change-keys.ts';
 export { type DdlJob, decodeJob, type LoggedForm } from './catalog/ddl-job.ts';
+export {
+  CLIENT_COLLATION,
+  decodeSessionKind,
+  readSessionKinds,
+  type SessionSettings,
+  sessionKindOfKey,
+} from './catalog/interned-settings.ts';
 export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
 export { type DefinitionKey, definitionOf } from './catalog/meta-keys.ts';
 export {
@@ -47,14 +54,10 @@ export {
   wakeEvents,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
-export {
-  CLIENT_COLLATION,
-  decodeSessionKind,
-  readSessionKinds,
-  type SessionSettings,
-  sessionKindOfKey,
-} from './catalog/session-kinds.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
+export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
+export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
+export type { ClusterMembers, LoadFigure, MemberReport } from './cluster/cluster-members.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
@@ -66,15 +69,18 @@ export type { HelperSettings } from './offload/helper-pool.ts';
 export type { Offload } from './offload/offload.ts';
 export type { PartStream } from './offload/parts.ts';
 export { openSql, type SqlLayer, type SqlOptions } from './open-sql.ts';
-export { quoteIdentifier } from './planner/quoting.ts';
+export { quoteIdentifier } from './plan/quoting.ts';
 export type { AccountCredentials } from './privilege/account-store.ts';
+export type { LogReader } from './replication/binlog-reader.ts';
+export { serverUuid } from './replication/server-uuid.ts';
+export type { Share as ResourceShare } from './resource-groups/fair-turns.ts';
 export { makePasswordKey } from './server/auth/authenticator.ts';
 export { hashCachingSha2Password } from './server/auth/caching-sha2-password.ts';
 export { hashNativePassword } from './server/auth/native-password.ts';
 export { openWithPassword, type PlainCredentials } from './server/auth/plain-password.ts';
 export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
-export { QueryFigures } from './server/query-figures.ts';
+export { QueryFigures } from './server/query-statistics.ts';
 export { makeServerCertificate } from './server/server-certificate.ts';
 export { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server/server-options.ts';
 export type {
@@ -86,18 +92,10 @@ export type {
   SqlSession,
 } from './server/session-port.ts';
 export { CapturingWriter } from './session/capture.ts';
-export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './session/clock-history.ts';
-export { ClockSkew, MAX_SKEW_MS } from './session/clock-skew.ts';
-export type { ClusterMembers, LoadFigure, MemberReport } from './session/cluster-members.ts';
-export type { LogReader } from './session/log-reader.ts';
-export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './session/own-session.ts';
-export type { Share as ResourceShare } from './session/resources/fair-turns.ts';
+export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './session/internal-session.ts';
 export type { ServerContext } from './session/server-context.ts';
-export { serverUuid } from './session/server-uuid.ts';
 export type { Session } from './session/session.ts';
 export { type SessionLayerOptions, SqlSessionFactory } from './session/session-factory.ts';
-export { localeNumber } from './session/variables/locales.ts';
-export { parseSqlMode, sqlModeNumber } from './session/variables/sql-mode.ts';
 export type {
   BackupOptions,
   BackupRecord,
@@ -117,3 +115,5 @@ export type {
 export { BINLOG_HISTORY_LOST } from './statement/binary-log.ts';
 export type { ColumnMatch, EventDecoder, ReplayedRow, ReplayedRows } from './statement/event-decoder.ts';
 export type { OkResult, ResultColumn } from './statement/result.ts';
+export { localeNumber } from './variables/locales.ts';
+export { parseSqlMode, sqlModeNumber } from './variables/sql-mode.ts';

@@ -15,7 +15,7 @@ import { JobRunner } from './job-runner.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { Offload } from './offload/offload.ts';
 import { PlacementKeeper } from './placement/placement-keeper.ts';
-import { loadGcSettings } from './session/gc-settings.ts';
+import { SlotKeeper } from './replication/slot-keeper.ts';
 import type { ServerContext } from './session/server-context.ts';
 import {
   addressOf,
@@ -23,10 +23,10 @@ import {
   type SessionLayerOptions,
   SqlSessionFactory,
 } from './session/session-factory.ts';
-import { SlotKeeper } from './session/slot-keeper.ts';
 import { SqlPlanner } from './sql-planner.ts';
 import { StatisticsKeeper } from './statistics/statistics-keeper.ts';
 import { resumeIds } from './table/resume-ids.ts';
+import { loadGcSettings } from './variables/gc-settings.ts';
 
 /** How often a gateway looks for accounts, grants and settings of the binary log that others changed. */
 const ACCOUNTS_LOOK_MS = 1000;

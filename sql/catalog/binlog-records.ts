@@ -5,7 +5,7 @@
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../base/index.ts';
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
-import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../statement/change-notes.ts';
+import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../statement/binlog-metadata.ts';
 
 /** A `BinlogStart`. */
 export const binlogStartKey: Key = keyOf('mshoal:binlog:start');

@@ -26,7 +26,7 @@ import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import type { DdlJob, JobWork } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
-import type { JobNote, PendingChange } from './job-note.ts';
+import type { JobNote, PendingChange } from './job-recorder.ts';
 import { type LocalLocks, LockKeeper } from './lock-keeper.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import {

@@ -6,7 +6,7 @@
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../base/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
-import { decodeQuestion, QUESTION_PREFIX, type Question } from './gateway-mail.ts';
+import { decodeQuestion, QUESTION_PREFIX, type Question } from './gateway-rpc.ts';
 import { parseCounter } from './id-allocator.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 

@@ -26,12 +26,12 @@ import {
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { type CommitBound, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import type { SchemaLease } from './bounded-storage.ts';
-import { ForeignLocks } from './foreign-locks.ts';
-import { forgetMail, GatewayMail } from './gateway-mail.ts';
+import { forgetMail, GatewayMail } from './gateway-rpc.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
 import type { SharedLocks } from './lock-keeper.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
+import { ForeignLocks } from './remote-locks.ts';
 import {
   claimKey,
   claimNewsKey,

@@ -9,7 +9,7 @@ import { SelectPlan } from '../executor/select-plan.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import type { TableRows } from '../offload/plan-weight.ts';
 import { type Execution, relayOf } from '../offload/relay.ts';
-import { readEngines } from '../planner/read-engines.ts';
+import { readEngines } from '../plan/read-engines.ts';
 import type { ResultWriter } from '../server/session-port.ts';
 import type { PlanOffload } from '../session/plan-offload.ts';
 import type { RunningSession, StatementRun } from '../session/statement-run.ts';

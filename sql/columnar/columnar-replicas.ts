@@ -20,7 +20,7 @@ import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { ColumnsUnavailable } from '../offload/failure.ts';
 import { HelperHost } from '../offload/helper-host.ts';
-import { ReadDesk } from '../offload/read-desk.ts';
+import { ReadDesk } from '../offload/read-proxy.ts';
 import type { ColumnarStatus, CopyStatus } from '../session/columnar-status.ts';
 import { AutomaticTables, type Budget } from './automatic-tables.ts';
 import { decodeCopied, tableOfFiles } from './copy-frames.ts';

@@ -4,11 +4,11 @@
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import { findsRecords, type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
-import type { ReadEngines } from '../planner/read-engines.ts';
+import { findsRecords, type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
+import type { ReadEngines } from '../plan/read-engines.ts';
 import { MANY_ROWS } from './limits.ts';
 
 export interface KnownCopies {

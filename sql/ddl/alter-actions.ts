@@ -16,8 +16,8 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
+import { checkedCollation } from '../binder/column-type.ts';
 import { withColumnarReplicas } from '../catalog/columnar-replicas.ts';
-import { checkedCollation } from '../planner/column-type.ts';
 import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';

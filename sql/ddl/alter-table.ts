@@ -18,16 +18,16 @@ import {
   timestampToUtc,
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
+import { rowBinder } from '../binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import type { DdlJob } from '../catalog/ddl-job.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
-import { explainLostJob } from '../catalog/job-note.ts';
+import { explainLostJob } from '../catalog/job-recorder.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
 import { beginCopy, endCopy } from '../catalog/unfinished-changes.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
-import { rowBinder } from '../planner/table-expression.ts';
 import { type RowValue, tableRules } from '../table/table-rules.ts';
 import { scanRecords } from '../table/table-scan.ts';
 import { applyActions } from './alter-actions.ts';

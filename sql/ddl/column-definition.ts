@@ -18,9 +18,9 @@ import {
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
-import { type CharsetDefaults, columnType, isKeptAsBytes } from '../planner/column-type.ts';
-import { expressionText } from '../planner/expression-text.ts';
-import { bindRowExpression } from '../planner/table-expression.ts';
+import { type CharsetDefaults, columnType, isKeptAsBytes } from '../binder/column-type.ts';
+import { expressionText } from '../binder/expression-text.ts';
+import { bindRowExpression } from '../binder/table-expression.ts';
 import { charsetCollation, type DefinitionContext, evaluateConstant } from './definition-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 

@@ -6,11 +6,11 @@
 import type { FieldType, TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
+import type { OutputColumn } from '../binder/block.ts';
+import { prepareQuery } from '../binder/prepare-query.ts';
 import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../catalog/binlog-records.ts';
-import type { WrittenRow } from '../executor/written-rows.ts';
-import type { OutputColumn } from '../planner/block.ts';
-import { prepareQuery } from '../planner/prepare-query.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import type { WrittenRow } from '../dml/written-rows.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 import { type DefinitionContext, qualify } from './definition-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';

@@ -3,7 +3,7 @@
 import type { DatabaseId } from '../../base/index.ts';
 import { type Collation, type DatabaseInfo, defaultCollation, findCollation, sqlErrors } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
-import { checkedCollation } from '../planner/column-type.ts';
+import { checkedCollation } from '../binder/column-type.ts';
 import { logDatabaseChange } from './compatibility/logged-table.ts';
 import { changeSchema, charsetCollation, type DefinitionContext, databaseFor } from './definition-context.ts';
 import { chosenPolicy } from './placement-options.ts';

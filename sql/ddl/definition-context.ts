@@ -11,12 +11,12 @@ import {
   storedCollation,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
+import { collationForCharset } from '../binder/column-type.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
 import type { CatalogDatabase } from '../catalog/catalog-snapshot.ts';
-import type { JobNote } from '../catalog/job-note.ts';
+import type { JobNote } from '../catalog/job-recorder.ts';
 import type { Policies } from '../catalog/policy-store.ts';
-import type { PlanEnvironment } from '../planner/bind-context.ts';
-import { collationForCharset } from '../planner/column-type.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
 export interface DefinitionContext {

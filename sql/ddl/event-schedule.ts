@@ -10,7 +10,7 @@ import {
   textFunction,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
-import { bindRowExpression } from '../planner/table-expression.ts';
+import { bindRowExpression } from '../binder/table-expression.ts';
 import type { EventInfo } from '../statement/program-info.ts';
 import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
 

@@ -10,7 +10,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
-import { rowBinder } from '../planner/table-expression.ts';
+import { rowBinder } from '../binder/table-expression.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { tableRules } from '../table/table-rules.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';

@@ -5,9 +5,9 @@
 
 import { type ColumnInfo, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Expression, FunctionCall, WindowFunction } from '../../parser/index.ts';
-import { isCondition } from '../planner/expression-text.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
-import { isStoredCall } from '../planner/stored-calls.ts';
+import { isCondition } from '../binder/expression-text.ts';
+import { isStoredCall } from '../binder/stored-calls.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 import { columnsOf } from './column-dependents.ts';
 
 export interface ExpressionOwner {

@@ -2,7 +2,7 @@
 
 import type { Identifier, Join, JsonTableColumn, TableReference } from '../../parser/index.ts';
 import { plainQuery, plainSelect, printStatement } from '../../parser/index.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 
 /** A column that a query may name, and its full name. */
 export interface NamedColumn {

@@ -10,8 +10,8 @@ import {
   sqlErrors,
 } from '../../engine/index.ts';
 import { type CastType, type Expression, parseExpression } from '../../parser/index.ts';
-import { expressionText } from '../planner/expression-text.ts';
-import { bindRowExpression } from '../planner/table-expression.ts';
+import { expressionText } from '../binder/expression-text.ts';
+import { bindRowExpression } from '../binder/table-expression.ts';
 import { columnCollation, type DefinitionContext } from './definition-context.ts';
 import { checkExpression } from './expression-rules.ts';
 

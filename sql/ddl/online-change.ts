@@ -1,7 +1,7 @@
 /** Which changes of a table go on beside its writers, and which way. */
 
 import type { JobWork } from '../catalog/ddl-job.ts';
-import type { JobNote } from '../catalog/job-note.ts';
+import type { JobNote } from '../catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { copyChange, copyWork } from './online-copy.ts';

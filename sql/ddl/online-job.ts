@@ -9,7 +9,7 @@ import { indexRange, type SchemaState, SqlError, sqlErrors, type TableInfo, tabl
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../catalog/ddl-job.ts';
-import { JobLost, type JobNote } from '../catalog/job-note.ts';
+import { JobLost, type JobNote } from '../catalog/job-recorder.ts';
 import { decodeTable, encodeTable } from '../catalog/meta-json.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';

@@ -20,11 +20,11 @@ import {
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import type { Expression } from '../../parser/index.ts';
+import { expressionText } from '../binder/expression-text.ts';
+import { bindRowExpression } from '../binder/table-expression.ts';
 import { bindPartitionExpression } from '../partition/partition-expression.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../partition/partition-value.ts';
-import { expressionText } from '../planner/expression-text.ts';
-import { bindRowExpression } from '../planner/table-expression.ts';
 import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';

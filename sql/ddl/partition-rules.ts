@@ -2,9 +2,9 @@
 
 import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { Expression, Identifier } from '../../parser/index.ts';
+import { expressionText } from '../binder/expression-text.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { bindPartitionExpression } from '../partition/partition-expression.ts';
-import { expressionText } from '../planner/expression-text.ts';
 import { engineOf } from './table-options.ts';
 
 const MAX_COLUMNS = 16;

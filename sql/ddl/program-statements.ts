@@ -2,9 +2,9 @@
 
 import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
+import { declaredType } from '../binder/bind-stored-call.ts';
 import type { SchemaEdit } from '../catalog/catalog.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import { declaredType } from '../planner/bind-stored-call.ts';
 import { compileDefinition } from '../program/compiled-program.ts';
 import {
   type ProgramInfo,

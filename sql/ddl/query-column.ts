@@ -1,8 +1,8 @@
 /** Columns of tables and views that come out of a query. */
 
 import { type ColumnInfo, declaredType, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
+import type { OutputColumn } from '../binder/block.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import type { OutputColumn } from '../planner/block.ts';
 import { takesNoConstant } from './column-definition.ts';
 
 /** The column with what else its source says; the value of an expression that is never NULL has a zero for default. */

@@ -14,7 +14,7 @@ import {
   type TableInfo,
   textFunction,
 } from '../../engine/index.ts';
-import { rowBinder } from '../planner/table-expression.ts';
+import { rowBinder } from '../binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../engine/index.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 import { byName } from './constraint-names.ts';
 import { partitionText } from './show-partitions.ts';
 import { engineOf, shownOptions } from './table-options.ts';

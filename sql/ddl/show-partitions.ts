@@ -4,7 +4,7 @@ import type { PartitionInfo, PartitioningInfo, PartitionPart, PartitionRule } fr
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
 import { MAXVALUE } from '../partition/partition-value.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 
 type PlacementText = (policy: string | undefined) => string;
 

@@ -2,8 +2,8 @@
 
 import type { Datum } from '../../engine/index.ts';
 import { statementSource, withoutVersionedComments } from '../../parser/index.ts';
-import { JobNote } from '../catalog/job-note.ts';
-import { CLIENT_COLLATION } from '../catalog/session-kinds.ts';
+import { CLIENT_COLLATION } from '../catalog/interned-settings.ts';
+import { JobNote } from '../catalog/job-recorder.ts';
 import type { SchemaChange } from '../statement/schema-changes.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { jobTypeOf } from './job-types.ts';

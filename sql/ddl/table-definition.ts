@@ -13,8 +13,8 @@ import {
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import { parseExpression } from '../../parser/index.ts';
-import { expressionText } from '../planner/expression-text.ts';
-import { bindRowExpression, bindRowText } from '../planner/table-expression.ts';
+import { expressionText } from '../binder/expression-text.ts';
+import { bindRowExpression, bindRowText } from '../binder/table-expression.ts';
 import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
 import { type DefinitionContext, nowSeconds } from './definition-context.ts';

@@ -2,8 +2,8 @@
 
 import { type Collation, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
+import { checkedCollation, collationForCharset } from '../binder/column-type.ts';
 import { UNION_OPTION } from '../catalog/merged-tables.ts';
-import { checkedCollation, collationForCharset } from '../planner/column-type.ts';
 import { charsetCollation, type DefinitionContext } from './definition-context.ts';
 
 export interface TableOptions {

@@ -18,7 +18,7 @@ import { encodeCounter } from '../catalog/id-allocator.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { autoIncrementKey, rowIdKey, tableKey } from '../catalog/meta-keys.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
-import type { WrittenRow } from '../executor/written-rows.ts';
+import type { WrittenRow } from '../dml/written-rows.ts';
 import { withNewRanges } from '../partition/new-ranges.ts';
 import { countFromEmpty } from '../table/table-scan.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';

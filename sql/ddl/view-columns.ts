@@ -2,10 +2,10 @@
 
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
+import { settingsOf } from '../binder/bind-view.ts';
+import type { OutputColumn } from '../binder/block.ts';
+import { prepareQuery } from '../binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { settingsOf } from '../planner/bind-view.ts';
-import type { OutputColumn } from '../planner/block.ts';
-import { prepareQuery } from '../planner/prepare-query.ts';
 import { changeSchema, type DefinitionContext, type QualifiedName } from './definition-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { readsTable } from './view-references.ts';

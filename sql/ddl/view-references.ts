@@ -2,7 +2,7 @@
 
 import type { TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
-import { viewDatabase } from '../planner/bind-view.ts';
+import { viewDatabase } from '../binder/bind-view.ts';
 import type { QualifiedName } from './definition-context.ts';
 
 /** Views in views; a deeper one counts as broken. */

@@ -3,9 +3,9 @@
 import type { TableId } from '../../base/index.ts';
 import { plainTable, sqlErrors, type TableInfo, type ViewInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
-import { VIEW_DATABASE_OPTION } from '../planner/bind-view.ts';
-import { prepareQuery } from '../planner/prepare-query.ts';
-import { isUpdatable } from '../planner/updatable-view.ts';
+import { VIEW_DATABASE_OPTION } from '../binder/bind-view.ts';
+import { prepareQuery } from '../binder/prepare-query.ts';
+import { isUpdatable } from '../binder/updatable-view.ts';
 import { checkViewCreator } from '../privilege/view-creator.ts';
 import { checkName } from './column-definition.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';

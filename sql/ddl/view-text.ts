@@ -15,8 +15,8 @@ import type {
   TableReference,
 } from '../../parser/index.ts';
 import { isSameUnion } from '../../parser/index.ts';
-import { ExpressionText } from '../planner/expression-text.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import { ExpressionText } from '../binder/expression-text.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 import { type FromText, fromText, type NamedColumn } from './from-text.ts';
 
 export interface ViewTables {

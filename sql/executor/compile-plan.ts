@@ -36,20 +36,21 @@ import {
   UnionAll,
   Values,
 } from '../../engine/index.ts';
-import type { CteDefinition, FoundRowsOf, SortItem } from '../planner/logical-plan.ts';
+import type { CteDefinition, FoundRowsOf, SortItem } from '../plan/logical-plan.ts';
 import type {
   PhysicalApply,
   PhysicalHashJoin,
   PhysicalLoopJoin,
   PhysicalPlan,
   PhysicalScan,
-} from '../planner/physical-plan.ts';
+} from '../plan/physical-plan.ts';
 import { compileCountedRows } from './counted-rows.ts';
 import { type ExecutionContext, type OperatorFactory, withEvaluation } from './execution-context.ts';
 import { Expand } from './expand-operator.ts';
+import { callsLong, pacedFor } from './expensive-calls.ts';
 import { compileIndexJoin } from './index-join-operator.ts';
+import type { OperatorWatch } from './instrumented-operator.ts';
 import { compileJoinOptions, compileMarkOptions } from './join-options.ts';
-import { callsLong, pacedFor } from './long-calls.ts';
 import { MaxOneRow } from './max-one-row.ts';
 import { compilePointGet } from './point-get-operator.ts';
 import { compileReader } from './reader-operator.ts';
@@ -57,7 +58,6 @@ import { compileScan, type RowGoal } from './scan-operator.ts';
 import { StoredCallOperator } from './stored-call-operator.ts';
 import { compileTextSearch } from './text-search-operator.ts';
 import { compileVirtualScan } from './virtual-scan.ts';
-import type { OperatorWatch } from './watched-operator.ts';
 import { compileWindow } from './window-operator.ts';
 
 const NO_ROW: readonly never[] = [];

@@ -2,7 +2,7 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType, Operator } from '../../engine/index.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { compilePlan } from './compile-plan.ts';
 import {

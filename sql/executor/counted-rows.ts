@@ -2,7 +2,7 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type FieldType, type Operator, Values } from '../../engine/index.ts';
-import type { PhysicalAggregate } from '../planner/physical-plan.ts';
+import type { PhysicalAggregate } from '../plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
 
 /** `counting` reads the rows, and answers one row of their number. */

@@ -4,9 +4,9 @@ import { chain, defined, isPromise, type KeyRange, type ValueOrPromise } from '.
 import type { Datum, EvaluationContext, Operator, Spool } from '../../engine/index.ts';
 import { deriveEvaluation } from '../../engine/index.ts';
 import type { Reader } from '../../tikv-lite/index.ts';
-import type { CteDefinition } from '../planner/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
+import type { CteDefinition } from '../plan/logical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import type { LockContext } from '../table/write-session.ts';
 

@@ -10,11 +10,11 @@ import {
   type PhysicalPlan,
   type PhysicalScan,
   physicalChildren,
-} from '../planner/physical-plan.ts';
+} from '../plan/physical-plan.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { callsLong } from './expensive-calls.ts';
 import { compileJoinOptions } from './join-options.ts';
 import { compileRanges, type RangeFunction } from './key-ranges.ts';
-import { callsLong } from './long-calls.ts';
 
 const MAX_TOGETHER = 1024;
 const GROWTH = 4;

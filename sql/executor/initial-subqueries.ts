@@ -2,9 +2,9 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, type Operator, sqlErrors } from '../../engine/index.ts';
-import type { PhysicalPlan } from '../planner/physical-plan.ts';
-import type { PhysicalInitialSubquery } from '../planner/prepare-query.ts';
-import type { RowSubquery } from '../planner/row-subquery.ts';
+import type { PhysicalInitialSubquery } from '../binder/prepare-query.ts';
+import type { RowSubquery } from '../binder/row-subquery.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import { compilePlan, forgetSpools } from './compile-plan.ts';
 import { type ExecutionContext, type OperatorFactory, openExecution } from './execution-context.ts';

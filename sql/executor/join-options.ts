@@ -14,7 +14,7 @@ import type {
   PhysicalIndexJoin,
   PhysicalJoinType,
   PhysicalLoopJoin,
-} from '../planner/physical-plan.ts';
+} from '../plan/physical-plan.ts';
 
 const joinKinds: Readonly<Record<PhysicalJoinType, JoinKind>> = {
   inner: 'inner',

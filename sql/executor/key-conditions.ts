@@ -2,7 +2,7 @@
 
 import { decodeBytes, encodeBytes, invertBytes, type Key, prefixNextKey } from '../../base/index.ts';
 import type { Datum, EvaluationContext, FieldType, TimeZone } from '../../engine/index.ts';
-import type { KeyCondition, KeyPartCondition } from '../planner/physical-plan.ts';
+import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { END, type Interval, intersectAll, type KeyTree, unite } from './key-intervals.ts';
 import {

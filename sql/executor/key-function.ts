@@ -15,9 +15,9 @@ import {
   type TableInfo,
   tablePrefix,
 } from '../../engine/index.ts';
+import { keyParts } from '../optimizer/access-path.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import { keyParts } from '../planner/access-path.ts';
-import type { PhysicalPointGet } from '../planner/physical-plan.ts';
+import type { PhysicalPointGet } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
 

@@ -9,8 +9,8 @@ import {
   type Expression,
   type FieldType,
 } from '../../engine/index.ts';
-import { isPadded } from '../planner/key-facts.ts';
-import type { RangeBound } from '../planner/physical-plan.ts';
+import { isPadded } from '../optimizer/column-conditions.ts';
+import type { RangeBound } from '../plan/physical-plan.ts';
 import { type KeyBound, keyBound } from '../table/key-bounds.ts';
 
 export const NO_ROW: readonly Datum[] = [];

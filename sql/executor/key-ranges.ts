@@ -16,8 +16,8 @@ import {
   type TimeZone,
   tablePrefix,
 } from '../../engine/index.ts';
-import { keyParts } from '../planner/access-path.ts';
-import type { KeyRanges, PhysicalScan } from '../planner/physical-plan.ts';
+import { keyParts } from '../optimizer/access-path.ts';
+import type { KeyRanges, PhysicalScan } from '../plan/physical-plan.ts';
 import { keyBound } from '../table/key-bounds.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext } from './execution-context.ts';

@@ -13,7 +13,7 @@ import {
   type FieldType,
   type Operator,
 } from '../../engine/index.ts';
-import type { PhysicalLookup } from '../planner/physical-plan.ts';
+import type { PhysicalLookup } from '../plan/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { DagRows } from './dag-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';

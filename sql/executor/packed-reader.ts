@@ -16,7 +16,7 @@ import {
   type RowBound,
   type Vector,
 } from '../../engine/index.ts';
-import type { PhysicalScan } from '../planner/physical-plan.ts';
+import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { batchOf, valuesAt } from './table-access.ts';
 
 /** The rows that pass, and where they lie. */

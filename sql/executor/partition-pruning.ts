@@ -19,7 +19,7 @@ import {
   timestampToUtc,
 } from '../../engine/index.ts';
 import { type Chooser, partitionFunction, rangeOf, valueFunction } from '../partition/partition-function.ts';
-import type { KeyCondition, PartitionAccess } from '../planner/physical-plan.ts';
+import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { compileKeyCondition, type KeySpace } from './key-conditions.ts';
 import { END, type Interval, type KeyTree } from './key-intervals.ts';
 import { MIN_NOT_NULL } from './key-limits.ts';

@@ -13,7 +13,7 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
-import type { PhysicalPointGet } from '../planner/physical-plan.ts';
+import type { PhysicalPointGet } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileKey, type KeyFunction } from './key-function.ts';

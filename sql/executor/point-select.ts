@@ -6,10 +6,10 @@
 
 import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Datum, FieldType, Operator, RowDecoder } from '../../engine/index.ts';
-import type { PhysicalPlan, PhysicalPointGet } from '../planner/physical-plan.ts';
-import type { PreparedQuery } from '../planner/prepare-query.ts';
-import { resultColumn } from '../planner/result-columns.ts';
-import type { Need } from '../statement/needs.ts';
+import type { PreparedQuery } from '../binder/prepare-query.ts';
+import { resultColumn } from '../binder/result-columns.ts';
+import type { PhysicalPlan, PhysicalPointGet } from '../plan/physical-plan.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { tableCodec } from '../table/table-codec.ts';

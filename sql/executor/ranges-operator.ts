@@ -7,9 +7,9 @@
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
-import { keyParts } from '../planner/access-path.ts';
-import type { PhysicalScan } from '../planner/physical-plan.ts';
-import { countPairs } from './examined.ts';
+import { keyParts } from '../optimizer/access-path.ts';
+import type { PhysicalScan } from '../plan/physical-plan.ts';
+import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
 import type { CompiledScan } from './scan-operator.ts';
 import { batchOf, gather } from './table-access.ts';

@@ -9,7 +9,7 @@ import {
   type FieldType,
   type Operator,
 } from '../../engine/index.ts';
-import type { PhysicalReader } from '../planner/physical-plan.ts';
+import type { PhysicalReader } from '../plan/physical-plan.ts';
 import { DagRows } from './dag-rows.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
 import { compileScanRanges } from './key-ranges.ts';

@@ -1,7 +1,7 @@
 /** Pessimistic locks on the rows that a locking read hands on, a few at a time. */
 
 import { chain, type Key, type ValueOrPromise } from '../../base/index.ts';
-import type { RowLock } from '../planner/logical-plan.ts';
+import type { RowLock } from '../plan/logical-plan.ts';
 import { KEYS_PER_LOCK, type LockContext } from '../table/write-session.ts';
 
 /**

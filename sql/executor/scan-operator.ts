@@ -32,11 +32,11 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
-import { findsRecords, type PhysicalScan } from '../planner/physical-plan.ts';
+import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
-import { countPacked, countPairs } from './examined.ts';
+import { countPacked, countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
-import { compileFoundRecords } from './found-records-operator.ts';
+import { compileFoundRecords } from './index-merge-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
 import { hasManyRanges, hasWholeKeys, RangesOperator } from './ranges-operator.ts';

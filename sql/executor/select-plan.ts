@@ -2,14 +2,14 @@
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { Operator } from '../../engine/index.ts';
+import type { PreparedQuery } from '../binder/prepare-query.ts';
+import { resultColumn } from '../binder/result-columns.ts';
 import type { MetadataLocks } from '../catalog/metadata-locks.ts';
-import { isRestricted } from '../planner/key-ranges.ts';
-import type { RowLock } from '../planner/logical-plan.ts';
-import type { PhysicalPlan } from '../planner/physical-plan.ts';
-import { physicalChildren } from '../planner/physical-plan.ts';
-import type { PreparedQuery } from '../planner/prepare-query.ts';
-import { resultColumn } from '../planner/result-columns.ts';
-import type { Need } from '../statement/needs.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
+import type { RowLock } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { physicalChildren } from '../plan/physical-plan.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { CompiledQuery } from './compiled-query.ts';

@@ -9,7 +9,7 @@ import {
   RowStore,
   type TypedValue,
 } from '../../engine/index.ts';
-import type { WaitingFunction } from '../planner/logical-plan.ts';
+import type { WaitingFunction } from '../plan/logical-plan.ts';
 import type { ExecutionContext } from './execution-context.ts';
 
 const NO_ROW = [] as const;

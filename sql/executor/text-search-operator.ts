@@ -21,7 +21,7 @@ import {
   type SearchNode,
   type Words,
 } from '../../engine/index.ts';
-import type { PhysicalTextSearch } from '../planner/physical-plan.ts';
+import type { PhysicalTextSearch } from '../plan/physical-plan.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { searchedWords, type WordIndex } from '../table/word-index.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';

@@ -2,9 +2,9 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
-import type { PhysicalVirtualScan } from '../planner/physical-plan.ts';
-import { compileEarlyTests, type EarlyTests, mayWant } from './early-tests.ts';
+import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { compileEarlyTests, type EarlyTests, mayWant } from './system-table-filters.ts';
 import { batchOf } from './table-access.ts';
 
 const BATCH_ROWS = 1024;

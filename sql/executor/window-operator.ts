@@ -10,10 +10,10 @@ import {
   Projection,
   type WindowOptions,
 } from '../../engine/index.ts';
-import type { FrameBound } from '../planner/logical-plan.ts';
-import type { PhysicalWindow } from '../planner/physical-plan.ts';
+import type { FrameBound } from '../plan/logical-plan.ts';
+import type { PhysicalWindow } from '../plan/physical-plan.ts';
 import type { OperatorFactory } from './execution-context.ts';
-import { paced } from './long-calls.ts';
+import { paced } from './expensive-calls.ts';
 
 type CompiledFrame = NonNullable<WindowOptions['frame']>;
 

@@ -1,7 +1,7 @@
 /** performance_schema about accounts, users and hosts: their connections, and what these ran since the start of this server. */
 
-import { type AccountActivity, StatementTotals } from '../session/account-activity.ts';
-import type { Process } from '../session/process-list.ts';
+import { type AccountActivity, StatementTotals } from '../monitoring/account-activity.ts';
+import type { Process } from '../monitoring/process-list.ts';
 import { picoseconds } from './statement-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

@@ -17,8 +17,8 @@ import {
   tableIdOfKey,
   textFunction,
 } from '../../engine/index.ts';
-import type { Process } from '../session/process-list.ts';
-import { hex } from '../session/region-keys.ts';
+import { hex } from '../cluster/region-keys.ts';
+import type { Process } from '../monitoring/process-list.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 /** Locks of one transaction that are listed; INNODB_TRX counts all of them. */

@@ -8,7 +8,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { quoteIdentifier } from '../planner/quoting.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
 import { PAGE_BYTES } from '../statistics/table-summary.ts';
 import { eachPage } from '../table/table-scan.ts';
 import type { VirtualContext, VirtualRow } from './virtual-rows.ts';

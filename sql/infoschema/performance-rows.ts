@@ -1,7 +1,7 @@
 /** performance_schema about the server: variables, status, what is counted. */
 
 import { Json, type JsonNode, sqlErrors } from '../../engine/index.ts';
-import { variableDefinitions, variableText } from '../session/variables/variable-definition.ts';
+import { variableDefinitions, variableText } from '../variables/variable-definition.ts';
 import { statusVariables } from './status-variables.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 

@@ -1,9 +1,9 @@
 /** information_schema about stored programs: ROUTINES, PARAMETERS, TRIGGERS and EVENTS. */
 
 import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } from '../../engine/index.ts';
+import { declaredType } from '../binder/bind-stored-call.ts';
+import { parsedProgram } from '../binder/parsed-program.ts';
 import { returnsText } from '../ddl/program-text.ts';
-import { declaredType } from '../planner/bind-stored-call.ts';
-import { parsedProgram } from '../planner/parsed-program.ts';
 import { readsRoutine, seesRoutine } from '../privilege/program-needs.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';

@@ -13,7 +13,7 @@ import {
 } from '../../engine/index.ts';
 import { FLOW_KINDS, type HotRegionAnswer, PdError } from '../../pd/index.ts';
 import type { ClusterView, RegionStatus, StoreStatus } from '../../tikv-lite/index.ts';
-import { regionKeyHex } from '../session/region-keys.ts';
+import { regionKeyHex } from '../cluster/region-keys.ts';
 import type { RowProvider, RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 
 const MEGABYTE = 1 << 20;

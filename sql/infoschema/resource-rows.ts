@@ -1,6 +1,6 @@
 /** Resource groups with MySQL's columns and TiDB's, the watch list, and statements that took too long. */
 
-import { actionText, queryLimitText } from '../session/resources/resource-group.ts';
+import { actionText, queryLimitText } from '../resource-groups/resource-group.ts';
 import { timeOf } from './lock-rows.ts';
 import type { RowProviders, VirtualContext, VirtualRow } from './virtual-rows.ts';
 

@@ -1,12 +1,12 @@
 /** information_schema about databases, tables, columns and their constraints. */
 
 import { DateTime, type IndexInfo, sqlErrors, type TableInfo, type TimeZone } from '../../engine/index.ts';
+import { isUpdatable } from '../binder/updatable-view.ts';
 import { virtualSchemaInfo } from '../catalog/virtual-schema.ts';
 import { typeText } from '../ddl/show-create.ts';
 import { createOptions, engineOf, rowFormatOf } from '../ddl/table-options.ts';
 import { isViewValid, tablesOf } from '../ddl/view-references.ts';
 import { policyOf } from '../placement/placed-table.ts';
-import { isUpdatable } from '../planner/updatable-view.ts';
 import { columnInZone } from '../table/zoned-default.ts';
 import { characterLengths, columnKey, defaultText, escapedText, extraText, numericPrecision } from './column-text.ts';
 import { partitionRows } from './partition-rows.ts';

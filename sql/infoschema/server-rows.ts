@@ -4,7 +4,7 @@ import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
 import { bytesBehind, fileNumber, readSlots } from '../catalog/binlog-slots.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
-import { type ProcessEntry, processEntry } from '../session/gateway-group.ts';
+import { type ProcessEntry, processEntry } from '../cluster/gateway-group.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
 
 function* characterSets(): Generator<VirtualRow> {

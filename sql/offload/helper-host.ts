@@ -13,7 +13,7 @@ import { packFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
 import { LOOK_MS, MAX_UNANSWERED_PROBES, PROBE_MS, STOPPING_MS } from './limits.ts';
 import { type Frame, Link } from './link.ts';
-import type { ReadDesk } from './read-desk.ts';
+import type { ReadDesk } from './read-proxy.ts';
 
 const MAX_NUMBER = 2 ** 32 - 1;
 

@@ -5,7 +5,7 @@ import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
 import { IDLE_MS, MAX_FAILED_STARTS, MAX_HELPERS } from './limits.ts';
-import type { ReadDesk } from './read-desk.ts';
+import type { ReadDesk } from './read-proxy.ts';
 
 export interface HelperSettings {
   readonly processes: Processes;

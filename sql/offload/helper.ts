@@ -13,10 +13,10 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type Batch, type Operator, sqlErrors } from '../../engine/index.ts';
-import { analyzeQuery, treeBatch } from '../executor/analyzed-query.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { compileWith, type PlanCompiler } from '../executor/compile-plan.ts';
 import { CompiledQuery } from '../executor/compiled-query.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import { analyzeQuery, treeBatch } from '../explain/analyzed-query.ts';
 import { fullAccess } from '../privilege/account-access.ts';
 import { resultCharsetOf } from '../server/protocol/result-charset.ts';
 import { MemoryAccount } from '../session/memory-account.ts';

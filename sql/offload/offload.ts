@@ -10,7 +10,7 @@ import type { ExecutablePlan, StatementOutcome } from '../statement/statement-co
 import { HelperPool, type HelperSettings } from './helper-pool.ts';
 import { HEAVY_MICROS, MAX_PATTERN_TICKS_IN_SERVER, WORTH_WAITING_MICROS } from './limits.ts';
 import { type TableRows, weightOf } from './plan-weight.ts';
-import { ReadDesk } from './read-desk.ts';
+import { ReadDesk } from './read-proxy.ts';
 import { relayOf } from './relay.ts';
 import { unslicedCalls } from './unsliced-calls.ts';
 

@@ -1,10 +1,10 @@
 /** How long the server would work for a physical plan, by the estimates of its planner. */
 
 import type { Datum, Expression } from '../../engine/index.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 import { hasWholeKeys } from '../executor/ranges-operator.ts';
-import { isRestricted } from '../planner/key-ranges.ts';
-import { findsRecords, type PhysicalLimit, type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
+import { findsRecords, type PhysicalLimit, type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import { MAX_PAGE_PAIRS } from './limits.ts';
 
 /** Rows of a table as of now; plans are kept while tables grow. */

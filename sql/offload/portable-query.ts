@@ -1,8 +1,8 @@
 /** Query plans made ready to travel: packed once, however often they run. */
 
 import { callsPrograms, type SelectPlan } from '../executor/select-plan.ts';
-import type { CteDefinition } from '../planner/logical-plan.ts';
-import { type PhysicalPlan, physicalChildren } from '../planner/physical-plan.ts';
+import type { CteDefinition } from '../plan/logical-plan.ts';
+import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { PortableQuery } from './task.ts';
 

@@ -8,7 +8,7 @@ import type { QueryHost } from './hosted-query.ts';
 import { pack } from './packing.ts';
 import type { PartSource } from './parts.ts';
 import { packedQuery } from './portable-query.ts';
-import { QueryReads } from './read-desk.ts';
+import { QueryReads } from './read-proxy.ts';
 import { RelayedQuery } from './relayed-query.ts';
 import { imageOf } from './session-image.ts';
 import type { Task } from './task.ts';

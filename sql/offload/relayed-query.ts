@@ -8,7 +8,7 @@ import { unpackFailure } from './failure.ts';
 import type { HostedQuery, QueryHost } from './hosted-query.ts';
 import type { Frame } from './link.ts';
 import { unpack } from './packing.ts';
-import type { QueryReads } from './read-desk.ts';
+import type { QueryReads } from './read-proxy.ts';
 import { keepWarnings } from './session-image.ts';
 import type { ReadCall, TaskResult } from './task.ts';
 

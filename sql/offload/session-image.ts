@@ -1,17 +1,13 @@
 /** A session as its queries see it: taken in the server, made again in the helper. */
 
 import { type Datum, type SessionFunctions, sqlErrors, type TypedValue } from '../../engine/index.ts';
-import { PlanSettingsPool } from '../session/plan-settings.ts';
+import { statementDigestText } from '../monitoring/statement-digest.ts';
+import { PlanSettingsPool } from '../plan-cache/plan-settings.ts';
 import { SessionState } from '../session/session-state.ts';
-import { statementDigestText } from '../session/statement-digest.ts';
 import type { RunningSession } from '../session/statement-run.ts';
-import { timeZoneOf } from '../session/time-zone.ts';
-import {
-  requireVariable,
-  type VariableDefinition,
-  variableDefinitions,
-} from '../session/variables/variable-definition.ts';
-import { GlobalVariables, SessionVariables } from '../session/variables/variable-store.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
+import { requireVariable, type VariableDefinition, variableDefinitions } from '../variables/variable-definition.ts';
+import { GlobalVariables, SessionVariables } from '../variables/variable-store.ts';
 import type { SessionImage, TaskResult, VariableValues } from './task.ts';
 
 function changed(read: (definition: VariableDefinition) => Datum): VariableValues {

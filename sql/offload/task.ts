@@ -3,7 +3,7 @@
 import type { Key, Ts } from '../../base/index.ts';
 import type { Datum, Expression, SqlWarning, TypedValue } from '../../engine/index.ts';
 import type { DagSelect } from '../../tikv-lite/index.ts';
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 import type { RowFormat } from '../server/session-port.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { PartCall } from './parts.ts';

@@ -1,6 +1,6 @@
 /** Calls in a plan that cannot be cut into slices: nothing else runs meanwhile. */
 
-import type { PreparedPlan } from '../planner/prepare-query.ts';
+import type { PreparedPlan } from '../binder/prepare-query.ts';
 
 export interface UnslicedCalls {
   /** One of them may take for ever. */

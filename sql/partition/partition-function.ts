@@ -22,7 +22,7 @@ import {
   type TimeZone,
   timestampToUtc,
 } from '../../engine/index.ts';
-import { PLAIN_EVALUATION } from '../statement/quiet-evaluation.ts';
+import { PLAIN_EVALUATION } from '../statement/sessionless-evaluation.ts';
 import { compileKeyHash } from './key-hash.ts';
 import { bindPartitionExpression } from './partition-expression.ts';
 import { MAXVALUE, valuesOf } from './partition-value.ts';

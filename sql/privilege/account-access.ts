@@ -9,7 +9,7 @@
  */
 
 import { sqlErrors } from '../../engine/index.ts';
-import type { Need, RoutineName } from '../statement/needs.ts';
+import type { Need, RoutineName } from '../statement/required-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
 import { checkNeed, type Holder, holdsOnRoutine } from './check-need.ts';

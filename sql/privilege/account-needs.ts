@@ -10,7 +10,7 @@ import type {
   Statement,
   UserSpecification,
 } from '../../parser/index.ts';
-import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../statement/needs.ts';
+import { type AccountNeed, type GuardedTable, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 import { allPrivilegesAt, levelOf } from './grants.ts';
 import { ALL, GRANT_OPTION, isDynamicPrivilege, isStaticPrivilege, withGrantOption } from './privilege-names.ts';
 

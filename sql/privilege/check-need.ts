@@ -16,7 +16,7 @@ import type {
   RoutineNeed,
   TableNeed,
   ViewNeed,
-} from '../statement/needs.ts';
+} from '../statement/required-privileges.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { routineObject } from './grants.ts';

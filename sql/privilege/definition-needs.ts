@@ -11,7 +11,7 @@ import type {
   TableConstraint,
   TableName,
 } from '../../parser/index.ts';
-import { type Need, NO_NEEDS } from '../statement/needs.ts';
+import { type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 import {
   databaseAt,
   eachTable,

@@ -1,7 +1,7 @@
 /** The privileges that running, changing and seeing an existing stored program take. */
 
-import type { Need, RoutineName, RoutineNeed } from '../statement/needs.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
+import type { Need, RoutineName, RoutineNeed } from '../statement/required-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 
 /**

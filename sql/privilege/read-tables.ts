@@ -9,7 +9,7 @@ import {
   type TableName,
   type TableQuery,
 } from '../../parser/index.ts';
-import type { GuardedTable, TableNeed } from '../statement/needs.ts';
+import type { GuardedTable, TableNeed } from '../statement/required-privileges.ts';
 
 /** Names of the common table expressions in scope. They are case-sensitive, as in the planner. */
 type Scope = ReadonlySet<string>;

@@ -11,7 +11,7 @@ import type {
   Update,
   WithClause,
 } from '../../parser/index.ts';
-import type { Need, TableNeed } from '../statement/needs.ts';
+import type { Need, TableNeed } from '../statement/required-privileges.ts';
 import { eachVisibleTable, readingNeeds } from './read-tables.ts';
 
 type NeedsOf<T> = (statement: T, database: string | null) => readonly Need[];

@@ -1,7 +1,7 @@
 /** SET: global variables, and those session variables that only an administrator may set for itself. */
 
 import type { SetStatement } from '../../parser/index.ts';
-import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/needs.ts';
+import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 
 export const VARIABLES: GlobalNeed = { kind: 'global', anyOf: ['SUPER', 'SYSTEM_VARIABLES_ADMIN'] };
 

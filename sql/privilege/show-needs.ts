@@ -1,7 +1,7 @@
 /** SHOW and DESCRIBE. What they find is further cut down to what the account may see. */
 
 import type { AccountName, ShowStatement } from '../../parser/index.ts';
-import { type Need, NO_NEEDS, type TableNeed } from '../statement/needs.ts';
+import { type Need, NO_NEEDS, type TableNeed } from '../statement/required-privileges.ts';
 import { TABLE_PRIVILEGES } from './privilege-names.ts';
 import { databaseAt, eachTable, eachVisibleTable, unlessTemporary } from './read-tables.ts';
 

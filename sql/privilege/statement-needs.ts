@@ -5,7 +5,7 @@
  */
 
 import type { Statement, TableName } from '../../parser/index.ts';
-import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/needs.ts';
+import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
 import { accountNeeds } from './account-needs.ts';
 import { definitionNeeds } from './definition-needs.ts';
 import { reloadsTls } from './other-statements.ts';

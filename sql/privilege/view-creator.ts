@@ -1,6 +1,6 @@
 /** What CREATE VIEW requires of its creator once the query is bound. The query's own needs are checked whenever the view is used. */
 
-import type { Need } from '../statement/needs.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 
 /** The creator needs EXECUTE on the functions that the query calls, and some privilege on each column. Throws 1143 and 1370. */

@@ -15,11 +15,11 @@ import {
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
-import { ExpressionBinder } from '../planner/bind-expression.ts';
-import { newBlock } from '../planner/block.ts';
-import { newBindContext } from '../planner/prepare-query.ts';
-import { FromScope } from '../planner/scope.ts';
-import { isStoredCall, WAITING } from '../planner/stored-calls.ts';
+import { ExpressionBinder } from '../binder/bind-expression.ts';
+import { newBlock } from '../binder/block.ts';
+import { newBindContext } from '../binder/prepare-query.ts';
+import { FromScope } from '../binder/scope.ts';
+import { isStoredCall, WAITING } from '../binder/stored-calls.ts';
 import type { Activation } from './activation.ts';
 import type { BodySql, ProgramHost } from './program-host.ts';
 import { type Names, slotName, type Variable, withMarkers, withSlots } from './variable-names.ts';

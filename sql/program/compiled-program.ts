@@ -3,12 +3,12 @@
 import { chain, type Host, SoftMap, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../engine/index.ts';
 import type { CreateProgram, RoutineParameter, Statement } from '../../parser/index.ts';
-import { declaredType } from '../planner/bind-stored-call.ts';
-import { parsedProgram } from '../planner/parsed-program.ts';
+import { declaredType } from '../binder/bind-stored-call.ts';
+import { parsedProgram } from '../binder/parsed-program.ts';
 import { definerNeeds } from '../privilege/program-needs.ts';
-import { requireHeap } from '../statement/heap-room.ts';
-import type { Need } from '../statement/needs.ts';
+import { requireHeap } from '../statement/heap-headroom.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { TriggeredRow } from '../statement/statement-context.ts';
 import { Activation, type Code } from './activation.ts';
 import { assignerTo } from './assigner.ts';

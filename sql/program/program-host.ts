@@ -3,9 +3,9 @@
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Datum, EvaluationContext, HeldRows, SqlWarning, TypedValue } from '../../engine/index.ts';
 import type { SetAssignment, Statement, TableName } from '../../parser/index.ts';
-import type { PlanEnvironment } from '../planner/bind-context.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { Diagnostics } from '../statement/diagnostics.ts';
-import type { Need } from '../statement/needs.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { Condition } from './conditions.ts';
 

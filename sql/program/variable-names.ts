@@ -5,8 +5,8 @@
 
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { ColumnReference, Expression, Identifier, ParameterMarker } from '../../parser/index.ts';
-import { type Need, needColumn } from '../statement/needs.ts';
 import type { TriggerInfo } from '../statement/program-info.ts';
+import { type Need, needColumn } from '../statement/required-privileges.ts';
 import type { HandledCondition } from './conditions.ts';
 
 export interface Variable {

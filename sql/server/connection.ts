@@ -28,7 +28,7 @@ import {
 import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
 import { type ResultCharset, resultCharsetOf } from './protocol/result-charset.ts';
 import { PacketResultWriter, type ResponseOutput } from './protocol/result-writer.ts';
-import type { QueryFigures } from './query-figures.ts';
+import type { QueryFigures } from './query-statistics.ts';
 import type {
   ConnectionControl,
   ConnectionIdentity,

@@ -8,7 +8,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
 import { GatheredAnswers } from './gathered-answers.ts';
-import { QueryFigures } from './query-figures.ts';
+import { QueryFigures } from './query-statistics.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
 import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';

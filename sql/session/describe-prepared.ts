@@ -2,12 +2,12 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
-import { hasInto } from './commands/select-into.ts';
-import { lookedUpEarly } from './early-look.ts';
-import type { PreparedStatement } from './prepared-statements.ts';
-import { findProcedure } from './programs/call-procedure.ts';
+import { findProcedure } from '../commands/programs/call-procedure.ts';
+import { hasInto } from '../commands/select-into.ts';
+import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import type { Description, SharedPlans } from '../plan-cache/shared-plans.ts';
+import { lookedUpEarly } from './prepare-validation.ts';
 import type { Session } from './session.ts';
-import type { Description, SharedPlans } from './shared-plans.ts';
 import { isLong } from './statement-kinds.ts';
 
 /** Looks up what the statement names. `shared`: where other sessions find the answer, too. */

@@ -7,11 +7,11 @@ import type { ValueOrPromise } from '../../base/index.ts';
 import { GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { binlogNoteKey, encodeBinlogNote } from '../catalog/binlog-records.ts';
+import { isLogged } from '../commands/logged-statements.ts';
+import { endsPrepared, hasExactLog, isPrepared } from '../commands/xa.ts';
 import { readOnlyRefusal } from '../privilege/read-only.ts';
-import { isLogged } from './commands/logged-statements.ts';
-import { endsPrepared, hasExactLog, isPrepared } from './commands/xa.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
 import type { Answer, Session } from './session.ts';
-import { requireVariable } from './variables/variable-definition.ts';
 
 /** What this server committed before the log has it: enough for the moments between. */
 const MAX_RECENT = 4096;

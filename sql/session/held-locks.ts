@@ -10,7 +10,7 @@ import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { KeptLock, LockWish } from '../catalog/lock-keeper.ts';
 import type { Patience } from '../catalog/server-locks.ts';
 import { readOnlyRefusal } from '../privilege/read-only.ts';
-import type { Need } from '../statement/needs.ts';
+import type { Need } from '../statement/required-privileges.ts';
 import type { OwnLocks } from '../statement/statement-context.ts';
 import { asOfNow, checkLocked, type LockedTable, tablesToLock, wishFor } from './locked-tables.ts';
 

@@ -10,13 +10,13 @@ import {
   type TypedValue,
 } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
+import { countParameters, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import { COMMITTING_IN_BODIES } from '../program/body-rules.ts';
 import type { ResultWriter } from '../server/session-port.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
 import type { InnerResult, InnerStatement, InnerStatements } from '../statement/inner-statements.ts';
 import { commitsBefore } from '../statement/schema-changes.ts';
 import { CapturingWriter } from './capture.ts';
-import { countParameters, type PreparedStatement } from './prepared-statements.ts';
 import type { Session } from './session.ts';
 
 /** Statements that end the transaction, or begin another one. */

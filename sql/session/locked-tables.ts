@@ -7,10 +7,10 @@ import type { LockWish } from '../catalog/lock-keeper.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { tablesOf } from '../ddl/view-references.ts';
-import { reachedTables } from '../executor/guarded-write.ts';
+import { reachedTables } from '../dml/guarded-write.ts';
 import { readOnlyRefusal } from '../privilege/read-only.ts';
 import { tableAt, tablesNamed } from '../privilege/read-tables.ts';
-import type { Need } from '../statement/needs.ts';
+import type { Need } from '../statement/required-privileges.ts';
 
 /** Views in views. */
 const MAX_DEPTH = 64;

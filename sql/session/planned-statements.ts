@@ -6,26 +6,26 @@
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors } from '../../engine/index.ts';
 import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } from '../../parser/index.ts';
-import type { LoadBatch } from '../executor/load-rows.ts';
-import type { ReplaySettings } from '../executor/replay-plan.ts';
+import { hasInto, selectInto } from '../commands/select-into.ts';
+import type { LoadBatch } from '../dml/load-rows.ts';
+import type { ReplaySettings } from '../dml/replay-plan.ts';
+import type { StatementSummary } from '../monitoring/statement-summaries.ts';
+import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
+import { keepPlan, knownPlan, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import { commitsBefore, isSchemaChange } from '../statement/schema-changes.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
-import { aroundDefinition } from './around-definition.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
 import { CapturingWriter } from './capture.ts';
 import { hasByteFrom } from './client-text.ts';
-import { hasInto, selectInto } from './commands/select-into.ts';
+import { aroundDefinition } from './ddl-side-effects.ts';
 import { MAX_REPLANS } from './limits.ts';
-import { namesTime, pastTimestamp } from './past-reads.ts';
-import { type LiteralValues, literalValues } from './plan-cache.ts';
 import type { PlanRunner } from './plan-runner.ts';
-import { keepPlan, knownPlan, type PreparedStatement } from './prepared-statements.ts';
 import type { Answer, Session } from './session.ts';
+import { namesTime, pastTimestamp } from './stale-reads.ts';
 import { isIgnore, isLong, isPlanned, statementKindOf } from './statement-kinds.ts';
 import type { PlanRequest } from './statement-planner.ts';
-import type { StatementSummary } from './statement-summaries.ts';
-import { requireVariable } from './variables/variable-definition.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 

@@ -5,9 +5,9 @@ import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { readOnlyRefusal } from '../privilege/read-only.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { GlobalVariables } from '../variables/variable-store.ts';
 import type { TransactionControl } from './transaction-control.ts';
-import { requireVariable } from './variables/variable-definition.ts';
-import type { GlobalVariables } from './variables/variable-store.ts';
 
 const READ_ONLY = requireVariable('read_only');
 const SUPER_READ_ONLY = requireVariable('super_read_only');

@@ -4,8 +4,8 @@ import type { CreateProgram, DropProgram } from '../../parser/index.ts';
 import { type Account, accountName } from '../privilege/account-store.ts';
 import { addGrant, routineObject } from '../privilege/grants.ts';
 import { tableAt } from '../privilege/read-tables.ts';
-import type { RoutineName } from '../statement/needs.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
+import type { RoutineName } from '../statement/required-privileges.ts';
 import type { Session } from './session.ts';
 
 const CREATOR_PRIVILEGES = ['EXECUTE', 'ALTER ROUTINE'];

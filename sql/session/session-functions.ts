@@ -7,17 +7,17 @@ import {
   sqlErrors,
   type TypedValue,
 } from '../../engine/index.ts';
+import { loadFile } from '../files/server-files.ts';
+import { statementDigestText } from '../monitoring/statement-digest.ts';
 import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-access.ts';
+import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
+import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import type { ConnectionIdentity } from '../server/session-port.ts';
+import { findVariable } from '../variables/variable-definition.ts';
 import { MAX_WAIT_MS } from './limits.ts';
-import { LOG_SETS, LogBehind } from './log-variables.ts';
 import type { ServerContext } from './server-context.ts';
-import { loadFile } from './server-files.ts';
 import type { SessionState } from './session-state.ts';
-import { statementDigestText } from './statement-digest.ts';
 import type { StatementWaits } from './statement-waits.ts';
-import { findVariable } from './variables/variable-definition.ts';
-import { waitForGtids } from './wait-for-gtids.ts';
 
 /** It reads logs of MySQL up to 5.7, and then takes what 8.0 writes; it asks for nothing but the version. */
 function isMariaDbBinlog({ attributes }: ConnectionIdentity): boolean {

@@ -1,9 +1,9 @@
 /** Parts of a session that are made with it and ask it for what they need. */
 
 import { sqlErrors } from '../../engine/index.ts';
+import type { ComputedVariable } from '../variables/variable-store.ts';
 import { HeldLocks } from './held-locks.ts';
 import type { Session } from './session.ts';
-import type { ComputedVariable } from './variables/variable-store.ts';
 
 export function heldLocksOf(session: Session, checkInterrupted: () => void): HeldLocks {
   const { server, state } = session;

@@ -3,11 +3,11 @@
 import { isPromise, relieveHeap, type Steps, type ValueOrPromise, withRests } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
-import { requireHeap } from '../statement/heap-room.ts';
+import { requestPlan } from '../plan-cache/plan-settings.ts';
+import { LogBehind } from '../replication/binlog-variables.ts';
+import { requireHeap } from '../statement/heap-headroom.ts';
 import { mayEnlargeSchema } from '../statement/schema-changes.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
-import { LogBehind } from './log-variables.ts';
-import { requestPlan } from './plan-settings.ts';
 import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
 import type { OlderTransaction, PlanRequest } from './statement-planner.ts';

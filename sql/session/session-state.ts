@@ -21,26 +21,26 @@ import {
   type TypedValue,
 } from '../../engine/index.ts';
 import type { ReadOptions, ReplicaRead } from '../../tikv-lite/index.ts';
-import type { SessionKinds } from '../catalog/session-kinds.ts';
+import type { SessionKinds } from '../catalog/interned-settings.ts';
+import type { PlanSettings, PlanSettingsPool } from '../plan-cache/plan-settings.ts';
 import type { SessionStateChange } from '../server/session-port.ts';
-import type { ChangeNotes } from '../statement/change-notes.ts';
+import type { ChangeNotes } from '../statement/binlog-metadata.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
 import { literalCollation } from '../statement/literal-collation.ts';
-import { changeNotesOf } from './change-notes.ts';
-import { type ClientCharsets, clientCharsets } from './client-text.ts';
-import { MAX_USER_VARIABLES } from './limits.ts';
-import { LongVariables } from './long-variables.ts';
-import type { PlanSettings, PlanSettingsPool } from './plan-settings.ts';
-import { timeZoneOf } from './time-zone.ts';
-import { parseSqlMode } from './variables/sql-mode.ts';
-import { typedVariable, UNSET_USER_VARIABLE } from './variables/typed-variable.ts';
+import { parseSqlMode } from '../variables/sql-mode.ts';
+import { timeZoneOf } from '../variables/time-zone.ts';
+import { typedVariable, UNSET_USER_VARIABLE } from '../variables/typed-variable.ts';
 import {
   findVariable,
   requireVariable,
   type VariableDefinition,
   variableText,
-} from './variables/variable-definition.ts';
-import type { SessionVariables } from './variables/variable-store.ts';
+} from '../variables/variable-definition.ts';
+import type { SessionVariables } from '../variables/variable-store.ts';
+import { changeNotesOf } from './binlog-metadata.ts';
+import { type ClientCharsets, clientCharsets } from './client-text.ts';
+import { MAX_USER_VARIABLES } from './limits.ts';
+import { LongVariables } from './user-variable-memory.ts';
 
 /** With whom the session shares its plans. */
 export interface PlanSharing {

@@ -26,7 +26,8 @@ import {
   tooLongForPacket,
 } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import type { ChangeNotes } from '../statement/change-notes.ts';
+import { loadFile } from '../files/server-files.ts';
+import type { ChangeNotes } from '../statement/binlog-metadata.ts';
 import type { DiagnosticsMark } from '../statement/diagnostics.ts';
 import { Frame, type FrameHost } from '../statement/frame.ts';
 import type { InnerStatements } from '../statement/inner-statements.ts';
@@ -39,12 +40,11 @@ import type {
   StatementTransaction,
   TriggeredRow,
 } from '../statement/statement-context.ts';
+import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { nodeCodecs } from './host-codecs.ts';
 import type { ServerContext } from './server-context.ts';
-import { loadFile } from './server-files.ts';
 import type { SessionState } from './session-state.ts';
 import { StatementSpill } from './statement-spill.ts';
-import { findVariable, type VariableDefinition } from './variables/variable-definition.ts';
 
 /** Starting a helper is a long call itself: who has waited for the last one is answered first, also after a commit. */
 const BEFORE_HELPER_MS = 10;

@@ -7,9 +7,9 @@
 
 import type { Env } from '../../base/index.ts';
 import { StatementSuspended, sqlErrors } from '../../engine/index.ts';
+import type { UserLocks } from '../cluster/user-locks.ts';
 import { MAX_WAIT_MS } from './limits.ts';
 import { Repetition } from './repetition.ts';
-import type { UserLocks } from './user-locks.ts';
 
 /** Of the session whose statement waits. */
 export interface WaitingSession {

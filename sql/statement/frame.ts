@@ -5,7 +5,7 @@
 
 import { type Env, untilNextTurn } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
-import { requireHeap } from './heap-room.ts';
+import { requireHeap } from './heap-headroom.ts';
 
 /** How long a statement may hold the event loop before others get a turn. */
 const SLICE_MS = 1;

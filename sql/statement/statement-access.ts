@@ -1,6 +1,6 @@
 /** What a running statement may do and see: the rights of its session, which `sql/privilege` knows. */
 
-import type { Need, RoutineName } from './needs.ts';
+import type { Need, RoutineName } from './required-privileges.ts';
 
 export interface StatementAccess {
   /** Throws MySQL's error for the first need that is not met. `needs` never changes, so that what passed is remembered. */

@@ -14,10 +14,10 @@ import type {
   TypedValue,
 } from '../../engine/index.ts';
 import type { Reader, Transaction } from '../../tikv-lite/index.ts';
-import type { ChangeNotes } from './change-notes.ts';
+import type { ChangeNotes } from './binlog-metadata.ts';
 import type { InnerStatements } from './inner-statements.ts';
-import type { Need } from './needs.ts';
 import type { ProgramInfo } from './program-info.ts';
+import type { Need } from './required-privileges.ts';
 import type { OkResult, ResultColumn } from './result.ts';
 import type { StatementAccess } from './statement-access.ts';
 

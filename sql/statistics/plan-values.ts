@@ -12,7 +12,7 @@ import {
   type SqlMode,
   type TableInfo,
 } from '../../engine/index.ts';
-import { QuietEvaluation } from '../statement/quiet-evaluation.ts';
+import { QuietEvaluation } from '../statement/sessionless-evaluation.ts';
 import type { PlanValues } from './table-figures.ts';
 
 /** What a plan rests on. */

@@ -27,7 +27,7 @@ import {
   type TableInfo,
   type TimeZone,
 } from '../../engine/index.ts';
-import { PLAIN_EVALUATION } from '../statement/quiet-evaluation.ts';
+import { PLAIN_EVALUATION } from '../statement/sessionless-evaluation.ts';
 import type { RowValue } from './table-rules.ts';
 
 /** Elements mean the same to every session. */

@@ -4,7 +4,7 @@ import type { Key, Ts } from '../../base/index.ts';
 import type { EvaluationContext, TableInfo, TimeZone } from '../../engine/index.ts';
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
-import type { ChangeNotes, NotedSession } from '../statement/change-notes.ts';
+import type { ChangeNotes, NotedSession } from '../statement/binlog-metadata.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
 /** The locks of a statement that writes or reads for update. */

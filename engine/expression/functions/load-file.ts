@@ -1,5 +1,5 @@
 /**
- * LOAD_FILE(). Queries have their plan read the file, see `sql/planner/bind-stored-call.ts`; here the statement is suspended for it, which is
+ * LOAD_FILE(). Queries have their plan read the file, see `sql/binder/bind-stored-call.ts`; here the statement is suspended for it, which is
  * for rows that are made one by one.
  */
 

@@ -13,8 +13,8 @@ import {
   type FieldType,
   type MemoryTracker,
 } from '../../../engine/index.ts';
-import { sameExpression } from '../../planner/expressions.ts';
-import type { PhysicalAggregate } from '../../planner/physical-plan.ts';
+import { sameExpression } from '../../plan/expressions.ts';
+import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
 import { type Form, NO_PLACE, type Places, Unfit } from './form.ts';
 import { DistinctPairs, type GroupTable } from './group-table.ts';
 import type { KernelWriter } from './kernel.ts';

@@ -13,8 +13,8 @@ import {
   isPure,
 } from '../../../engine/index.ts';
 import { type NumberForm, numberFormOf } from '../../../tikv-lite/index.ts';
-import { rewrite } from '../../planner/expressions.ts';
-import type { PhysicalScan } from '../../planner/physical-plan.ts';
+import { rewrite } from '../../plan/expressions.ts';
+import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { isFixed } from './fixed.ts';
 import { besideNumbers } from './form.ts';
 import { conjuncts } from './stream.ts';

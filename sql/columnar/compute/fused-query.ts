@@ -18,14 +18,14 @@ import {
 import type { TableView } from '../../../tikv-lite/index.ts';
 import { compileWatched, currentWatch } from '../../executor/compile-plan.ts';
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
-import type { OperatorWatch } from '../../executor/watched-operator.ts';
+import type { OperatorWatch } from '../../executor/instrumented-operator.ts';
 import {
   type PhysicalAggregate,
   type PhysicalHashJoin,
   type PhysicalPlan,
   type PhysicalScan,
   physicalChildren,
-} from '../../planner/physical-plan.ts';
+} from '../../plan/physical-plan.ts';
 import { isKnownAggregate } from './aggregate-states.ts';
 import { columnAt, demandsOf } from './demands.ts';
 import { boxOf, formOf, Unfit, unboxTo, ValueList } from './form.ts';

@@ -1,7 +1,7 @@
 /** Groups in generated loops: each row finds its group and is added to what its aggregates have come to. */
 
 import type { EvaluationContext, MemoryTracker } from '../../../engine/index.ts';
-import type { PhysicalAggregate } from '../../planner/physical-plan.ts';
+import type { PhysicalAggregate } from '../../plan/physical-plan.ts';
 import { AggregateStates, type GroupResult } from './aggregate-states.ts';
 import { Unfit } from './form.ts';
 import { GroupTable } from './group-table.ts';

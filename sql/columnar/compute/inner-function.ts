@@ -10,7 +10,7 @@ import {
   type EvaluationContext,
   type Expression,
 } from '../../../engine/index.ts';
-import { rewrite } from '../../planner/expressions.ts';
+import { rewrite } from '../../plan/expressions.ts';
 import { isFixed } from './fixed.ts';
 
 /** Where there are more different values, remembering them does not pay. */

@@ -6,8 +6,8 @@ import {
   type Expression,
   type MemoryTracker,
 } from '../../../engine/index.ts';
-import { sameExpression } from '../../planner/expressions.ts';
-import type { PhysicalHashJoin } from '../../planner/physical-plan.ts';
+import { sameExpression } from '../../plan/expressions.ts';
+import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
 import { type Form, NO_PLACE, Unfit } from './form.ts';
 import { type JoinIndex, JoinTable } from './join-table.ts';
 import type { KernelWriter } from './kernel.ts';

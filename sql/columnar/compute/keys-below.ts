@@ -4,7 +4,7 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import type { PhysicalAggregate, PhysicalHashJoin, PhysicalPlan } from '../../planner/physical-plan.ts';
+import type { PhysicalAggregate, PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
 
 export interface KeysBelow {
   readonly groups: PhysicalAggregate;

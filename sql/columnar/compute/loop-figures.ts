@@ -1,6 +1,6 @@
 /** EXPLAIN ANALYZE of steps that share a loop: each counts its rows; time is that from the step's beginning to the loop's end. */
 
-import type { OperatorFigures, OperatorWatch } from '../../executor/watched-operator.ts';
+import type { OperatorFigures, OperatorWatch } from '../../executor/instrumented-operator.ts';
 import { type Step, type Stream, type WatchedLoop, withStep } from './stream.ts';
 
 /** The step begins now. */

@@ -4,7 +4,7 @@
  */
 
 import type { EvaluationContext, MemoryTracker } from '../../../engine/index.ts';
-import type { PhysicalHashJoin, PhysicalPlan } from '../../planner/physical-plan.ts';
+import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
 import { classesOf, firstRow, inFormOf, keyTerm } from './join-step.ts';
 import { JoinTable } from './join-table.ts';
 import { RowsSink } from './row-writer.ts';

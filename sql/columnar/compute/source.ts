@@ -9,7 +9,7 @@ import {
   timestampFromUtc,
 } from '../../../engine/index.ts';
 import { type BlockView, type ColumnPart, fromNumber, numberFormOf, type TableView } from '../../../tikv-lite/index.ts';
-import type { PhysicalScan } from '../../planner/physical-plan.ts';
+import type { PhysicalScan } from '../../plan/physical-plan.ts';
 import { type Form, formOf, NO_PLACE, type Places, Unfit, unboxTo } from './form.ts';
 import type { KernelColumns, KernelWriter } from './kernel.ts';
 import type { ColumnShape, NumberColumn } from './number-rows.ts';

@@ -1,7 +1,7 @@
 /** Which columns of a plan somebody above it looks at: joins keep no others. */
 
 import { compileExpression, type Expression } from '../../../engine/index.ts';
-import type { PhysicalHashJoin } from '../../planner/physical-plan.ts';
+import type { PhysicalHashJoin } from '../../plan/physical-plan.ts';
 import { Unfit } from './form.ts';
 import type { Columns } from './term.ts';
 

@@ -4,7 +4,7 @@ import { type Env, Rounds } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
-import { ReadDesk } from '../../offload/read-desk.ts';
+import { ReadDesk } from '../../offload/read-proxy.ts';
 import type { ColumnarWay } from '../columns.ts';
 import { NODES_LOOK_MS } from '../limits.ts';
 import { type NodeLinks, partSource } from './node-links.ts';

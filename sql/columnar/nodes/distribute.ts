@@ -7,8 +7,9 @@
  */
 
 import { type Expression, findCollation, type ResolveOptions } from '../../../engine/index.ts';
-import { aggregateHalves, type FarSide } from '../../planner/aggregate-halves.ts';
-import { isVolatile } from '../../planner/expressions.ts';
+import type { PreparedPlan } from '../../binder/prepare-query.ts';
+import { aggregateHalves, type FarSide } from '../../optimizer/partial-aggregation.ts';
+import { isVolatile } from '../../plan/expressions.ts';
 import {
   mapPhysicalChildren,
   type PhysicalAggregate,
@@ -18,8 +19,7 @@ import {
   type PhysicalPlan,
   type PhysicalScan,
   physicalChildren,
-} from '../../planner/physical-plan.ts';
-import type { PreparedPlan } from '../../planner/prepare-query.ts';
+} from '../../plan/physical-plan.ts';
 import { shareColumnOf } from '../share.ts';
 
 interface Spread {

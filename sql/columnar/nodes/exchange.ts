@@ -6,7 +6,7 @@ import type { NodeCalls } from '../../offload/helper.ts';
 import { pack, unpack } from '../../offload/packing.ts';
 import { PART_ROWS, type PartStart } from '../../offload/parts.ts';
 import type { PortableQuery, Task, TaskResult } from '../../offload/task.ts';
-import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../planner/physical-plan.ts';
+import { type PhysicalExchange, type PhysicalPlan, physicalChildren } from '../../plan/physical-plan.ts';
 import { type Arrow, decodeBatch } from './arrow-batch.ts';
 
 /** `own`: the node on which this runs; undefined where the whole query does. */

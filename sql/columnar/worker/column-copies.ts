@@ -3,6 +3,7 @@
 import type { Env, TableId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { Batch, TableInfo } from '../../../engine/index.ts';
 import { ColumnTable, decodeChanges, type TableView } from '../../../tikv-lite/index.ts';
+import type { PreparedPlan } from '../../binder/prepare-query.ts';
 import { compilePlan, compileWith, currentWatch, type PlanCompiler } from '../../executor/compile-plan.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import type { ColumnarCopies, NodeCalls } from '../../offload/helper.ts';
@@ -10,7 +11,6 @@ import { unpack } from '../../offload/packing.ts';
 import { rowsOf } from '../../offload/pairs.ts';
 import type { RowsSink, RowsWindow } from '../../offload/rows-window.ts';
 import type { QueryPart } from '../../offload/task.ts';
-import type { PreparedPlan } from '../../planner/prepare-query.ts';
 import type { StatementRun } from '../../session/statement-run.ts';
 import { compileFused, isWorthFusing } from '../compute/fused-query.ts';
 import { type CopyOrder, type CopySize, encodeCopied, readOrder } from '../copy-frames.ts';

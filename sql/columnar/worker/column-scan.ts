@@ -20,7 +20,7 @@ import {
 import { type BlockView, type TableView, valuesIn } from '../../../tikv-lite/index.ts';
 import type { ExecutionContext, OperatorFactory } from '../../executor/execution-context.ts';
 import { valuesAt } from '../../executor/table-access.ts';
-import type { PhysicalScan } from '../../planner/physical-plan.ts';
+import type { PhysicalScan } from '../../plan/physical-plan.ts';
 
 type ReadValues = (block: BlockView, rows: Int32Array, zone: TimeZone) => Datum[];
 

@@ -6,8 +6,8 @@
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { DefinitionEditor } from '../../../parser/index.ts';
-import type { JobNote } from '../../catalog/job-note.ts';
-import { quoteIdentifier } from '../../planner/quoting.ts';
+import type { JobNote } from '../../catalog/job-recorder.ts';
+import { quoteIdentifier } from '../../plan/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
 import type { DefinitionContext, QualifiedName } from '../definition-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';

@@ -13,7 +13,7 @@
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
 import { plainTable, type TableInfo } from '../../../engine/index.ts';
-import { quoteIdentifier } from '../../planner/quoting.ts';
+import { quoteIdentifier } from '../../plan/quoting.ts';
 import { parseColumn } from '../table-lines.ts';
 
 /** Whom MySQL names as the definer. The views run with the rights of whoever asks, so that there need not be such an account. */

@@ -5,7 +5,7 @@ import { test } from 'node:test';
 import { EVENT, ROWS_FLAG, readRows, readTableMap } from '../../../binlog/index.ts';
 import { fieldTypes } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
-import { LoadTotals } from '../../../sql/executor/load-rows.ts';
+import { LoadTotals } from '../../../sql/dml/load-rows.ts';
 import { openLoggedServer } from '../statements/logged-server.ts';
 
 const BATCHES = 3;

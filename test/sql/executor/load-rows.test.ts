@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
 import type { LoadData } from '../../../parser/index.ts';
 import { parse } from '../../../parser/index.ts';
-import { LoadTotals } from '../../../sql/executor/load-rows.ts';
+import { LoadTotals } from '../../../sql/dml/load-rows.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 let sql: SqlHarness;

@@ -8,9 +8,9 @@
 import { realEnv } from '../../../base/index.ts';
 import { fieldTypes, findCollation, type TypedValue } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
+import type { PlanEnvironment } from '../../../sql/binder/bind-context.ts';
+import { prepareQuery } from '../../../sql/binder/prepare-query.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
-import type { PlanEnvironment } from '../../../sql/planner/bind-context.ts';
-import { prepareQuery } from '../../../sql/planner/prepare-query.ts';
 import { GuessedFigures } from '../../../sql/statistics/guessed-figures.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { defined } from '../../../base/index.ts';
+import { runEvent } from '../../../sql/commands/programs/run-event.ts';
 import { STATEMENT_KINDS } from '../../../sql/privilege/statement-needs.ts';
-import { openOwnSession } from '../../../sql/session/own-session.ts';
-import { runEvent } from '../../../sql/session/programs/run-event.ts';
+import { openOwnSession } from '../../../sql/session/internal-session.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
 import { allContexts } from './contexts.ts';

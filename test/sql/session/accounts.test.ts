@@ -5,7 +5,7 @@ import { createUserText } from '../../../sql/privilege/account-options.ts';
 import { AccountStore } from '../../../sql/privilege/account-store.ts';
 import { addGrant, grantTexts, removeGrant } from '../../../sql/privilege/grants.ts';
 import { hostMatches, hostRank } from '../../../sql/privilege/host-pattern.ts';
-import { serverUuid } from '../../../sql/session/server-uuid.ts';
+import { serverUuid } from '../../../sql/replication/server-uuid.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
 test('host patterns', () => {

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/session/delimited-rows.ts';
-import { FixedReader } from '../../../sql/session/fixed-rows.ts';
+import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/files/delimited-rows.ts';
+import { FixedReader } from '../../../sql/files/fixed-rows.ts';
 import { wideCharacters } from '../../../sql/session/wide-characters.ts';
 
 const TABS: DelimitedFormat = {

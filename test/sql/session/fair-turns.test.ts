@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FairTurns, Share } from '../../../sql/session/resources/fair-turns.ts';
-import { partOf } from '../../../sql/session/resources/quota-shares.ts';
+import { FairTurns, Share } from '../../../sql/resource-groups/fair-turns.ts';
+import { partOf } from '../../../sql/resource-groups/quota-shares.ts';
 
 /** Turns of an event loop in which time passes only where somebody works. */
 function loop() {

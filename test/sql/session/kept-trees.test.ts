@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { parseMeasured } from '../../../parser/index.ts';
-import { KeptStatement, KeptTrees } from '../../../sql/session/kept-trees.ts';
+import { KeptStatement, KeptTrees } from '../../../sql/plan-cache/prepared-statement-memory.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
 test('trees that were not used go first, and are made again', () => {

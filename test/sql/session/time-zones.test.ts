@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { findTimeZone } from '../../../engine/index.ts';
-import { timeZoneOf } from '../../../sql/session/time-zone.ts';
+import { timeZoneOf } from '../../../sql/variables/time-zone.ts';
 
 function zone(name: string): NonNullable<ReturnType<typeof findTimeZone>> {
   const found = findTimeZone(name);

@@ -3,8 +3,8 @@
 import { type Env, realEnv } from '../../../base/index.ts';
 import { type Datum, SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
+import { isPreparable } from '../../../sql/commands/dynamic-statements.ts';
 import { CapturingWriter, openSql, type Session, type SqlLayer, type SqlOptions } from '../../../sql/index.ts';
-import { isPreparable } from '../../../sql/session/commands/dynamic-statements.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { helpersOfTests } from './helpers.ts';
 import { openTestStorage } from './test-storage.ts';

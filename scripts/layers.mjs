@@ -1,0 +1,134 @@
+/**
+ * The layers of the source, and the check that imports respect them. A folder imports only from folders below it, and
+ * from another top-level folder only through that folder's public modules. Type imports count like any other.
+ */
+
+/** For each top-level folder, the top-level folders that it may import. */
+export const TOP_LEVEL_IMPORTS = {
+  base: [],
+  raft: ['base'],
+  engine: ['base'],
+  pd: ['base', 'raft'],
+  'tikv-lite': ['base', 'raft', 'engine', 'pd'],
+  parser: ['base', 'engine'],
+  sql: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser'],
+  binlog: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql'],
+  embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
+  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'embedded'],
+};
+
+/**
+ * The modules that other top-level folders may import, where there are more than `index.ts`. The additional ones serve
+ * processes that use the network, so that the others do not load that code.
+ */
+const PUBLIC_MODULES = {
+  base: ['base/index.ts', 'base/rpc/index.ts'],
+  binlog: ['binlog/index.ts', 'binlog/remote/index.ts'],
+  pd: ['pd/index.ts', 'pd/server/index.ts'],
+  sql: ['sql/index.ts', 'sql/columnar/worker/index.ts', 'sql/flight/index.ts'],
+  'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts'],
+};
+
+/**
+ * The subfolders of a top-level folder, lowest first. Each imports only those before it. The files directly in the
+ * top-level folder assemble the subfolders and may import all of them.
+ */
+const SUBFOLDER_ORDER = {
+  sql: [
+    'statement',
+    'catalog',
+    'temporary',
+    'partition',
+    'placement',
+    'table',
+    'statistics',
+    'privilege',
+    'plan',
+    'optimizer',
+    'binder',
+    'executor',
+    'dml',
+    'explain',
+    'program',
+    'ddl',
+    'server',
+    'variables',
+    'files',
+    'replication',
+    'monitoring',
+    'cluster',
+    'resource-groups',
+    'plan-cache',
+    'session',
+    'commands',
+    'offload',
+    'columnar',
+    'flight',
+    'infoschema',
+  ],
+};
+
+const MAX_FILES_IN_FOLDER = 60;
+const MAX_FILES_IN_CYCLE = 10;
+/** Top-level folders whose import cycles are not checked yet. */
+const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'embedded', 'cli'];
+
+function subfolderProblem(from, to) {
+  const [top, ...fromParts] = from.split('/');
+  const order = SUBFOLDER_ORDER[top];
+  if (order === undefined || fromParts.length === 1) return undefined;
+  const [own, other] = [fromParts[0], to.split('/')[1]];
+  if (own === other) return undefined;
+  if (!order.includes(own)) return `${top}/${own} is missing from the order of ${top} in scripts/layers.mjs`;
+  const isBelow = order.slice(0, order.indexOf(own)).includes(other);
+  return isBelow ? undefined : `${top}/${own} must not import ${to}, which is in a higher layer`;
+}
+
+function importProblem(from, to) {
+  const [own, other] = [from, to].map((path) => path.split('/')[0]);
+  if (own === other) return subfolderProblem(from, to);
+  if (!TOP_LEVEL_IMPORTS[own].includes(other)) return `${own} must not import ${other}`;
+  const isPublic = (PUBLIC_MODULES[other] ?? [`${other}/index.ts`]).includes(to);
+  return isPublic ? undefined : `import ${other} through ${other}/index.ts, not ${to}`;
+}
+
+/** Returns the strongly connected components of the import graph (Tarjan's algorithm). */
+function importCycles(imports) {
+  const lowLinks = new Map();
+  const stack = [];
+  const cycles = [];
+  const visit = (file) => {
+    const position = stack.push(file) - 1;
+    let low = position;
+    lowLinks.set(file, low);
+    for (const other of imports.get(file) ?? []) low = Math.min(low, lowLinks.get(other) ?? visit(other));
+    lowLinks.set(file, low);
+    if (low < position) return low;
+    const cycle = stack.splice(position);
+    for (const member of cycle) lowLinks.set(member, Number.POSITIVE_INFINITY);
+    cycles.push(cycle);
+    return Number.POSITIVE_INFINITY;
+  };
+  for (const file of imports.keys()) if (!lowLinks.has(file)) visit(file);
+  return cycles;
+}
+
+/** Checks `imports`, which maps each source file to the files that it imports. Paths are relative to the root. */
+export function* layerProblems(imports) {
+  const fileCounts = new Map();
+  for (const [file, targets] of imports) {
+    const folder = file.slice(0, file.lastIndexOf('/'));
+    fileCounts.set(folder, (fileCounts.get(folder) ?? 0) + 1);
+    for (const target of targets) {
+      const problem = importProblem(file, target);
+      if (problem !== undefined) yield `${file}: ${problem}`;
+    }
+  }
+  for (const [folder, count] of fileCounts) {
+    if (count > MAX_FILES_IN_FOLDER) yield `${folder}: ${count} files; split a folder above ${MAX_FILES_IN_FOLDER}`;
+  }
+  for (const cycle of importCycles(imports)) {
+    if (cycle.length <= MAX_FILES_IN_CYCLE || CYCLES_NOT_CHECKED.includes(cycle[0].split('/')[0])) continue;
+    yield `an import cycle has ${cycle.length} files, more than ${MAX_FILES_IN_CYCLE}: ${cycle.sort().join(' ')}`;
+  }
+}

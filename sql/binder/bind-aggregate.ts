@@ -1,0 +1,122 @@
+/** Aggregate calls: bound once per distinct call of a block, referred to by their output column. */
+
+import {
+  type AggregateDescriptor,
+  type Expression,
+  printExpression,
+  resolveAggregate,
+  sqlErrors,
+} from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { columnUids, sameExpression } from '../plan/expressions.ts';
+import type { AggregateCall, SortItem } from '../plan/logical-plan.ts';
+import { columnReferences, hasAggregate } from './ast-walk.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import type { Block } from './block.ts';
+
+export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunction): Expression {
+  const { aggregates } = binder;
+  const outside = bindOutside(binder, node);
+  if (outside !== undefined) return outside;
+  if (aggregates === undefined) throw sqlErrors.invalidGroupFuncUse();
+  const inner = binder.with({
+    aggregates: undefined,
+    isInAggregate: true,
+    windows: undefined,
+    applies: aggregates.applies,
+    aliases: binder.clause === 'having clause' || binder.clause === 'order clause' ? 'of rows' : 'none',
+    having: undefined,
+  });
+  const args = inner.bindAll(node.args);
+  const orderBy = node.orderBy.map((item) => argumentAt(binder, args, item) ?? bindSortItem(inner, item));
+  const { distinct, separator } = node;
+  const options = { distinct, orderBy, ...(separator === undefined ? {} : { separator }) };
+  const descriptor = resolveAggregate(node.name, args, options, binder.resolveOptions);
+  const existing = aggregates.calls.find((call) => sameDescriptor(call.descriptor, descriptor));
+  if (existing !== undefined) return outputOf(existing);
+  const call: AggregateCall = { uid: binder.context.nextUid(), descriptor };
+  aggregates.calls.push(call);
+  return outputOf(call);
+}
+
+/**
+ * An aggregate over columns of enclosing blocks alone belongs to the innermost of those, or where the clause there takes no
+ * aggregates, to the next block on the way here that does. One over no column at all belongs to the next block that takes it.
+ * Undefined for one of this block, as whatever has another aggregate in its arguments. Throws 1111 for one that would stand in
+ * another of the same block, and under sql_mode ANSI for one that no enclosing block takes.
+ */
+function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
+  const { block: own, takesAggregates: isTakenHere } = binder;
+  if (node.args.some(hasAggregate)) return undefined;
+  const references = [...node.args, ...node.orderBy.map((item) => item.expression)].flatMap(columnReferences);
+  const home = Math.min(...references.map((reference) => levelOf(own, reference)));
+  if (home === Number.POSITIVE_INFINITY) return isTakenHere ? undefined : bindFurtherOut(own, node);
+  if (home === 0) return undefined;
+  const way: Block[] = [];
+  for (let block = own; way.length < home && block.outer !== undefined; block = block.outer) way.push(block);
+  while (way.length > 0) {
+    const clause = way.at(-1)?.enclosing;
+    if (clause?.isInAggregate === true) throw sqlErrors.invalidGroupFuncUse();
+    if (clause?.takesAggregates === true) {
+      const result = clause.bindAggregate(node);
+      for (const block of way) columnUids(result, block.correlated);
+      return result;
+    }
+    way.pop();
+  }
+  const { value: modes } = binder.context.environment.variable('session', 'sql_mode');
+  if (String(modes).split(',').includes('ANSI')) throw sqlErrors.invalidGroupFuncUse();
+  return undefined;
+}
+
+function bindFurtherOut(own: Block, node: ast.AggregateFunction): Expression | undefined {
+  const way: Block[] = [];
+  for (let block = own; block.outer !== undefined; block = block.outer) {
+    way.push(block);
+    if (block.enclosing?.takesAggregates !== true) continue;
+    const result = block.enclosing.bindAggregate(node);
+    for (const inner of way) columnUids(result, inner.correlated);
+    return result;
+  }
+  return undefined;
+}
+
+/** How many blocks further out a column is found; infinity for none. */
+function levelOf(own: Block, reference: ast.ColumnReference): number {
+  let level = 0;
+  for (let block: Block | undefined = own; block !== undefined; block = block.outer, level++) {
+    if (block.scope.find(reference, 'field list') !== undefined) return level;
+  }
+  return Number.POSITIVE_INFINITY;
+}
+
+export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): SortItem {
+  return { expression: binder.bind(item.expression), descending: item.descending };
+}
+
+/** GROUP_CONCAT(a, b ORDER BY 2): a number names an argument. */
+function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item: ast.OrderItem): SortItem | undefined {
+  const { expression: ordinal, descending } = item;
+  if (ordinal.kind !== 'integer') return undefined;
+  if (ordinal.slot >= 0) binder.context.fixedSlots.add(ordinal.slot);
+  const expression = args[Number(ordinal.value) - 1];
+  if (expression === undefined) throw sqlErrors.badField(String(ordinal.value), 'order clause');
+  return { expression, descending };
+}
+
+function sameDescriptor(left: AggregateDescriptor, right: AggregateDescriptor): boolean {
+  return (
+    left.name === right.name &&
+    left.distinct === right.distinct &&
+    left.separator === right.separator &&
+    left.orderBy.length === 0 &&
+    right.orderBy.length === 0 &&
+    left.args.length === right.args.length &&
+    left.args.every((arg, i) => sameExpression(arg, right.args[i] as Expression))
+  );
+}
+
+function outputOf({ uid, descriptor }: AggregateCall): Expression {
+  const source = `${descriptor.name}(${descriptor.args.map((arg) => printExpression(arg, true)).join(',')})`;
+  return { kind: 'column', index: uid, type: descriptor.type, name: descriptor.name, source };
+}

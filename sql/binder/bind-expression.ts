@@ -1,0 +1,408 @@
+/**
+ * AST expressions to typed engine expressions. One binder serves one clause of one SELECT block: the clause decides which
+ * names are visible and whether aggregates and window functions are allowed. Subqueries become pending Applies of the
+ * block, or initial subqueries where they refer to nothing outside.
+ */
+
+import type { ResolveOptions } from '../../engine/index.ts';
+import {
+  binaryCollation,
+  coercibilityOf,
+  defaultCollation,
+  type Expression,
+  fieldTypes,
+  resolveConvertUsing,
+  resolveFunction,
+  sqlErrors,
+} from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { columnUids, coveredBy } from '../plan/expressions.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
+import { textForBytes } from '../statement/literal-collation.ts';
+import { bindAggregate } from './bind-aggregate.ts';
+import type { BindContext } from './bind-context.ts';
+import { bindSpecialForm } from './bind-functions.ts';
+import { bindIndexedExpression, withIndexedArrays } from './bind-indexed-expression.ts';
+import { bindLiteral } from './bind-literal.ts';
+import { bindComparison, bindInList } from './bind-rows.ts';
+import { bindExists, bindInSubquery, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
+import { bindWindowCall } from './bind-window.ts';
+import type { AggregateCollector, Block, EnclosingClause, PendingApply, WindowCollector } from './block.ts';
+import { columnDefault } from './column-default.ts';
+import { rowItems } from './compare-rows.ts';
+import { describeOperands, temporalOperands } from './parameter-types.ts';
+import { type ClauseName, displayName, type ScopeColumn } from './scope.ts';
+
+export interface ExpressionBinderOptions {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly clause: ClauseName;
+  /** Where subqueries of this clause are applied. */
+  readonly applies: PendingApply[];
+  /** Absent: aggregates are error 1111 here. */
+  readonly aggregates?: AggregateCollector | undefined;
+  /** The arguments of an aggregate are bound. */
+  readonly isInAggregate?: boolean | undefined;
+  /** Absent: window functions are error 3593 here. */
+  readonly windows?: WindowCollector | undefined;
+  /** Select list aliases: tried before or after the columns of FROM; `of rows`: after them, those that single rows decide. */
+  readonly aliases?: 'first' | 'fallback' | 'of rows' | 'none' | undefined;
+  /** HAVING sees these columns of FROM only. */
+  readonly having?: HavingColumns | undefined;
+  /** DEFAULT, DEFAULT(c) and VALUES(c), where a statement has them. */
+  readonly special?: SpecialReferences | undefined;
+  /** Literals become part of the plan instead of parameters. */
+  readonly fixLiterals?: boolean | undefined;
+  /** Each expression is evaluated once per statement, and so is each stored function that it calls. */
+  readonly callsOnce?: boolean | undefined;
+}
+
+export interface SpecialReferences {
+  defaultOf(column: ast.ColumnReference | undefined): Expression;
+  insertedValue(column: ast.ColumnReference): Expression;
+}
+
+/** Uids of the columns of FROM that HAVING may name: those that are grouped, and those that are selected. */
+export interface HavingColumns {
+  readonly grouped: ReadonlySet<number>;
+  readonly selected: ReadonlySet<number>;
+}
+
+/** Clauses whose subqueries may name expressions of the select list. */
+const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
+  'field list',
+  'group statement',
+  'having clause',
+  'order clause',
+]);
+
+/** Literals, and what functions answer in the connection's character set, are bytes under SET NAMES binary. */
+function asBytes(expression: Expression): Expression {
+  if (expression.type.collation !== textForBytes) return expression;
+  const coercibility = coercibilityOf(expression);
+  if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };
+  if (expression.kind !== 'constant') {
+    const bytes = resolveConvertUsing(expression, binaryCollation, coercibility);
+    // What functions answer has one byte a character.
+    return expression.kind === 'call' ? { ...bytes, type: { ...bytes.type, length: expression.type.length } } : bytes;
+  }
+  const value = expression.value === null ? null : Buffer.from(expression.value as string, 'utf8');
+  return { ...expression, value, type: { ...fieldTypes.varbinary(value?.length ?? 0), nullable: value === null } };
+}
+
+export class ExpressionBinder implements EnclosingClause {
+  readonly context: BindContext;
+  readonly block: Block;
+  readonly clause: ClauseName;
+  readonly applies: PendingApply[];
+  readonly aggregates: AggregateCollector | undefined;
+  readonly windows: WindowCollector | undefined;
+  readonly fixLiterals: boolean;
+  readonly callsOnce: boolean;
+  readonly #options: ExpressionBinderOptions;
+
+  constructor(options: ExpressionBinderOptions) {
+    this.context = options.context;
+    this.block = options.block;
+    this.clause = options.clause;
+    this.applies = options.applies;
+    this.aggregates = options.aggregates;
+    this.windows = options.windows;
+    this.fixLiterals = options.fixLiterals ?? false;
+    this.callsOnce = options.callsOnce ?? false;
+    this.#options = options;
+  }
+
+  /** The same clause with other permissions: arguments of aggregates and windows. */
+  with(changes: Partial<ExpressionBinderOptions>): ExpressionBinder {
+    return new ExpressionBinder({ ...this.#options, ...changes });
+  }
+
+  get resolveOptions(): ResolveOptions {
+    return this.context.resolveOptions;
+  }
+
+  call(name: string, args: readonly Expression[]): Expression {
+    if (this.context.environment.describeMarker !== undefined) describeOperands(this.context, name, args);
+    return resolveFunction(name, temporalOperands(name, args), this.context.resolveOptions);
+  }
+
+  /** A single value; rows are error 1241. */
+  bind(node: ast.Expression): Expression {
+    const { indexed } = this.block.scope;
+    const bound =
+      indexed.length === 0
+        ? this.#bindNode(node)
+        : (bindIndexedExpression(this, indexed, node) ?? withIndexedArrays(this, node, this.#bindNode(node)));
+    return asBytes(this.context.expansion.expression(bound));
+  }
+
+  /** What a column is to take: a literal's text needs no way by bytes under SET NAMES binary. */
+  bindValue(node: ast.Expression): Expression {
+    return node.kind === 'string' || node.kind === 'parameter' ? this.#bindNode(node) : this.bind(node);
+  }
+
+  #bindNode(node: ast.Expression): Expression {
+    switch (node.kind) {
+      case 'string':
+      case 'integer':
+      case 'decimal':
+      case 'float':
+      case 'bytes':
+      case 'null':
+      case 'boolean':
+      case 'temporal':
+      case 'parameter':
+        return bindLiteral(node, this.context, this.fixLiterals);
+      case 'column':
+        return this.#bindColumn(node);
+      case 'default':
+        if (this.#options.special === undefined) return this.#defaultOf(node.column);
+        return this.#options.special.defaultOf(node.column);
+      case 'inserted-value':
+        return this.insertedValue(node.column) ?? this.#outerInsertedValue(node.column);
+      case 'logical':
+        return this.#bindLogical(node);
+      case 'unary':
+        return this.#bindUnary(node);
+      case 'binary':
+        return this.#bindBinary(node);
+      case 'quantified':
+        return bindQuantified(this, node);
+      case 'in-list':
+        return this.#negate(bindInList(this, node), node.negated);
+      case 'in-subquery':
+        return this.#negate(bindInSubquery(this, node), node.negated);
+      case 'between':
+        return this.#bindBetween(node);
+      case 'row':
+        throw sqlErrors.operandColumns(1);
+      case 'exists':
+        return bindExists(this, node.query);
+      case 'subquery':
+        return bindScalarSubquery(this, node.query);
+      case 'aggregate':
+        return node.over === undefined ? bindAggregate(this, node) : bindWindowCall(this, node);
+      case 'window-function':
+        return bindWindowCall(this, node);
+      default:
+        return bindSpecialForm(this, node);
+    }
+  }
+
+  bindAll(nodes: readonly ast.Expression[]): Expression[] {
+    return nodes.map((node) => this.bind(node));
+  }
+
+  #negate(expression: Expression, negated: boolean): Expression {
+    return negated ? this.call('not', [expression]) : expression;
+  }
+
+  /** Folds the flat operand list into a balanced tree, so that long chains stay shallow. */
+  #bindLogical(node: ast.LogicalExpression): Expression {
+    const operands = this.bindAll(node.operands);
+    const fold = (from: number, to: number): Expression => {
+      if (to - from === 1) return operands[from] as Expression;
+      const middle = (from + to) >> 1;
+      return this.call(node.operator, [fold(from, middle), fold(middle, to)]);
+    };
+    return fold(0, operands.length);
+  }
+
+  #bindUnary(node: ast.UnaryExpression): Expression {
+    const { operator, operand } = node;
+    if (operator === '-' && (operand.kind === 'integer' || operand.kind === 'decimal' || operand.kind === 'float')) {
+      return bindLiteral(operand, this.context, this.fixLiterals, true);
+    }
+    const bound = this.bind(operand);
+    return this.call(operator === '-' ? 'unary -' : operator, [bound]);
+  }
+
+  #bindBinary(node: ast.BinaryExpression): Expression {
+    switch (node.operator) {
+      case '=':
+      case '<=>':
+      case '<>':
+      case '<':
+      case '<=':
+      case '>':
+      case '>=':
+        return bindComparison(this, node.operator, node.left, node.right);
+      case '||':
+        return this.call('concat', [this.bind(node.left), this.bind(node.right)]);
+      case 'sounds like':
+        return this.call('=', [
+          this.call('soundex', [this.bind(node.left)]),
+          this.call('soundex', [this.bind(node.right)]),
+        ]);
+      default:
+        return this.call(node.operator, [this.bind(node.left), this.bind(node.right)]);
+    }
+  }
+
+  #bindBetween(node: ast.BetweenExpression): Expression {
+    if (rowItems(node.operand) !== undefined) throw sqlErrors.operandColumns(1);
+    const operand = this.bind(node.operand);
+    const bound = this.call('between', [operand, this.bind(node.low), this.bind(node.high)]);
+    return this.#negate(bound, node.negated);
+  }
+
+  #bindColumn(reference: ast.ColumnReference): Expression {
+    const { having } = this.#options;
+    if (having !== undefined) return this.#bindHavingColumn(reference, having) ?? this.#bindOuterColumn(reference);
+    const aliases = this.#options.aliases ?? 'none';
+    const aliased = aliases === 'first' ? this.#aliased(reference) : undefined;
+    if (aliased !== undefined) return aliased;
+    const found = this.block.scope.find(reference, this.clause);
+    if (found !== undefined) return this.#columnOf(found);
+    const fallback = aliases === 'fallback' ? this.#aliased(reference) : undefined;
+    return (
+      fallback ?? (aliases === 'of rows' ? this.#aliasOfRows(reference) : undefined) ?? this.#bindOuterColumn(reference)
+    );
+  }
+
+  /** In the arguments of an aggregate. Throws 1111 for an alias of what the rows of FROM alone do not have. */
+  #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
+    const aliased = this.#aliased(reference);
+    if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
+      return aliased;
+    throw sqlErrors.invalidGroupFuncUse();
+  }
+
+  /** VALUES(c) in a query: NULL, unless c is of the table whose ON DUPLICATE KEY UPDATE the query stands in. */
+  #outerInsertedValue(reference: ast.ColumnReference): Expression {
+    const { type } = this.#bindColumn(reference);
+    const crossed: Block[] = [];
+    for (let block = this.block; block.outer !== undefined; block = block.outer) {
+      if (block.scope.find(reference, this.clause) !== undefined) break;
+      crossed.push(block);
+      const value = block.enclosing?.insertedValue(reference);
+      if (value === undefined) continue;
+      for (const inner of crossed) columnUids(value, inner.correlated);
+      return value;
+    }
+    return { kind: 'constant', value: null, type: { ...type, nullable: true } };
+  }
+
+  /** DEFAULT(c) in a query, where c is a column of a table. */
+  #defaultOf(reference: ast.ColumnReference | undefined): Expression {
+    const found = reference === undefined ? undefined : this.block.scope.find(reference, this.clause);
+    if (found !== undefined) this.context.needsColumn(found);
+    const origin = found?.origin;
+    if (reference === undefined || origin === undefined) {
+      throw sqlErrors.badField(reference === undefined ? 'DEFAULT' : displayName(reference), this.clause);
+    }
+    const table = this.context.environment.catalog.table(origin.database, origin.table);
+    const column = table?.columns.find(({ name }) => name === origin.column);
+    return columnDefault(column, reference.name.name, this.context.environment);
+  }
+
+  #aliased(reference: ast.ColumnReference): Expression | undefined {
+    return reference.table === undefined ? this.block.aliases.find(reference.name.name, this.clause) : undefined;
+  }
+
+  /** A grouped column goes before an alias of the same name, a selected one behind it. */
+  #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
+    const aliased = this.#aliased(reference);
+    const group = this.block.scope.among(grouped).find(reference, this.clause);
+    if (group !== undefined) {
+      const column = this.#columnOf(group);
+      const { name } = reference.name;
+      if (reference.table === undefined) {
+        this.block.aliases.warnOfAnother(column, name, this.clause, this.context.warnings);
+      }
+      return column;
+    }
+    if (aliased !== undefined) return this.#beforeWindows(aliased, reference);
+    const column = this.block.scope.among(selected).find(reference, this.clause);
+    return column === undefined ? undefined : this.#columnOf(column);
+  }
+
+  #columnOf(found: ScopeColumn): Expression {
+    this.context.needsColumn(found);
+    const column: Expression = {
+      kind: 'column',
+      index: found.uid,
+      type: found.type,
+      name: found.name,
+      source: sourceOf(found),
+    };
+    return found.coercibility === undefined ? column : { ...column, coercibility: found.coercibility };
+  }
+
+  #bindOuterColumn(reference: ast.ColumnReference): Expression {
+    const crossed: Block[] = [];
+    for (let block = this.block; block.outer !== undefined; block = block.outer) {
+      crossed.push(block);
+      const column = block.outer.scope.find(reference, this.clause);
+      const found = column === undefined ? block.enclosing?.findAlias(reference, this.clause) : this.#columnOf(column);
+      if (found === undefined) continue;
+      for (const inner of crossed) columnUids(found, inner.correlated);
+      return found;
+    }
+    if (crossed.length === 0 && reference.table === undefined) {
+      this.context.needsUnknownColumn(this.block.scope, reference.name.name);
+    }
+    const hasTables = this.block.outer !== undefined || this.block.scope.relations.length > 0;
+    if (reference.table !== undefined && !hasTables) throw sqlErrors.unknownTable(reference.table.name, this.clause);
+    throw sqlErrors.badField(displayName(reference), this.clause);
+  }
+
+  // ---- for subqueries of this clause ----------------------------------------------------------------------------------
+
+  get takesAggregates(): boolean {
+    return this.aggregates !== undefined;
+  }
+
+  insertedValue(reference: ast.ColumnReference): Expression | undefined {
+    return this.#options.special?.insertedValue(reference);
+  }
+
+  get isInAggregate(): boolean {
+    return this.#options.isInAggregate === true;
+  }
+
+  bindAggregate(node: ast.AggregateFunction): Expression {
+    return bindAggregate(this, node);
+  }
+
+  /** For the clause `from` of a subquery. Throws 1247 and 3594 for aliases of what is computed after it. */
+  findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
+    const found = LENDS_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
+    if (found === undefined) {
+      if (reference.table === undefined) this.block.aliases.refuseComing(reference.name.name);
+      return undefined;
+    }
+    const uids = columnUids(found);
+    const isGrouped = this.clause === 'having clause' && from === 'having clause';
+    if (!isGrouped && this.aggregates?.calls.some((call) => uids.has(call.uid)) === true) {
+      throw sqlErrors.illegalReference(reference.name.name, 'reference to group function');
+    }
+    return this.#beforeWindows(found, reference);
+  }
+
+  /** Throws 3594 for an alias of what windows compute. */
+  #beforeWindows(aliased: Expression, reference: ast.ColumnReference): Expression {
+    const uids = columnUids(aliased);
+    if (this.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
+      throw sqlErrors.windowInvalidWindowFuncAliasUse(reference.name.name);
+    }
+    return aliased;
+  }
+}
+
+const sources = new WeakMap<ScopeColumn, string>();
+
+/** A long condition names the same columns again and again. */
+function sourceOf(column: ScopeColumn): string {
+  let source = sources.get(column);
+  if (source === undefined) {
+    const parts = [column.relation.database, column.relation.alias, column.name];
+    source = parts
+      .filter((part) => part !== '')
+      .map(quoteIdentifier)
+      .join('.');
+    sources.set(column, source);
+  }
+  return source;
+}

@@ -1,0 +1,89 @@
+/** The frame of a window: ROWS and RANGE with their ends. MySQL refuses what can hold no rows, or none in a sensible order. */
+
+import { Decimal, type Expression, type FieldType, resolveRangeBound, sqlErrors } from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { isExecutionConstant } from '../plan/expressions.ts';
+import type { FrameBound, SortItem, WindowFrame } from '../plan/logical-plan.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+
+/** `name` of the window, for messages. */
+export function bindFrame(
+  binder: ExpressionBinder,
+  name: string,
+  frame: ast.WindowFrame,
+  orderBy: readonly SortItem[],
+): WindowFrame {
+  const { unit, start, end = { kind: 'current-row' } } = frame;
+  if (unit === 'groups') throw sqlErrors.notSupportedYet('GROUPS');
+  if (frame.exclusion !== undefined) throw sqlErrors.notSupportedYet('EXCLUDE');
+  checkEnds(name, start, end);
+  const bound = (node: ast.FrameBound): FrameBound => {
+    if (node.kind !== 'preceding' && node.kind !== 'following') return { kind: node.kind };
+    if (unit === 'rows' && node.unit !== undefined) throw sqlErrors.windowRowsIntervalUse(name);
+    const amount = binder.with({ fixLiterals: true }).bind(node.value);
+    checkAmount(name, amount, unit === 'rows');
+    if (unit === 'rows') return { kind: 'rows', sign: node.kind === 'preceding' ? -1 : 1, count: amount };
+    const key = rangeKey(name, orderBy, node.unit);
+    const direction = { direction: node.kind, amount, ...(node.unit === undefined ? {} : { unit: node.unit }) };
+    return {
+      kind: 'range',
+      target: resolveRangeBound(key.expression, direction, key.descending, binder.resolveOptions),
+    };
+  };
+  return { unit, start: bound(start), end: bound(end) };
+}
+
+const PLACES: Readonly<Record<ast.FrameBound['kind'], number>> = {
+  'unbounded-preceding': 0,
+  preceding: 1,
+  'current-row': 2,
+  following: 3,
+  'unbounded-following': 4,
+};
+
+function checkEnds(name: string, start: ast.FrameBound, end: ast.FrameBound): void {
+  if (start.kind === 'unbounded-following') throw sqlErrors.windowFrameStartIllegal(name);
+  if (end.kind === 'unbounded-preceding') throw sqlErrors.windowFrameEndIllegal(name);
+  if (PLACES[start.kind] > PLACES[end.kind]) throw sqlErrors.windowFrameIllegal(name);
+}
+
+/** The number of rows, or how far the order key may be away. */
+function checkAmount(name: string, amount: Expression, isCount: boolean): void {
+  if (!isExecutionConstant(amount) || (amount.kind === 'parameter' && amount.origin === 'subquery')) {
+    throw sqlErrors.windowRangeBoundNotConstant(name);
+  }
+  if (isNegative(amount)) throw sqlErrors.windowFrameIllegal(name);
+  const { class: kind } = amount.type;
+  if (!isCount || kind === 'int') return;
+  if (amount.kind === 'constant') throw sqlErrors.windowFrameIllegal(name);
+  // Drivers send numbers as DOUBLE, or as text.
+  if (kind === 'decimal') throw sqlErrors.wrongArguments('EXECUTE');
+}
+
+/** NULL counts for it. */
+function isNegative(amount: Expression): boolean {
+  if (amount.kind === 'call') return amount.name === 'unary -' && !isNegative(amount.args[0] as Expression);
+  if (amount.kind !== 'constant') return false;
+  const { value } = amount;
+  if (typeof value === 'string') return value.trimStart().startsWith('-');
+  return value === null || (value instanceof Decimal ? value.sign < 0 : Number(value) < 0);
+}
+
+function isTemporal({ class: kind }: FieldType): boolean {
+  return kind === 'datetime' || kind === 'time';
+}
+
+function isNumber({ class: kind }: FieldType): boolean {
+  return kind === 'int' || kind === 'decimal' || kind === 'real';
+}
+
+/** What RANGE with a distance is measured by. */
+function rangeKey(name: string, orderBy: readonly SortItem[], unit: string | undefined): SortItem {
+  const [key] = orderBy;
+  if (key === undefined || orderBy.length > 1) throw sqlErrors.windowRangeFrameOrderType(name);
+  const { type } = key.expression;
+  if (!isTemporal(type) && !isNumber(type)) throw sqlErrors.windowRangeFrameOrderType(name);
+  if (isTemporal(type) && unit === undefined) throw sqlErrors.windowRangeFrameTemporalType(name);
+  if (isNumber(type) && unit !== undefined) throw sqlErrors.windowRangeFrameNumericType(name);
+  return key;
+}

@@ -1,0 +1,346 @@
+/**
+ * One SELECT block. The order of the stages is MySQL's: FROM, WHERE, grouping, HAVING, windows, select list, DISTINCT,
+ * ORDER BY, LIMIT. All expressions are bound before grouping is built, because the aggregates they contain decide its
+ * output.
+ */
+
+import { type Expression, sqlErrors } from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { columnOf, columnUids, conjuncts, rewrite, sameExpression, touches } from '../plan/expressions.ts';
+import type { LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { applyPending, select } from '../plan/plan-builders.ts';
+import { mapFrame, mapWindowCall } from '../plan/plan-walk.ts';
+import { bindSortItem } from './bind-aggregate.ts';
+import type { BindContext } from './bind-context.ts';
+import { ExpressionBinder, type ExpressionBinderOptions } from './bind-expression.ts';
+import { bindFrom } from './bind-from.ts';
+import { checkNamedWindows } from './bind-window.ts';
+import type { AggregateCollector, Block, BoundQuery, PendingApply, WindowCollector } from './block.ts';
+import { type BlockExpressions, type SelectItem, type SortRequest, splitApplies, usedBy } from './block-expressions.ts';
+import { finishSelect } from './finish-select.ts';
+import { groupBlock } from './grouping.ts';
+import { obeyHints } from './optimizer-hints.ts';
+import type { ColumnOrigin } from './scope.ts';
+import { whereConditions } from './where-conditions.ts';
+
+/** Tables have fewer; a query may name each of their columns many times. */
+const MAX_RESULT_COLUMNS = 65_536;
+
+/** ORDER BY, LIMIT and locking of the query expression around the block. */
+export interface QueryTail {
+  readonly orderBy: readonly ast.OrderItem[];
+  readonly limit: ast.Limit | undefined;
+  readonly locking: readonly ast.LockingClause[];
+}
+
+/** What the expressions of a block bring along, by the stage at which it must be computed. */
+interface Stages {
+  readonly where: PendingApply[];
+  readonly group: PendingApply[];
+  readonly select: PendingApply[];
+  readonly having: PendingApply[];
+  readonly aggregates: AggregateCollector;
+  readonly windows: WindowCollector;
+}
+
+export function bindSelect(context: BindContext, block: Block, node: ast.Select, tail: QueryTail): BoundQuery {
+  const bound = bindFrom(context, block, node.from, tail.locking);
+  const from = { ...bound, plan: obeyHints(bound.plan, node.hints, context) };
+  block.scope = from.scope;
+  const { leadingSelect } = context;
+  if (node.calcFoundRows && leadingSelect !== undefined && leadingSelect !== node) {
+    throw sqlErrors.cantUseOptionHere('SQL_CALC_FOUND_ROWS');
+  }
+  const stages = newStages(node);
+  const base: ExpressionBinderOptions = { context, block, clause: 'field list', applies: stages.select };
+  let plan = from.plan;
+
+  if (node.where !== undefined) {
+    const binder = new ExpressionBinder({ ...base, clause: 'where clause', applies: stages.where });
+    const conditions = whereConditions(binder.bind(node.where));
+    plan = select(applyPending(plan, stages.where), conditions);
+  }
+
+  const { aggregates, windows } = stages;
+  const clauses = { ...base, aggregates, windows };
+  const items = bindSelectList(block, node, new ExpressionBinder({ ...clauses, fixLiterals: true }));
+  const groupBy = bindGroupBy(context, node, items, { ...clauses, applies: stages.group });
+  if (node.windows.length > 0) checkNamedWindows(windows);
+  const having = bindHaving(node, items, groupBy, { ...clauses, clause: 'having clause', applies: stages.having });
+  const isAggregated = node.groupBy !== undefined || aggregates.calls.length > 0;
+  const requests = bindOrderBy(tail.orderBy, items, { ...clauses, clause: 'order clause' }, isAggregated);
+
+  const anyValues = new Set(requests.flatMap(({ item }) => argumentsOfAnyValue(item.expression)));
+  let stage: BlockExpressions = {
+    items,
+    having,
+    // One row has no order, whatever it names.
+    sorts: isAggregated && node.groupBy === undefined ? [] : requests,
+    windows,
+    applies: [...stages.select, ...stages.having],
+  };
+  if (isAggregated) {
+    const inGroups = [...stages.group, ...aggregates.applies];
+    const [before, after] = splitApplies(stage.applies, usedBy(groupBy, inGroups));
+    stage = { ...stage, applies: after };
+    const child = applyPending(plan, [...before, ...inGroups]);
+    const grouping = groupBlock({
+      context,
+      node,
+      child,
+      groupBy,
+      aggregates: aggregates.calls,
+      scope: from.scope,
+      stage,
+    });
+    plan = grouping.plan;
+    stage = { ...rewriteStage(stage, grouping.rewrite), applies: grouping.applies };
+  } else {
+    stage = rewriteStage(stage, withoutGroups);
+  }
+  const [forHaving, others] = splitApplies(stage.applies, usedBy(stage.having, []));
+  plan = applyPending(select(applyPending(plan, forHaving), stage.having), others);
+  plan = addWindows(plan, stage.windows);
+  const distinct = node.distinct && !isDistinctByGroups(node, items, groupBy);
+  const isKept = block.isBranch === true || node.distinct || node.groupBy !== undefined || windows.windows.length > 0;
+  return finishSelect(
+    { context, scope: from.scope, distinct, isKept, anyValues, limit: tail.limit, aggregates: aggregates.calls },
+    plan,
+    stage,
+  );
+}
+
+function newStages(node: ast.Select): Stages {
+  const named = new Map<string, ast.WindowSpecification>();
+  for (const { name, specification } of node.windows) {
+    if (named.has(name.name.toLowerCase())) throw sqlErrors.windowDuplicateName(name.name);
+    named.set(name.name.toLowerCase(), specification);
+  }
+  return {
+    where: [],
+    group: [],
+    select: [],
+    having: [],
+    aggregates: { calls: [], applies: [] },
+    windows: { windows: [], named },
+  };
+}
+
+/** Rows are distinct anyway when everything that is grouped is selected. */
+function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], groupBy: readonly Expression[]): boolean {
+  if (node.groupBy === undefined || node.groupBy.rollup) return false;
+  return groupBy.every((group) => items.some((item) => sameExpression(item.expression, group)));
+}
+
+/* ------------------------------------------------------------------ select list */
+
+function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder): readonly SelectItem[] {
+  const items: SelectItem[] = [];
+  for (const [i, item] of node.items.entries()) {
+    block.aliases.comes(node.items, i);
+    const bound =
+      item.kind === 'wildcard'
+        ? expandWildcard(binder.context, block, node, item)
+        : [bindSelectItem(block, item, binder)];
+    const isComputed = item.kind === 'expression' && item.expression.kind !== 'column';
+    for (const { name, expression } of bound) block.aliases.add(name, expression, isComputed);
+    items.push(...bound);
+  }
+  block.aliases.comes([], 0);
+  // Only of tables from before every table had a visible column; a client takes no columns for no rows at all.
+  if (items.length === 0) throw sqlErrors.noTablesUsed();
+  if (items.length > MAX_RESULT_COLUMNS) throw sqlErrors.tooManyFields();
+  return items;
+}
+
+function expandWildcard(context: BindContext, block: Block, node: ast.Select, item: ast.SelectWildcard): SelectItem[] {
+  if (node.from.length === 0) throw sqlErrors.noTablesUsed();
+  const columns = block.scope.expand(item.schema?.name, item.table?.name);
+  if (columns === undefined) throw sqlErrors.badTable(item.table?.name ?? '');
+  for (const column of columns) context.needsColumn(column, 'SELECT', true);
+  return columns.map((column) => ({
+    expression: columnOf(column),
+    name: column.name,
+    table: column.relation.alias,
+    origin: column.origin,
+  }));
+}
+
+const MAX_IMPLIED_NAME_BYTES = 255;
+
+/** Of the text of an expression as much as a name holds. */
+function impliedName(text: string): string {
+  if (text.length * 3 <= MAX_IMPLIED_NAME_BYTES) return text;
+  const bytes = Buffer.from(text.slice(0, MAX_IMPLIED_NAME_BYTES + 1), 'utf8');
+  let end = Math.min(bytes.length, MAX_IMPLIED_NAME_BYTES);
+  while (end < bytes.length && ((bytes[end] as number) & 0xc0) === 0x80) end--;
+  return bytes.toString('utf8', 0, end);
+}
+
+/** Those of information_schema that are no views in MySQL. */
+const TABLES_OF_SERVER =
+  /^(innodb_(?!datafiles|fields|foreign_cols|tablespaces_brief).*|role_.*_grants|(applicable|enabled)_roles|(column|schema|table|user)_privileges|collations|engines|optimizer_trace|plugins|processlist|profiling)$/i;
+
+/** The views of information_schema name their columns themselves, however the query writes them. */
+function namesItself(origin: ColumnOrigin | undefined): boolean {
+  return origin?.database.toLowerCase() === 'information_schema' && !TABLES_OF_SERVER.test(origin.table);
+}
+
+function bindSelectItem(block: Block, item: ast.SelectExpression, binder: ExpressionBinder): SelectItem {
+  const expression = binder.bind(item.expression);
+  if (item.alias !== undefined && item.alias.name !== item.name) {
+    const { errno, message } = sqlErrors.removedSpaces(item.alias.name, item.name);
+    binder.context.warnings.push({ level: 'Warning', errno, message });
+  }
+  if (item.expression.kind !== 'column') {
+    const name = item.alias === undefined ? impliedName(item.name) : item.name;
+    const { expression: node } = item;
+    const isExtreme = node.kind === 'aggregate' && (node.name === 'min' || node.name === 'max');
+    return { expression, name, table: '', origin: undefined, isExtreme };
+  }
+  const source = block.scope.find(item.expression, 'field list');
+  const isNamed = source !== undefined && item.alias === undefined && namesItself(source.origin);
+  return {
+    expression,
+    name: isNamed ? source.name : item.name,
+    table: source?.relation.alias ?? '',
+    origin: source?.origin,
+  };
+}
+
+/* ------------------------------------------------------------------ GROUP BY, HAVING, ORDER BY */
+
+function ordinalOf(expression: ast.Expression): number | undefined {
+  return expression.kind === 'integer' ? Number(expression.value) : undefined;
+}
+
+function fixSlot(context: BindContext, expression: ast.Expression): void {
+  if ('slot' in expression && expression.slot >= 0) context.fixedSlots.add(expression.slot);
+}
+
+function bindGroupBy(
+  context: BindContext,
+  node: ast.Select,
+  items: readonly SelectItem[],
+  options: ExpressionBinderOptions & Pick<Stages, 'aggregates' | 'windows'>,
+): readonly Expression[] {
+  const clause = 'group statement';
+  const collectors = { aggregates: undefined, windows: undefined };
+  const binder = new ExpressionBinder({ ...options, ...collectors, clause, aliases: 'fallback', fixLiterals: true });
+  const later = new Set([
+    ...options.aggregates.calls.map((call) => call.uid),
+    ...options.windows.windows.flatMap((window) => window.calls.map((call) => call.uid)),
+  ]);
+  return (node.groupBy?.items ?? []).map(({ expression }) => {
+    const ordinal = ordinalOf(expression);
+    if (ordinal !== undefined) fixSlot(context, expression);
+    const bound =
+      ordinal === undefined
+        ? (selectedAmongTwins(options.block, expression) ?? binder.bind(expression))
+        : items[ordinal - 1]?.expression;
+    if (bound === undefined) throw sqlErrors.badField(String(ordinal), clause);
+    if (touches(bound, later)) throw sqlErrors.wrongGroupField(groupName(expression, items));
+    if (expression.kind === 'column' && expression.table === undefined) {
+      options.block.aliases.warnOfAnother(bound, expression.name.name, clause, context.warnings);
+    }
+    return bound;
+  });
+}
+
+/** Where several tables have the column that GROUP BY names, it is the one that is selected. */
+function selectedAmongTwins({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
+  if (expression.kind !== 'column' || expression.table !== undefined) return undefined;
+  const { name } = expression.name;
+  return scope.isAmbiguous(name) ? aliases.find(name, 'group statement') : undefined;
+}
+
+function groupName(expression: ast.Expression, items: readonly SelectItem[]): string {
+  if (expression.kind === 'column') return expression.name.name;
+  return items[(ordinalOf(expression) ?? 0) - 1]?.name ?? '';
+}
+
+function bindHaving(
+  node: ast.Select,
+  items: readonly SelectItem[],
+  groupBy: readonly Expression[],
+  options: ExpressionBinderOptions,
+): readonly Expression[] {
+  if (node.having === undefined) return [];
+  const columns = (expressions: readonly Expression[]): Set<number> =>
+    new Set(expressions.flatMap((expression) => (expression.kind === 'column' ? [expression.index] : [])));
+  const having = { grouped: columns(groupBy), selected: columns(items.map((item) => item.expression)) };
+  return conjuncts(new ExpressionBinder({ ...options, having }).bind(node.having));
+}
+
+function bindOrderBy(
+  orderBy: readonly ast.OrderItem[],
+  items: readonly SelectItem[],
+  options: ExpressionBinderOptions,
+  isAggregated: boolean,
+): readonly SortRequest[] {
+  const binder = new ExpressionBinder({ ...options, aliases: 'fallback', fixLiterals: true });
+  const aliasBinder = new ExpressionBinder({ ...options, aliases: 'first', fixLiterals: true });
+  return orderBy.map((node, i) => {
+    const ordinal = ordinalOf(node.expression);
+    if (ordinal !== undefined) {
+      fixSlot(options.context, node.expression);
+      const item = items[ordinal - 1];
+      if (item === undefined) throw sqlErrors.badField(String(ordinal), 'order clause');
+      return { item: { expression: item.expression, descending: node.descending }, position: ordinal - 1 };
+    }
+    const isName = node.expression.kind === 'column';
+    const item = bindSortItem(isName ? aliasBinder : binder, node);
+    const makesGroups = !isAggregated && (options.aggregates?.calls.length ?? 0) > 0;
+    if (makesGroups) throw sqlErrors.aggregateOrderNonAggQuery(i + 1);
+    const position = items.findIndex((candidate) => sameExpression(candidate.expression, item.expression));
+    return { item, position: position < 0 ? undefined : position };
+  });
+}
+
+/* ------------------------------------------------------------------ after grouping */
+
+/** Columns of which ORDER BY takes any value. */
+function argumentsOfAnyValue(expression: Expression): readonly number[] {
+  if (expression.kind !== 'call') return [];
+  return expression.name === 'any_value' ? [...columnUids(expression)] : expression.args.flatMap(argumentsOfAnyValue);
+}
+
+type Rewrite = (expression: Expression) => Expression;
+
+/** Without groups ANY_VALUE is its argument. Throws 1111 for GROUPING. */
+function withoutGroups(expression: Expression): Expression {
+  return rewrite(expression, (node) => {
+    if (node.kind !== 'call') return undefined;
+    if (node.name === 'grouping') throw sqlErrors.invalidGroupFuncUse();
+    return node.name === 'any_value' ? withoutGroups(node.args[0] as Expression) : undefined;
+  });
+}
+
+function rewriteStage(stage: BlockExpressions, over: Rewrite): BlockExpressions {
+  const sortItem = ({ expression, descending }: SortItem): SortItem => ({ expression: over(expression), descending });
+  return {
+    items: stage.items.map((item) => ({ ...item, expression: over(item.expression) })),
+    having: stage.having.map(over),
+    sorts: stage.sorts.map(({ item, position }) => ({ item: sortItem(item), position })),
+    windows: {
+      named: stage.windows.named,
+      windows: stage.windows.windows.map((window) => ({
+        ...window,
+        partitionBy: window.partitionBy.map(over),
+        orderBy: window.orderBy.map(sortItem),
+        frame: mapFrame(window.frame, over),
+        calls: window.calls.map(({ uid, descriptor }) => ({ uid, descriptor: mapWindowCall(descriptor, over) })),
+      })),
+    },
+    applies: stage.applies,
+  };
+}
+
+function addWindows(plan: LogicalPlan, collector: WindowCollector): LogicalPlan {
+  return collector.windows.reduce<LogicalPlan>((child, window) => {
+    const output = window.calls.map(
+      ({ uid, descriptor }): PlanColumn => ({ uid, type: descriptor.type, name: descriptor.name }),
+    );
+    return { kind: 'window', child, columns: [...child.columns, ...output], ...window };
+  }, plan);
+}

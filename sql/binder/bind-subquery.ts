@@ -1,0 +1,181 @@
+/**
+ * Subqueries as values. A subquery without free columns becomes an initial subquery (computed once per execution, its
+ * value a parameter); a correlated one becomes a pending Apply whose output column takes its place in the expression.
+ */
+
+import { booleanType, type Expression, sqlErrors } from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { columnOf } from '../plan/expressions.ts';
+import type { ApplyMode, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import { project } from '../plan/plan-builders.ts';
+import { hasSideEffects } from '../plan/plan-walk.ts';
+import type { ExpressionBinder } from './bind-expression.ts';
+import { type Block, type BoundQuery, newBlock } from './block.ts';
+import { compareItems, rowItems } from './compare-rows.ts';
+
+interface Subquery extends BoundQuery {
+  /** Refers to the outer row, or is to be evaluated for each anyway. */
+  readonly isCorrelated: boolean;
+}
+
+/** Binds below the binder's block and passes references to blocks further out on to it. */
+function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
+  const { context, block } = binder;
+  const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
+  const bound = context.bindQuery(query, inner);
+  return { ...bound, isCorrelated: inner.correlated.size > 0 || hasSideEffects(bound.plan) };
+}
+
+function apply(binder: ExpressionBinder, mode: ApplyMode, query: Subquery, output: readonly PlanColumn[]): void {
+  binder.applies.push({ mode, plan: query.plan, output });
+}
+
+function nullable(column: PlanColumn, uid: number): PlanColumn {
+  return { ...column, uid, type: { ...column.type, nullable: true } };
+}
+
+function valueColumn(column: PlanColumn): Expression {
+  return { ...columnOf(column), coercibility: column.coercibility };
+}
+
+export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
+  const query = bindBelow(binder, node);
+  if (query.output.length !== 1) throw sqlErrors.operandColumns(1);
+  const value = scalarColumns(binder, query)[0] as Expression;
+  const isNullable = !isAlwaysThere(node) || query.output[0]?.column.type.nullable !== false;
+  return isNullable ? value : { ...value, type: { ...value.type, nullable: false } };
+}
+
+/** A query without tables or conditions answers one row. */
+function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
+  if (body.kind !== 'select' || limit !== undefined) return false;
+  return body.from.length === 0 && body.where === undefined && body.having === undefined && body.groupBy === undefined;
+}
+
+/** A subquery as a row operand of a comparison. */
+function bindRowSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression[] {
+  return scalarColumns(binder, bindBelow(binder, node));
+}
+
+function scalarColumns(binder: ExpressionBinder, query: Subquery): Expression[] {
+  const { context } = binder;
+  const only = query.output[0]?.column;
+  if (!query.isCorrelated && query.output.length === 1 && only !== undefined) {
+    const slot = context.nextSlot();
+    context.initialSubqueries.push({ slot, mode: 'scalar', plan: query.plan });
+    return [
+      {
+        kind: 'parameter',
+        index: slot,
+        type: { ...only.type, nullable: true },
+        origin: 'subquery',
+        coercibility: only.coercibility,
+      },
+    ];
+  }
+  const output = query.output.map(({ column }) => nullable(column, context.nextUid()));
+  if (output.length === 1) {
+    apply(binder, { kind: 'scalar' }, query, output);
+    return output.map(valueColumn);
+  }
+  const row = project(
+    query.plan,
+    output,
+    query.output.map(({ column }) => columnOf(column)),
+  );
+  const plan: LogicalPlan = { kind: 'max-one-row', child: row, columns: row.columns };
+  binder.applies.push({ mode: { kind: 'join', outer: true, conditions: [] }, plan, output });
+  return output.map(valueColumn);
+}
+
+function predicateOf(column: PlanColumn): Expression {
+  return { ...columnOf(column), isPredicate: true };
+}
+
+export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression): Expression {
+  const { context } = binder;
+  const query = bindBelow(binder, withoutOrder(withoutBareStar(node)));
+  const type = booleanType();
+  if (!query.isCorrelated) {
+    const slot = context.nextSlot();
+    context.initialSubqueries.push({ slot, mode: 'exists', plan: query.plan });
+    return { kind: 'parameter', index: slot, type, isPredicate: true };
+  }
+  const output: PlanColumn = { uid: context.nextUid(), type, name: 'exists' };
+  apply(binder, { kind: 'exists' }, query, [output]);
+  return predicateOf(output);
+}
+
+/** Where only the set counts, DISTINCT may be sorted by what is not selected. */
+function withoutOrder(node: ast.QueryExpression): ast.QueryExpression {
+  const { body, limit } = node;
+  return body.kind === 'select' && body.distinct && limit === undefined ? { ...node, orderBy: [] } : node;
+}
+
+/** EXISTS (SELECT * …) may stand without tables: nobody looks at its columns. */
+function withoutBareStar(node: ast.QueryExpression): ast.QueryExpression {
+  const { body } = node;
+  if (body.kind !== 'select' || body.from.length > 0) return node;
+  const { start, end } = body;
+  const anything: ast.SelectItem = {
+    kind: 'expression',
+    expression: { kind: 'null', start, end },
+    alias: undefined,
+    name: '',
+  };
+  const items = body.items.map((item) => (item.kind === 'wildcard' && item.table === undefined ? anything : item));
+  return { ...node, body: { ...body, items } };
+}
+
+export function bindInSubquery(binder: ExpressionBinder, node: ast.InSubquery): Expression {
+  return quantified(binder, node.operand, node.query, '=', 'any');
+}
+
+export function bindQuantified(binder: ExpressionBinder, node: ast.QuantifiedComparison): Expression {
+  return quantified(binder, node.left, node.query, node.operator, node.quantifier);
+}
+
+const opposite: Readonly<Record<ast.ComparisonOperator, ast.ComparisonOperator>> = {
+  '=': '<>',
+  '<>': '=',
+  '<=>': '<>',
+  '<': '>=',
+  '<=': '>',
+  '>': '<=',
+  '>=': '<',
+};
+
+function quantified(
+  binder: ExpressionBinder,
+  operand: ast.Expression,
+  queryNode: ast.QueryExpression,
+  operator: ast.ComparisonOperator,
+  quantifier: 'any' | 'all',
+): Expression {
+  const left = bindOperand(binder, operand);
+  const comparesRows = operator === (quantifier === 'any' ? '=' : '<>');
+  if (left.length > 1 && !comparesRows) throw sqlErrors.operandColumns(1);
+  const query = bindBelow(binder, withoutOrder(queryNode));
+  if (query.output.length !== left.length) throw sqlErrors.operandColumns(left.length);
+  const right = query.output.map(({ column }) => valueColumn(column));
+  // x < ALL (q) is NOT (x >= ANY (q)).
+  const isAll = quantifier === 'all';
+  const comparison = compareItems(binder, isAll ? opposite[operator] : operator, left, right);
+  const output: PlanColumn = {
+    uid: binder.context.nextUid(),
+    type: { ...booleanType(), nullable: true },
+    name: quantifier,
+  };
+  apply(binder, { kind: 'quantified', comparison }, query, [output]);
+  return isAll ? binder.call('not', [columnOf(output)]) : predicateOf(output);
+}
+
+/** The items of a row operand, bound: a row constructor and the rows in it, a row subquery, or one value. */
+export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Expression[] {
+  const items = rowItems(node);
+  if (items !== undefined) {
+    return items.flatMap((item) => (item.kind === 'row' ? bindOperand(binder, item) : [binder.bind(item)]));
+  }
+  if (node.kind === 'subquery') return bindRowSubquery(binder, node.query);
+  return [binder.bind(node)];
+}

@@ -1,0 +1,62 @@
+/** The bound expressions of one SELECT block on their way through its stages. */
+
+import type { Expression } from '../../engine/index.ts';
+import { columnUids } from '../plan/expressions.ts';
+import type { SortItem } from '../plan/logical-plan.ts';
+import { freeUids } from '../plan/plan-walk.ts';
+import type { PendingApply, WindowCollector } from './block.ts';
+import type { ColumnOrigin } from './scope.ts';
+
+export interface SelectItem {
+  readonly expression: Expression;
+  readonly name: string;
+  readonly table: string;
+  readonly origin: ColumnOrigin | undefined;
+  /** MIN or MAX, which are like what they choose from. */
+  readonly isExtreme?: boolean | undefined;
+}
+
+export interface SortRequest {
+  readonly item: SortItem;
+  /** Position in the select list that the item names. */
+  readonly position: number | undefined;
+}
+
+export interface BlockExpressions {
+  readonly items: readonly SelectItem[];
+  readonly having: readonly Expression[];
+  readonly sorts: readonly SortRequest[];
+  readonly windows: WindowCollector;
+  /** Subqueries evaluated after grouping. */
+  readonly applies: readonly PendingApply[];
+}
+
+/** The columns that expressions and subqueries refer to. */
+export function usedBy(expressions: readonly Expression[], applies: readonly PendingApply[]): Set<number> {
+  const uids = new Set<number>();
+  for (const expression of expressions) columnUids(expression, uids);
+  for (const apply of applies) for (const uid of columnsOfApply(apply)) uids.add(uid);
+  return uids;
+}
+
+export function columnsOfApply({ plan, mode }: PendingApply): ReadonlySet<number> {
+  const uids = freeUids(plan);
+  if (mode.kind === 'quantified') columnUids(mode.comparison, uids);
+  return uids;
+}
+
+/** The subqueries whose results are among `used`, with those that these need in turn; then the others. */
+export function splitApplies(
+  applies: readonly PendingApply[],
+  used: ReadonlySet<number>,
+): readonly [readonly PendingApply[], readonly PendingApply[]] {
+  const wanted = new Set(used);
+  const taken: PendingApply[] = [];
+  const left: PendingApply[] = [];
+  for (const apply of applies.toReversed()) {
+    const isUsed = apply.output.some((column) => wanted.has(column.uid));
+    if (isUsed) for (const uid of columnsOfApply(apply)) wanted.add(uid);
+    (isUsed ? taken : left).push(apply);
+  }
+  return [taken.reverse(), left.reverse()];
+}

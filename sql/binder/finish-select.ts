@@ -1,0 +1,214 @@
+/**
+ * The end of a SELECT block: select list, DISTINCT, ORDER BY, LIMIT. Expressions with side effects (variables, SLEEP) are
+ * evaluated for the rows that are answered and in their order, as MySQL does, unless the order depends on them.
+ */
+
+import {
+  coercibilityOf,
+  type Expression,
+  resolveAggregate,
+  roundedToDeclaredScale,
+  sqlErrors,
+  withAllDigits,
+} from '../../engine/index.ts';
+import type * as ast from '../../parser/index.ts';
+import { columnOf, columnUids, isVolatile, rewrite, sameExpression, uidsOf } from '../plan/expressions.ts';
+import type { AggregateCall, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
+import { keep, limit, project, sort } from '../plan/plan-builders.ts';
+import type { BindContext } from './bind-context.ts';
+import { bindLimit } from './bind-limit.ts';
+import type { BoundQuery, OutputColumn } from './block.ts';
+import { type BlockExpressions, columnsOfApply } from './block-expressions.ts';
+import { qualifiedName } from './grouping.ts';
+import type { FromScope } from './scope.ts';
+
+export interface SelectEnd {
+  readonly context: BindContext;
+  readonly scope: FromScope;
+  readonly distinct: boolean;
+  /** The rows wait in a table before they are answered. */
+  readonly isKept: boolean;
+  /** Columns of which ORDER BY takes any value. */
+  readonly anyValues: ReadonlySet<number>;
+  readonly limit: ast.Limit | undefined;
+  readonly aggregates: readonly AggregateCall[];
+}
+
+export function finishSelect(end: SelectEnd, child: LogicalPlan, stage: BlockExpressions): BoundQuery {
+  const own = uidsOf(child.columns);
+  const visible = stage.items.map(({ expression, name }) =>
+    outputColumn(end.context, own, withKeptDigits(end, stage, expression), name),
+  );
+  const output = stage.items.map(
+    ({ name, table, origin, isExtreme }, i): OutputColumn => ({
+      column: visible[i] as PlanColumn,
+      name,
+      table,
+      origin,
+      isExtreme,
+    }),
+  );
+  const build = end.distinct ? distinctRows : isEvaluatedLast(stage) ? evaluatedLast : evaluatedFirst;
+  return { plan: build(end, child, stage, visible), output };
+}
+
+/** A bare column of the block passes through under its own uid; one of an outer block becomes a value of this one. */
+function outputColumn(
+  context: BindContext,
+  own: ReadonlySet<number>,
+  expression: Expression,
+  name: string,
+): PlanColumn {
+  if (expression.kind === 'column' && own.has(expression.index))
+    return {
+      uid: expression.index,
+      type: expression.type,
+      name: expression.name,
+      coercibility: coercibilityOf(expression),
+    };
+  return { uid: context.nextUid(), type: expression.type, name, coercibility: coercibilityOf(expression) };
+}
+
+/** DISTINCT and window functions make MySQL store the select list in a temporary table, which rounds quotients. */
+function withKeptDigits({ distinct }: SelectEnd, { windows }: BlockExpressions, expression: Expression): Expression {
+  return distinct || windows.windows.length > 0 ? roundedToDeclaredScale(expression) : expression;
+}
+
+function valuesOf(end: SelectEnd, stage: BlockExpressions): Expression[] {
+  return stage.items.map(({ expression }) =>
+    withKeptDigits(end, stage, end.isKept ? withAllDigits(expression) : expression),
+  );
+}
+
+function limited(end: SelectEnd, plan: LogicalPlan): LogicalPlan {
+  if (end.limit === undefined) return plan;
+  const { count, offset } = bindLimit(end.context, end.limit);
+  return limit(plan, count, offset);
+}
+
+function isEvaluatedLast({ items, sorts, windows }: BlockExpressions): boolean {
+  if (windows.windows.length > 0 || !items.some((item) => isVolatile(item.expression))) return false;
+  return !sorts.some(({ item }) => isVolatile(item.expression));
+}
+
+function evaluatedLast(
+  end: SelectEnd,
+  child: LogicalPlan,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
+  const rows = limited(
+    end,
+    sort(
+      child,
+      stage.sorts.map(({ item }) => item),
+    ),
+  );
+  return project(rows, visible, valuesOf(end, stage));
+}
+
+function evaluatedFirst(
+  end: SelectEnd,
+  child: LogicalPlan,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
+  const own = uidsOf(child.columns);
+  const hidden: PlanColumn[] = [];
+  const expressions = valuesOf(end, stage);
+  const sortItems = stage.sorts.map(({ item, position }): SortItem => {
+    const known = position === undefined ? undefined : visible[position];
+    if (known !== undefined) return { expression: columnOf(known), descending: item.descending };
+    const column = outputColumn(end.context, own, item.expression, 'order');
+    hidden.push(column);
+    expressions.push(item.expression);
+    return { expression: columnOf(column), descending: item.descending };
+  });
+  const plan = limited(end, sort(project(child, [...visible, ...hidden], expressions), sortItems));
+  return hidden.length > 0 ? keep(plan, visible) : plan;
+}
+
+/* ------------------------------------------------------------------ DISTINCT */
+
+/** Sorted by what is selected, or by the first row of each where ONLY_FULL_GROUP_BY does not forbid it. */
+function distinctRows(
+  end: SelectEnd,
+  child: LogicalPlan,
+  stage: BlockExpressions,
+  visible: readonly PlanColumn[],
+): LogicalPlan {
+  const selected = stage.items.map((item) => item.expression);
+  const own = uidsOf(child.columns);
+  const known = uidsOf(visible);
+  const others = new Map<number, PlanColumn>();
+  const sortItems = stage.sorts.map(({ item, position }, i): SortItem => {
+    const found = position === undefined ? undefined : visible[position];
+    if (found !== undefined) return { expression: columnOf(found), descending: item.descending };
+    const expression = rewrite(item.expression, (node) => {
+      const at = selected.findIndex((candidate) => isSelected(end, candidate, node));
+      if (at >= 0) return columnOf(visible[at] as PlanColumn);
+      if (node.kind === 'column' && known.has(node.index)) checkSelected(end, stage, known, node.index, i + 1);
+      return undefined;
+    });
+    for (const uid of columnUids(expression)) {
+      if (known.has(uid) || !own.has(uid)) continue;
+      checkSelected(end, stage, known, uid, i + 1);
+      others.set(uid, child.columns.find((column) => column.uid === uid) as PlanColumn);
+    }
+    return { expression, descending: item.descending };
+  });
+  const hidden = [...others.values()];
+  const rows = project(child, [...visible, ...hidden], [...valuesOf(end, stage), ...hidden.map(columnOf)]);
+  const distinct = hidden.length === 0 ? distinctOf(rows) : firstOfEach(end, rows, visible, hidden);
+  const plan = limited(end, sort(distinct, sortItems));
+  return hidden.length > 0 ? keep(plan, visible) : plan;
+}
+
+/** In a larger expression ONLY_FULL_GROUP_BY takes columns and aliases for what is selected, not what is written once more. */
+function isSelected({ context, aggregates }: SelectEnd, selected: Expression, node: Expression): boolean {
+  if (selected === node) return true;
+  const isColumn = node.kind === 'column' && !aggregates.some(({ uid }) => uid === node.index);
+  return (isColumn || !context.environment.sqlMode.onlyFullGroupBy) && sameExpression(selected, node);
+}
+
+function distinctOf(child: LogicalPlan): LogicalPlan {
+  return { kind: 'distinct', child, columns: child.columns };
+}
+
+function firstOfEach(
+  { context }: SelectEnd,
+  child: LogicalPlan,
+  visible: readonly PlanColumn[],
+  hidden: readonly PlanColumn[],
+): LogicalPlan {
+  const aggregates = hidden.map(
+    (column): AggregateCall => ({
+      uid: column.uid,
+      descriptor: resolveAggregate('any_value', [columnOf(column)], {}, context.resolveOptions),
+    }),
+  );
+  return { kind: 'aggregation', child, columns: [...visible, ...hidden], groupBy: visible.map(columnOf), aggregates };
+}
+
+/** Throws 3065 and 3066 for an order by what is not selected: it may differ between rows that become one. */
+function checkSelected(
+  { context, scope, aggregates, anyValues }: SelectEnd,
+  stage: BlockExpressions,
+  selected: ReadonlySet<number>,
+  uid: number,
+  position: number,
+): void {
+  if (!context.environment.sqlMode.onlyFullGroupBy || anyValues.has(uid)) return;
+  const args = aggregates.find((call) => call.uid === uid)?.descriptor.args;
+  const isOfOuter =
+    args !== undefined &&
+    args.length > 0 &&
+    !scope.columns.some((column) => args.some((arg) => columnUids(arg).has(column.uid)));
+  if (isOfOuter) return;
+  if (args !== undefined) throw sqlErrors.aggregateInOrderNotSelect(position, 'DISTINCT');
+  const apply = stage.applies.find((candidate) => candidate.output.some((column) => column.uid === uid));
+  for (const used of apply === undefined ? [uid] : columnsOfApply(apply)) {
+    if (selected.has(used) || !scope.columns.some((column) => column.uid === used)) continue;
+    throw sqlErrors.fieldInOrderNotSelect(position, qualifiedName(scope, used), 'DISTINCT');
+  }
+}

@@ -1,0 +1,50 @@
+/** What a statement and its conditions say of the partitions of a table that it reads. */
+
+import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import type { Identifier } from '../../parser/index.ts';
+import { keyFacts } from '../optimizer/column-conditions.ts';
+import { conditionOver } from '../optimizer/index-conditions.ts';
+import { type Chooser, partitionFunction } from '../partition/partition-function.ts';
+import { mapCondition } from '../plan/key-ranges.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
+
+/** The positions of what PARTITION (…) names among the leaves; undefined without one. Throws 1735 and 1747. */
+export function namedPartitions(
+  { partitioning, name: table }: TableInfo,
+  names: readonly Identifier[],
+): readonly number[] | undefined {
+  if (names.length === 0) return undefined;
+  if (partitioning === undefined) throw sqlErrors.partitionClauseOnNonpartitioned();
+  const { partitions } = partitioning;
+  const leaves = partitionLeaves(partitioning);
+  const found = new Set<number>();
+  for (const { name } of names) {
+    const isNamed = (part: { readonly name: string } | undefined): boolean =>
+      part?.name.toLowerCase() === name.toLowerCase();
+    const before = found.size;
+    let isKnown = false;
+    leaves.forEach(({ partition, subpartition }, at) => {
+      if (!isNamed(partitions[partition]) && !isNamed(partitions[partition]?.subpartitions[subpartition])) return;
+      found.add(at);
+      isKnown = true;
+    });
+    if (!isKnown && found.size === before) throw sqlErrors.unknownPartition(name, table);
+  }
+  return [...found].sort((left, right) => left - right);
+}
+
+/** `map` makes the plan's expressions of those in the conditions. */
+export function partitionAccess(
+  source: DataSource,
+  map: (expression: Expression) => Expression,
+): PartitionAccess | undefined {
+  if (source.table.partitioning === undefined) return undefined;
+  const { partitions, subpartitions } = partitionFunction(source.table);
+  const conditions = keyFacts(source).map(({ condition }) => condition);
+  const over = (chooser: Chooser | undefined): KeyCondition | undefined => {
+    const condition = chooser && conditionOver(chooser.offsets, conditions);
+    return condition && mapCondition(condition, map);
+  };
+  return { named: source.partitions, condition: over(partitions), subcondition: over(subpartitions) };
+}

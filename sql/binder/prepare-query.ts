@@ -1,0 +1,124 @@
+/** A query from AST to physical plan: bind, optimise, choose. Pure; what executes the plan is `sql/executor`. */
+
+import { atOnce, type Steps } from '../../base/index.ts';
+import type { QueryBody, QueryExpression, Select } from '../../parser/index.ts';
+import { buildPhysical } from '../optimizer/physical-builder.ts';
+import { pushDown } from '../optimizer/push-down.ts';
+import { delaySubqueries } from '../optimizer/rules/late-subqueries.ts';
+import { optimize } from '../optimizer/rules/optimize.ts';
+import { unnestScalars } from '../optimizer/rules/unnest-scalar.ts';
+import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { mapChildren } from '../plan/plan-walk.ts';
+import { BindContext, type BinderSteps, type PlanEnvironment } from './bind-context.ts';
+import { bindMergedView } from './bind-merged-view.ts';
+import { bindQuery } from './bind-query.ts';
+import { bindView } from './bind-view.ts';
+import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
+
+/** A subquery that is computed before the plan, its value put into parameter `slot`. */
+export interface PhysicalInitialSubquery {
+  readonly slot: number;
+  readonly mode: 'scalar' | 'exists';
+  readonly plan: PhysicalPlan;
+}
+
+export interface PreparedPlan {
+  readonly plan: PhysicalPlan;
+  /** In the order of evaluation: later ones may use earlier ones. */
+  readonly initial: readonly PhysicalInitialSubquery[];
+  /** Parameters in all, those of the statement included. */
+  readonly slotCount: number;
+}
+
+export interface PreparedQuery extends PreparedPlan {
+  /** Of the hint MAX_EXECUTION_TIME. */
+  readonly maxExecutionTimeMs: number | undefined;
+  readonly hasLimit: boolean;
+  readonly output: readonly OutputColumn[];
+  readonly context: BindContext;
+}
+
+const steps: BinderSteps = { query: bindQuery, view: bindView, mergedView: bindMergedView };
+
+export function newBindContext(environment: PlanEnvironment): BindContext {
+  return new BindContext(environment, steps);
+}
+
+export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
+  return atOnce(prepareInSteps(query, environment));
+}
+
+export function* prepareInSteps(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {
+  const context = newBindContext(environment);
+  context.leadingSelect = leadingSelect(query);
+  context.statement = query;
+  const bound: BoundQuery = context.bindQuery(query, newBlock(undefined, undefined));
+  const found = context.leadingSelect?.calcFoundRows === true ? 'all' : 'limit';
+  const plan = hasLimit(query) ? withFoundRows(bound.plan, found) : bound.plan;
+  const maxExecutionTimeMs = timeLimit(context.leadingSelect);
+  return {
+    ...(yield* planLogical(plan, context)),
+    output: bound.output,
+    context,
+    maxExecutionTimeMs,
+    hasLimit: hasLimit(query),
+  };
+}
+
+/** The first SELECT of a statement: SQL_CALC_FOUND_ROWS stands there or nowhere. */
+export function leadingSelect(body: QueryBody): Select | undefined {
+  if (body.kind === 'query') return leadingSelect(body.body);
+  if (body.kind === 'set-operation') return leadingSelect(body.left);
+  return body.kind === 'select' ? body : undefined;
+}
+
+/** Undefined without a limit of the query's own; 0 is none. */
+function timeLimit(select: Select | undefined): number | undefined {
+  const hint = select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
+  return Number(hint?.argument ?? 0) || undefined;
+}
+
+function hasLimit(query: QueryExpression): boolean {
+  return query.limit !== undefined || (query.body.kind === 'query' && hasLimit(query.body));
+}
+
+/** Marks the limit that ends the statement; above it are at most projections. */
+function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
+  if (plan.kind === 'limit') return { ...plan, found };
+  return plan.kind === 'projection' ? mapChildren(plan, (child) => withFoundRows(child, found)) : plan;
+}
+
+const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
+
+/** Optimises a bound plan and its initial subqueries. */
+export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
+  const ctes = new Map<CteDefinition, PhysicalPlan>();
+  const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>() };
+  // Stores know the names of months and days in English only.
+  const { environment } = context;
+  const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
+  const place = pushes ? pushDown(context) : keepPlan;
+  const choose = (optimized: LogicalPlan): PhysicalPlan => place(buildPhysical(optimized, build));
+  const initial: PhysicalInitialSubquery[] = [];
+  for (const { slot, mode, plan } of [...context.initialSubqueries])
+    initial.push({ slot, mode, plan: yield* optimizeAndChoose(plan, context, choose) });
+  return { plan: yield* optimizeAndChoose(logical, context, choose), initial, slotCount: context.slotCount };
+}
+
+function* optimizeAndChoose(
+  bound: LogicalPlan,
+  context: BindContext,
+  choose: (optimized: LogicalPlan) => PhysicalPlan,
+): Steps<PhysicalPlan> {
+  const trace = context.environment.trace?.bind(context.environment);
+  yield;
+  trace?.('bound', bound);
+  const unnested = unnestScalars(delaySubqueries(bound), context);
+  trace?.('scalar subqueries to joins', unnested);
+  const optimized = optimize(unnested, trace);
+  yield;
+  const chosen = choose(optimized);
+  yield;
+  return chosen;
+}

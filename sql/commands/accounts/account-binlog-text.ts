@@ -1,0 +1,163 @@
+/**
+ * What the binlog has of statements about accounts: as MySQL writes them, with hashes in the place of passwords and with what
+ * the session adds to names. The others stand as they were sent.
+ */
+
+import type {
+  AccountName,
+  AlterUser,
+  CreateUser,
+  GrantPrivileges,
+  ProxyStatement,
+  SetPassword,
+  UserOptions,
+  UserSpecification,
+} from '../../../parser/index.ts';
+import { DefinitionEditor, statementSource } from '../../../parser/index.ts';
+import { quoteIdentifier } from '../../plan/quoting.ts';
+import { accountName } from '../../privilege/account-store.ts';
+import { type GrantLevel, levelOf, routineOf } from '../../privilege/grants.ts';
+import { ALL, GLOBAL_PRIVILEGES, isForeignPrivilege } from '../../privilege/privilege-names.ts';
+import { escapedText } from '../../session/binlog-metadata.ts';
+import type { Session } from '../../session/session.ts';
+import { type AccountStatement, resolveAccount, specificationOf } from './account-names.ts';
+
+type HashOf = (given: UserSpecification) => string;
+
+export function accountText(session: Session, statement: AccountStatement, source: Buffer, hashOf: HashOf): string {
+  switch (statement.kind) {
+    case 'create-user':
+      return createText(session, statement, hashOf);
+    case 'alter-user':
+      // MySQL knows no text with both; a password must not stay as it was sent.
+      if (statement.defaultRoles === undefined || statement.users.some(tellsPassword))
+        return alterText(session, statement, hashOf);
+      break;
+    case 'set-password':
+      return passwordText(session, statement, hashOf);
+    case 'grant':
+      return grantText(session, statement);
+    case 'grant-proxy':
+      return proxyText(session, statement);
+    default:
+  }
+  return editedText(session, statementSource(source, statement, session.state.sqlMode));
+}
+
+/** A replica has no current user, and refuses privileges that it does not know. */
+function editedText(session: Session, text: string): string {
+  const editor = new DefinitionEditor(text, session.state.sqlMode);
+  editor.replace('current-user', nameText(session, { kind: 'current-user' }));
+  const { statement } = editor;
+  for (const privilege of statement.kind === 'revoke' ? statement.privileges : []) {
+    if (isForeignPrivilege(privilege.name.toUpperCase())) editor.replace(privilege, 'USAGE');
+  }
+  return editor.isEdited ? editor.toString() : text;
+}
+
+function tellsPassword({ password, replace }: UserSpecification): boolean {
+  return password !== undefined || replace !== undefined;
+}
+
+function nameText(session: Session, name: AccountName): string {
+  const { user, host } = resolveAccount(session, name);
+  return `${escapedText(user)}@${escapedText(host)}`;
+}
+
+function createText(
+  session: Session,
+  { users, ifNotExists, defaultRoles, options }: CreateUser,
+  hashOf: HashOf,
+): string {
+  const specified = users.map(
+    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, true)}`,
+  );
+  const roles = defaultRoles.map((role) => {
+    const { user, host } = resolveAccount(session, role);
+    return `${quoteIdentifier(user)}@${quoteIdentifier(host)}`;
+  });
+  return [
+    `CREATE USER ${ifNotExists ? 'IF NOT EXISTS ' : ''}${specified.join(',')}`,
+    ...(roles.length === 0 ? [] : [`DEFAULT ROLE ${roles.join(',')}`]),
+    ...optionTexts(options),
+  ].join(' ');
+}
+
+function alterText(session: Session, { users, ifExists, options }: AlterUser, hashOf: HashOf): string {
+  const specified = users.map(
+    (user) => `${nameText(session, user.account)}${credentialsText(session, user, hashOf, false)}`,
+  );
+  return [`ALTER USER ${ifExists ? 'IF EXISTS ' : ''}${specified.join(',')}`, ...optionTexts(options)].join(' ');
+}
+
+function passwordText(session: Session, statement: SetPassword, hashOf: HashOf): string {
+  const given = specificationOf(statement);
+  return `ALTER USER ${nameText(session, given.account)}${credentialsText(session, given, hashOf, false)}`;
+}
+
+function credentialsText(session: Session, given: UserSpecification, hashOf: HashOf, isNew: boolean): string {
+  const { plugin, password, authenticationString, randomPassword, retainCurrent, discardOld } = given;
+  const hasSecret = password !== undefined || authenticationString !== undefined || randomPassword;
+  const { user, host } = resolveAccount(session, given.account);
+  const known = session.server.accounts.named(accountName(user, host))?.plugin;
+  const name = plugin ?? (isNew ? undefined : known) ?? 'caching_sha2_password';
+  return [
+    isNew || hasSecret || plugin !== undefined ? ` IDENTIFIED WITH '${name}'` : '',
+    hasSecret ? ` AS ${escapedText(hashOf(given))}` : '',
+    retainCurrent ? ' RETAIN CURRENT PASSWORD' : '',
+    discardOld ? ' DISCARD OLD PASSWORD' : '',
+  ].join('');
+}
+
+/** MySQL's order of what is said of passwords behind ACCOUNT LOCK. */
+const PASSWORD_OPTIONS = ['PASSWORD HISTORY', 'PASSWORD REUSE', 'PASSWORD REQUIRE', 'FAILED_LOGIN', 'PASSWORD_LOCK'];
+
+function optionTexts({ require, resources, password, locked, comment, attribute }: UserOptions): readonly string[] {
+  const texts = password.map((option) => option.toUpperCase());
+  return [
+    ...(require === undefined ? [] : [`REQUIRE ${requireText(require)}`]),
+    ...(resources.length === 0
+      ? []
+      : ['WITH', ...resources.map(({ name, value }) => `${name.toUpperCase()} ${value}`)]),
+    ...texts.filter((text) => text.startsWith('PASSWORD EXPIRE')),
+    ...(locked === undefined ? [] : [`ACCOUNT ${locked ? 'LOCK' : 'UNLOCK'}`]),
+    ...PASSWORD_OPTIONS.flatMap((start) => texts.filter((text) => text.startsWith(start))),
+    ...(comment === undefined ? [] : [`COMMENT ${escapedText(comment)}`]),
+    ...(attribute === undefined ? [] : [`ATTRIBUTE ${escapedText(attribute)}`]),
+  ];
+}
+
+function requireText(require: NonNullable<UserOptions['require']>): string {
+  if (typeof require === 'string') return require.toUpperCase();
+  const items = ['subject', 'issuer', 'cipher'].flatMap((wanted) => require.filter(({ name }) => name === wanted));
+  return items.map(({ name, value }) => `${name.toUpperCase()} ${escapedText(value)}`).join(' ');
+}
+
+function grantText(session: Session, { privileges, on, to, grantOption }: GrantPrivileges): string {
+  const level = levelOf(on, session.state.database);
+  const texts = new Map<string, string[]>();
+  for (const { name, columns } of privileges) {
+    const given = name.toUpperCase();
+    // A replica refuses privileges that it does not know.
+    const upper = given === 'ALL' ? ALL : isForeignPrivilege(given) ? 'USAGE' : given;
+    const ofColumns = columns.map((column) => quoteIdentifier(column.name)).join(', ');
+    texts.set(upper, [...(texts.get(upper) ?? []), columns.length === 0 ? upper : `${upper} (${ofColumns})`]);
+  }
+  const names = new Set([...GLOBAL_PRIVILEGES.filter((name) => texts.has(name)), ...texts.keys()]);
+  const accounts = to.map(({ account }) => nameText(session, account)).join(',');
+  return [
+    `GRANT ${[...names].flatMap((name) => texts.get(name) ?? []).join(', ')}`,
+    `ON ${on.object === undefined || on.object === 'table' ? '' : `${on.object.toUpperCase()} `}${levelText(level)}`,
+    `TO ${accounts}${grantOption ? ' WITH GRANT OPTION' : ''}`,
+  ].join(' ');
+}
+
+function levelText({ schema, object }: GrantLevel): string {
+  const part = (name: string): string => (name === '*' ? name : quoteIdentifier(name));
+  return `${part(schema)}.${part(routineOf(object)?.name ?? object)}`;
+}
+
+function proxyText(session: Session, { proxied, accounts, grantOption }: ProxyStatement): string {
+  const names = accounts.map((account) => nameText(session, account)).join(',');
+  return `GRANT PROXY ON ${nameText(session, proxied)} TO ${names}${grantOption ? ' WITH GRANT OPTION' : ''}`;
+}

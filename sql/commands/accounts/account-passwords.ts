@@ -1,0 +1,153 @@
+/** IDENTIFIED … and SET PASSWORD: an account's next password, held against its policy and the server's. */
+
+import { untilNextTurn } from '../../../base/index.ts';
+import { isStrongEnough, sqlErrors } from '../../../engine/index.ts';
+import type { UserSpecification } from '../../../parser/index.ts';
+import { type Account, accountName, type FormerPassword } from '../../privilege/account-store.ts';
+import { DAY_MS } from '../../privilege/account-usage.ts';
+import { hashCachingSha2Password } from '../../server/auth/caching-sha2-password.ts';
+import { hashNativePassword } from '../../server/auth/native-password.ts';
+import { isPasswordOf } from '../../server/auth/plain-password.ts';
+import { hashSha256Password } from '../../server/auth/sha256-password.ts';
+import type { Session } from '../../session/session.ts';
+import { requireVariable } from '../../variables/variable-definition.ts';
+
+type Plugin = Account['plugin'];
+
+/** What IDENTIFIED WITH … AS may say. */
+const HASHES: { readonly [Name in Plugin]: RegExp } = {
+  caching_sha2_password: /^(\$A\$[0-9A-F]{3}\$.{63})?$/is,
+  mysql_native_password: /^(\*[0-9A-F]{40})?$/i,
+  sha256_password: /^(\$5\$.+)?$/s,
+};
+/** Each costs some milliseconds at every change. */
+const MAX_FORMER_PASSWORDS = 1000;
+/** 64 of them, so that each is as likely as the others; none needs an escape in SQL or in a URL's password. */
+const RANDOM_CHARACTERS = 'ABCDEFGHJKLMNPQRSTUVWXYZabcdefghijkmnpqrstuvwxyz23456789-_.~+*,=';
+/** Until one is strong enough. */
+const MAX_RANDOM_PASSWORDS = 1000;
+
+/** The time of the statement, which `SET timestamp` may name. */
+export function changeTimeMs({ state, env }: Session): number {
+  return Math.floor((state.variables.getByName('timestamp') as number) * 1000) || env.clock.nowMs();
+}
+
+function pluginOf(name: string): Plugin {
+  const plugin = Object.keys(HASHES).find((known) => known === name.toLowerCase());
+  if (plugin === undefined) throw sqlErrors.pluginIsNotLoaded(name);
+  return plugin as Plugin;
+}
+
+function isAllowed({ server, user }: Session, password: string): boolean {
+  return isStrongEnough(password, user, (name) => server.globals.get(requireVariable(`validate_password.${name}`)));
+}
+
+/** Throws 1819 where the server asks for more than `generated_random_password_length` has room for. */
+export function randomPassword(session: Session): string {
+  const length = session.state.number('generated_random_password_length');
+  for (let made = 0; made < MAX_RANDOM_PASSWORDS; made++) {
+    const bytes = [...session.env.random.bytes(length)];
+    const password = bytes.map((byte) => RANDOM_CHARACTERS[byte % RANDOM_CHARACTERS.length]).join('');
+    if (isAllowed(session, password)) return password;
+  }
+  throw sqlErrors.notValidPassword();
+}
+
+/** What `account` is to store by `given`; undefined where that says nothing of it. Throws 1524 and 1827. */
+export function authenticationBy(session: Session, account: Account, given: UserSpecification): string | undefined {
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  if (given.authenticationString !== undefined) {
+    const authentication = Buffer.from(given.authenticationString).toString('latin1');
+    if (!HASHES[plugin].test(authentication)) throw sqlErrors.passwordFormat();
+    return authentication;
+  }
+  if (given.password === undefined) return given.plugin === undefined ? undefined : '';
+  if (plugin === 'mysql_native_password') return hashNativePassword(given.password);
+  const hash = plugin === 'sha256_password' ? hashSha256Password : hashCachingSha2Password;
+  return hash(given.password, session.env.random.bytes(20));
+}
+
+/** A new account with its first password. Throws 1524, 1819 and 1827. */
+export function withFirstPassword(session: Session, account: Account, given: UserSpecification): Account {
+  const authentication = authenticationBy(session, account, given) ?? '';
+  if (given.authenticationString === undefined && !isAllowed(session, given.password ?? ''))
+    throw sqlErrors.notValidPassword();
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  return { ...account, plugin, authentication, passwordChangedMs: changeTimeMs(session) };
+}
+
+/** The account with what IDENTIFIED …, RETAIN and DISCARD say. Throws what its policy refuses. */
+export async function withNextPassword(session: Session, account: Account, given: UserSpecification): Promise<Account> {
+  const authentication = authenticationBy(session, account, given);
+  if (authentication === undefined) return given.discardOld ? { ...account, secondAuthentication: undefined } : account;
+  const plugin = given.plugin === undefined ? account.plugin : pluginOf(given.plugin);
+  const isSamePlugin = plugin === account.plugin;
+  checkCurrent(session, account, given);
+  if (given.retainCurrent) checkRetained(account, isSamePlugin, authentication);
+  if (given.password !== undefined && !isAllowed(session, given.password)) throw sqlErrors.notValidPassword();
+  if (given.password !== undefined && isSamePlugin) await checkNotUsed(session, account, given.password);
+  const second = isSamePlugin && authentication !== '' ? account.secondAuthentication : undefined;
+  return {
+    ...account,
+    plugin,
+    authentication,
+    secondAuthentication: given.retainCurrent ? account.authentication : second,
+    formerPasswords: isSamePlugin ? account.formerPasswords : undefined,
+    passwordChangedMs: changeTimeMs(session),
+    // Another plugin without a password is one that still has to be given.
+    expired: given.password === undefined && given.authenticationString === undefined,
+  };
+}
+
+/** Once its password has changed, and its policy is what it is going to be. */
+export function withPasswordRemembered(session: Session, account: Account): Account {
+  const { authentication, formerPasswords = [], passwordChangedMs: sinceMs = 0 } = account;
+  if (authentication === '') return account;
+  const kept = forbidden(session, account, [{ authentication, sinceMs }, ...formerPasswords]);
+  return { ...account, formerPasswords: kept.length === 0 ? undefined : kept };
+}
+
+/** Those of `passwords`, the newest first, that may not be used again. */
+function forbidden(
+  session: Session,
+  { policy }: Account,
+  passwords: readonly FormerPassword[],
+): readonly FormerPassword[] {
+  const { globals } = session.server;
+  const count = policy?.history ?? globals.number('password_history');
+  const days = policy?.reuseDays ?? globals.number('password_reuse_interval');
+  const afterMs = changeTimeMs(session) - days * DAY_MS;
+  const isForbidden = ({ sinceMs }: FormerPassword, at: number): boolean =>
+    at < count || (days > 0 && sinceMs > afterMs);
+  return passwords.filter(isForbidden).slice(0, MAX_FORMER_PASSWORDS);
+}
+
+async function checkNotUsed(session: Session, account: Account, password: string): Promise<void> {
+  for (const { authentication } of forbidden(session, account, account.formerPasswords ?? [])) {
+    if (isPasswordOf(account.plugin, Buffer.from(authentication, 'latin1'), password))
+      throw sqlErrors.contradictsPasswordHistory(account.user, account.host);
+    await untilNextTurn(session.env.timers);
+    session.checkKilled();
+  }
+}
+
+/** REPLACE: who changes their own password may have to know it, unless they may change anybody's. */
+function checkCurrent(session: Session, account: Account, { replace }: UserSpecification): void {
+  const isOwn = session.currentAccount === accountName(account.user, account.host);
+  if (replace !== undefined) {
+    if (!isOwn) throw sqlErrors.currentPasswordNotRequired();
+    if (!isPasswordOf(account.plugin, Buffer.from(account.authentication, 'latin1'), replace))
+      throw sqlErrors.incorrectCurrentPassword();
+    return;
+  }
+  const { access, server } = session;
+  const isRequired = account.policy?.requiresCurrent ?? server.globals.number('password_require_current') === 1;
+  if (!isOwn || !isRequired || access.holdsGlobally('CREATE USER')) return;
+  if (!access.tablePrivileges('mysql', 'user').has('UPDATE')) throw sqlErrors.missingCurrentPassword();
+}
+
+function checkRetained({ user, host, authentication }: Account, isSamePlugin: boolean, next: string): void {
+  if (!isSamePlugin) throw sqlErrors.passwordNotRetained(user, host, 'plugin');
+  if (authentication === '') throw sqlErrors.secondPasswordEmpty(user, host);
+  if (next === '') throw sqlErrors.passwordNotRetained(user, host, 'empty');
+}

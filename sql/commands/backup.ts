@@ -1,0 +1,215 @@
+/** BACKUP, RESTORE and their SHOW statements, with TiDB's words, columns and error numbers. */
+
+import { ExpectedError, LOGICALS_PER_MS } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import type { BackupStatement } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+import type { BackupRecord, Backups, LogBackupStatus, RestoreOptions } from '../statement/backups.ts';
+
+const MEGABYTE = 1 << 20;
+const MAX_CONCURRENCY = 64;
+/** Options of TiDB that have no counterpart: what they ask for happens anyway, or does no harm when it does not. */
+const PASSED_OVER: ReadonlySet<string> = new Set(['checksum', 'send_credentials_to_tikv', 'ignore_stats']);
+
+function requireBackups({ server }: Session, what: string): Backups {
+  if (server.backups === undefined) throw sqlErrors.notSupportedYet(`${what} on this server`);
+  return server.backups;
+}
+
+/** Without SUPER, a directory must be inside the one that secure_file_priv names, if it names one. Throws 1290. */
+async function checkDirectory({ access, server: { files } }: Session, target: string): Promise<void> {
+  if (files === undefined || /^s3:\/\//i.test(target) || access.holdsGlobally('SUPER')) return;
+  if (await files.containsDirectory(target.replace(/^(?:local|file):\/\//i, ''))) return;
+  throw sqlErrors.optionPreventsStatement('--secure-file-priv');
+}
+
+type Options = ReadonlyMap<string, number | string>;
+
+/** Throws 1235 for an option that is none of `known`. */
+function optionsOf({ options }: BackupStatement, ...known: readonly string[]): Options {
+  const given = options.filter(({ name }) => !PASSED_OVER.has(name));
+  const unknown = given.find(({ name }) => !known.includes(name));
+  if (unknown !== undefined) throw sqlErrors.notSupportedYet(unknown.name.toUpperCase());
+  return new Map(given.map(({ name, value }) => [name, value]));
+}
+
+function countIn(options: Options, name: string, max: number): number | undefined {
+  const value = options.get(name);
+  if (value === undefined) return undefined;
+  if (typeof value !== 'number' || value < 1 || value > max) throw sqlErrors.wrongValue(name.toUpperCase(), `${value}`);
+  return value;
+}
+
+export async function runBackup(session: Session, statement: BackupStatement, answer: Answer): Promise<void> {
+  const { action, databases, target } = statement;
+  if (databases.length > 0)
+    throw sqlErrors.notSupportedYet(`${action.toUpperCase()} of single databases (use DATABASE *)`);
+  const backups = requireBackups(session, action === 'restore' ? 'RESTORE' : 'BACKUP');
+  if (action !== 'stop-log') await checkDirectory(session, target);
+  if (action !== 'stop-log' && !session.access.holdsGlobally('SUPER')) {
+    const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
+    await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
+  }
+  const common = { target, connectionId: session.connectionId, checkInterrupted: () => session.checkKilled() };
+  switch (action) {
+    case 'ship-log':
+      optionsOf(statement);
+      await told(() => backups.shipLog(target), sqlErrors.backupFailed);
+      return session.ok(answer);
+    case 'stop-log':
+      await told(() => backups.stopLog(), sqlErrors.backupFailed);
+      return session.ok(answer);
+    case 'backup': {
+      const options = optionsOf(statement, 'rate_limit', 'concurrency', 'last_backup');
+      const rate = countIn(options, 'rate_limit', MEGABYTE);
+      const maxBytesPerSecond = rate === undefined ? undefined : rate * MEGABYTE;
+      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const sinceMs = await lastBackupIn(session, options);
+      const made = await told(
+        () => backups.backUp({ ...common, maxBytesPerSecond, concurrency, sinceMs }),
+        sqlErrors.backupFailed,
+      );
+      return session.runText(`SELECT ${outcomeOf(made)}`, answer);
+    }
+    case 'restore': {
+      const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid');
+      const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
+      const until = await untilOf(session, options);
+      const done = await told(() => backups.restore({ ...common, concurrency, until }), sqlErrors.restoreFailed);
+      return session.runText(`SELECT ${outcomeOf(done)}`, answer);
+    }
+  }
+}
+
+/** LAST_BACKUP = 'newest', a time in the session's time zone, or a timestamp of the cluster. */
+async function lastBackupIn(session: Session, options: Options): Promise<number | undefined> {
+  const last = options.get('last_backup');
+  if (last === undefined) return undefined;
+  if (typeof last === 'number') return last / LOGICALS_PER_MS;
+  return last.toLowerCase() === 'newest' ? Number.POSITIVE_INFINITY : timeIn(session, last);
+}
+
+const TSO = /^\d{15,20}$/;
+
+/** RESTORED_TS = '2026-03-01 12:00:00' in the session's time zone, a TSO, or 'end'; RESTORED_GTID = 'source:number'. */
+async function untilOf(session: Session, options: Options): Promise<RestoreOptions['until']> {
+  const gtid = options.get('restored_gtid');
+  if (gtid !== undefined) return { gtid: String(gtid) };
+  const time = options.get('restored_ts');
+  if (time === undefined) return undefined;
+  if (String(time).toLowerCase() === 'end') return 'end';
+  if (TSO.test(String(time))) return { timeMs: Math.floor(Number(time) / LOGICALS_PER_MS), isTso: true };
+  return { timeMs: await timeIn(session, String(time)) };
+}
+
+async function timeIn(session: Session, text: string): Promise<number> {
+  const { value } = await session.evaluate(`UNIX_TIMESTAMP(CAST(${literal(text)} AS DATETIME(6)))`);
+  if (value === null || Number(value) === 0) throw sqlErrors.wrongValue('DATETIME', text);
+  return Number(value) * 1000;
+}
+
+async function told<T>(work: () => Promise<T>, failed: (message: string) => Error): Promise<T> {
+  try {
+    return await work();
+  } catch (error) {
+    throw error instanceof ExpectedError ? failed(error.message) : error;
+  }
+}
+
+/* ------------------------------------------------------------------ SHOW */
+
+/** Reads the same whatever the session's sql_mode and character set. */
+function literal(text: string): string {
+  return text === '' ? "''" : `CONVERT(0x${Buffer.from(text).toString('hex')} USING utf8mb4)`;
+}
+
+function time(ms: number | undefined): string {
+  return ms === undefined ? 'NULL' : `FROM_UNIXTIME(${Math.floor(ms / 1000)})`;
+}
+
+function columns(values: Readonly<Record<string, string>>): string {
+  return Object.entries(values)
+    .map(([name, value]) => `${value} AS \`${name}\``)
+    .join(', ');
+}
+
+function outcomeOf({ target, bytes, ts, startedMs, finishedMs }: BackupRecord): string {
+  return columns({
+    Destination: literal(target),
+    Size: String(bytes),
+    BackupTS: String(ts),
+    'Queue Time': time(startedMs),
+    'Execution Time': time(finishedMs),
+  });
+}
+
+function recordOf(record: BackupRecord): string {
+  return columns({
+    Destination: literal(record.target),
+    State: literal(record.state),
+    Progress: (record.progress * 100).toFixed(2),
+    Queue_time: time(record.startedMs),
+    Execution_time: time(record.startedMs),
+    Finish_time: time(record.finishedMs),
+    Connection: String(record.connectionId),
+    Message: literal(record.message),
+  });
+}
+
+function logStatusOf(status: LogBackupStatus, skewMs: number): string {
+  return columns({
+    Destination: literal(status.target),
+    State: literal(status.state),
+    File: literal(status.file),
+    Position: String(status.position),
+    Shipped_until: time(status.reachedMs - skewMs),
+    Lag_seconds: String(status.lagSeconds),
+    Lag_bytes: String(status.behindBytes),
+    Message: literal(status.message),
+  });
+}
+
+const NO_RECORD: BackupRecord = {
+  kind: 'backup',
+  target: '',
+  state: 'Completed',
+  progress: 0,
+  bytes: 0,
+  ts: 0n,
+  startedMs: 0,
+  finishedMs: 0,
+  connectionId: 0,
+  message: '',
+};
+const NO_STATUS: LogBackupStatus = {
+  target: '',
+  state: 'shipping',
+  file: '',
+  position: 0,
+  reachedMs: 0,
+  lagSeconds: 0,
+  behindBytes: 0,
+  message: '',
+};
+
+/** `where` is what of the answer is wanted, as SQL. */
+export async function showBackups(
+  session: Session,
+  kind: 'backups' | 'restores' | 'backup logs status',
+  where: string,
+  answer: Answer,
+): Promise<void> {
+  const backups = requireBackups(session, `SHOW ${kind.toUpperCase()}`);
+  let rows: readonly string[];
+  if (kind === 'backup logs status') {
+    const status = await told(() => backups.logStatus(), sqlErrors.backupFailed);
+    rows = status === undefined ? [] : [logStatusOf(status, session.server.clockHistory.skew.largeSkewMs)];
+  } else {
+    const wanted = kind === 'backups' ? 'backup' : 'restore';
+    rows = backups.records.filter((record) => record.kind === wanted).map(recordOf);
+  }
+  // An empty answer has columns, too.
+  const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
+  const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
+  await session.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
+}

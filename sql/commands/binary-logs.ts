@@ -1,0 +1,101 @@
+/**
+ * Statements that change the binary log's files. All but PURGE are records in the storage, so that everybody who writes the log
+ * does the same at the same place.
+ */
+
+import { pause } from '../../base/index.ts';
+import { SqlError, sqlErrors } from '../../engine/index.ts';
+import type { PurgeBinaryLogs, ReplicationStatement } from '../../parser/index.ts';
+import {
+  type BinlogStart,
+  binlogRotationKey,
+  binlogSettingsKey,
+  binlogStartKey,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+} from '../catalog/binlog-records.ts';
+import { changeKeys, inTransaction } from '../catalog/change-keys.ts';
+import { restarted } from '../catalog/side-logs.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { BINLOG_HISTORY_LOST, type BinaryLog, type LogStatus } from '../statement/binary-log.ts';
+
+const LARGEST_FILE_NUMBER = 2_000_000_000;
+const RESTART_POLLS = 50;
+const RESTART_POLL_MS = 200;
+
+/** PURGE BINARY LOGS TO, BEFORE. */
+export async function purgeBinaryLogs(
+  session: Session,
+  { to, before }: PurgeBinaryLogs,
+  source: Buffer,
+  answer: Answer,
+): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') return session.ok(answer);
+  if (to !== undefined) await binlog.purge({ file: to });
+  if (before !== undefined) {
+    const time = source.toString('utf8', before.start, before.end);
+    const { value } = await session.evaluate(`UNIX_TIMESTAMP(CAST((${time}) AS DATETIME(6)))`);
+    await binlog.purge({ beforeMs: Number(value ?? 0) * 1000 });
+    const [active, ...others] = await binlog.files();
+    if (active !== undefined && others.length === 0) {
+      const { errno, message } = sqlErrors.warnPurgeLogIsActive(`./${active.name}`);
+      session.state.warn({ level: 'Warning', errno, message });
+    }
+  }
+  session.ok(answer);
+}
+
+/** FLUSH BINARY LOGS: a new file begins behind everything that was committed before. */
+export async function rotateBinaryLog({ server }: Session): Promise<void> {
+  if (server.binlog === undefined) return;
+  const value = Buffer.from(String(await server.storage.currentTs()));
+  await changeKeys(server.storage, [{ key: binlogRotationKey, value }]);
+}
+
+/** RESET MASTER [TO n], RESET BINARY LOGS AND GTIDS [TO n]: the log begins anew, with the first GTID and the first file, or file n. */
+export async function resetBinaryLogs({ server, env }: Session, target: string): Promise<void> {
+  const { binlog, storage } = server;
+  const text = /\bto\s+(\S+)$/.exec(target)?.[1] ?? '1';
+  const firstFile = Number(text);
+  if (!(firstFile >= 1 && firstFile <= LARGEST_FILE_NUMBER)) {
+    throw sqlErrors.resetMasterToValueOutOfRange(text, LARGEST_FILE_NUMBER);
+  }
+  if (binlog === undefined || (await statusUnlessStopped(binlog))?.file === '') return;
+  await inTransaction(storage, async (transaction) => {
+    const after = String(transaction.startTs);
+    const set = await transaction.get(binlogSettingsKey);
+    const before = set && decodeBinlogSettings(set);
+    const settings = before && { ...before, adopted: undefined, sides: restarted(before.sides, after) };
+    const start: BinlogStart = { uuid: binlog.serverUuid, after, purged: 0, firstFile, settings };
+    transaction.put(binlogStartKey, encodeBinlogRecord(start));
+    if (settings !== undefined) transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+  });
+  // Wait for the new binlog, so that later readers use it. A stopped node polls for the reset every few seconds.
+  for (let poll = 0; poll < RESTART_POLLS; poll++) {
+    if ((await statusUnlessStopped(binlog)) !== undefined) return;
+    await pause(env.timers, RESTART_POLL_MS);
+  }
+  await binlog.status();
+}
+
+/** Returns undefined while the binlog is stopped because its history was collected. */
+async function statusUnlessStopped(binlog: BinaryLog): Promise<LogStatus | undefined> {
+  try {
+    return await binlog.status();
+  } catch (error) {
+    if (error instanceof SqlError && error.message.includes(BINLOG_HISTORY_LOST)) return undefined;
+    throw error;
+  }
+}
+
+/** START and STOP REPLICA on a server that is none. */
+export function controlReplica(session: Session, { action, text }: ReplicationStatement, answer: Answer): void {
+  const isAboutReplica = /^\S+\s+(replica|slave)\b/i.test(text);
+  if (action === 'start' && isAboutReplica) throw sqlErrors.badSlave();
+  if (action !== 'stop' || !isAboutReplica)
+    throw sqlErrors.notSupportedYet(text.split(/\s+/, 3).join(' ').toUpperCase());
+  const { errno, message } = sqlErrors.slaveChannelWasNotRunning('');
+  session.state.warn({ level: 'Note', errno, message });
+  session.ok(answer);
+}

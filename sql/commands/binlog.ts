@@ -1,0 +1,35 @@
+/** BINLOG '…': changes from a binlog, as mysqlbinlog hands them to a server. */
+
+import { sqlErrors } from '../../engine/index.ts';
+import type { BinlogStatement } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+import type { ReplayedRows } from '../statement/event-decoder.ts';
+import type { Need } from '../statement/required-privileges.ts';
+
+const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
+
+/** Throws what is wrong with the events, and what is in the way of their rows; then nothing of them stays. */
+export async function runBinlog(session: Session, { text }: BinlogStatement, answer: Answer): Promise<void> {
+  const { decoder } = session;
+  if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
+  const events = decoder.decode(bytesOf(text));
+  if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(changeNeed));
+  if (events.length > 0) await session.planned.replay(events);
+  session.ok(answer);
+}
+
+/** An account with REPLICATION_APPLIER alone changes only what it could change with statements. */
+function changeNeed({ database, table, kind }: ReplayedRows): Need {
+  return { kind: 'table', database, table, privileges: [kind.toUpperCase()], isOnWhole: true };
+}
+
+/** Each event begins on a line of its own and has padding of its own. */
+function bytesOf(text: string): Buffer {
+  const parts = text.split(/(?<==)\s+/);
+  const bytes = parts.map((part) => {
+    const digits = part.replaceAll(/\s+/g, '');
+    if (!BASE64.test(digits) || digits.length % 4 !== 0) throw sqlErrors.base64DecodeError();
+    return Buffer.from(digits, 'base64');
+  });
+  return Buffer.concat(bytes);
+}

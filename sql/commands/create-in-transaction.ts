@@ -1,0 +1,54 @@
+/**
+ * CREATE TABLE … START TRANSACTION: how MySQL's binlog has CREATE TABLE … SELECT, with the rows behind it. The table is there at
+ * once, the rows are a transaction of their own, in which the binlog has both.
+ */
+
+import { type CreateTable, type Statement, statementSource } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { tellStatement } from './logged-statements.ts';
+import { hasExactLog } from './xa.ts';
+
+/** Behind the columns, in front of other options. */
+const WORDS = /\)\s*START\s+TRANSACTION\b/gi;
+
+export function startsTransaction(statement: Statement): statement is CreateTable {
+  return (
+    statement.kind === 'create-table' &&
+    statement.options.some((option) => option.kind === 'other' && option.name === 'start_transaction')
+  );
+}
+
+function withoutLast(text: string): string {
+  const last = [...text.matchAll(WORDS)].at(-1);
+  return last === undefined ? text : `${text.slice(0, last.index + 1)}${text.slice(last.index + last[0].length)}`;
+}
+
+/** A GTID that the client gave goes to the rows. */
+export async function createInTransaction(
+  session: Session,
+  { start, end }: CreateTable,
+  source: Buffer,
+  answer: Answer,
+): Promise<void> {
+  const { gtidNext, state, transaction } = session;
+  if (gtidNext.isGiven && !gtidNext.admitsChanges) return session.ok(answer);
+  const gtid = state.variables.getByName('gtid_next');
+  const setGtid = (value: typeof gtid): void => {
+    state.variables.setByName('gtid_next', value);
+    state.refresh();
+  };
+  const text = statementSource(source, { start, end }, state.sqlMode);
+  const tell = hasExactLog(session) ? tellStatement(session, text, { opensTransaction: true }) : undefined;
+  const isLogged = state.variables.getByName('sql_log_bin');
+  if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
+  setGtid('AUTOMATIC');
+  try {
+    await transaction.commit();
+    await session.runText(withoutLast(text), answer);
+  } finally {
+    state.variables.setByName('sql_log_bin', isLogged);
+    setGtid(gtid);
+  }
+  await transaction.start({ snapshot: false });
+  tell?.(await transaction.lockable());
+}

@@ -1,0 +1,38 @@
+/** EXPLAIN FOR CONNECTION: the plan of what another connection of this server is running, as it would be made now. */
+
+import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import type { ExplainStatement } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { integerOf } from './dynamic-statements.ts';
+import { literalValue } from './literal-value.ts';
+
+const EXPLAINED = /^\s*(select|with|table|values|\(|insert|replace|update|delete)/i;
+
+export function explainConnection(
+  session: Session,
+  { format, target: what }: ExplainStatement,
+  answer: Answer,
+): ValueOrPromise<void> {
+  // A statement is the planner's business.
+  const id = what.kind === 'connection' ? literalValue(session, what.id) : undefined;
+  const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
+  const target = session.server.processes.find(connectionId);
+  if (target === undefined) throw sqlErrors.noSuchThread(connectionId);
+  if (!session.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
+    throw sqlErrors.accessDenied(session.user, session.host, true);
+  }
+  const text = target.statementText();
+  if (text === null || target === session || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
+  const { state } = session;
+  const own = state.database;
+  const back = (): void => state.useDatabase(own);
+  state.useDatabase(target.database());
+  try {
+    const done = session.runText(`EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`, answer);
+    return chain(done instanceof Promise ? done.finally(back) : done, back);
+  } catch (error) {
+    back();
+    throw error;
+  }
+}

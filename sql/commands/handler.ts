@@ -1,0 +1,261 @@
+/**
+ * HANDLER … OPEN, READ and CLOSE: a table read row by row, in the order of an index. Each READ is a query of its own, which begins
+ * behind the row that the one before ended with.
+ */
+
+import type { ValueOrPromise } from '../../base/index.ts';
+import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../engine/index.ts';
+import type { HandlerRead, HandlerStatement } from '../../parser/index.ts';
+import { encodeTable } from '../catalog/meta-json.ts';
+import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
+import { CapturingWriter } from '../session/capture.ts';
+import type { Answer, Session } from '../session/session.ts';
+import type { ResultColumn } from '../statement/result.ts';
+import { quoteName } from './quoted.ts';
+
+const MAX_HANDLERS = 1_024;
+const ROW_ID = '_tidb_rowid';
+const UNKNOWN_COLUMN = 1054;
+
+interface OrderColumn {
+  readonly name: string;
+  readonly descending: boolean;
+}
+
+/** The values of the last row, or before the first and behind the last one. */
+type Position = readonly BoundParameter[] | 'start' | 'end';
+
+interface OpenTable {
+  readonly database: string;
+  table: TableInfo;
+  /** Which index the position belongs to; undefined for none yet. */
+  order: readonly OrderColumn[] | undefined;
+  indexId: number | undefined;
+  position: Position;
+}
+
+/** Of one session, by their names in lower case. */
+export class OpenHandlers {
+  readonly #tables = new Map<string, OpenTable>();
+
+  open(name: string, database: string, table: TableInfo): void {
+    const key = name.toLowerCase();
+    if (this.#tables.has(key)) throw sqlErrors.nonUniqTable(name);
+    if (this.#tables.size >= MAX_HANDLERS) throw sqlErrors.outOfResources();
+    this.#tables.set(key, { database, table, order: undefined, indexId: undefined, position: 'start' });
+  }
+
+  /** Throws 1109, for tables that were changed or dropped since, too. */
+  get(name: string, session: Session): OpenTable {
+    const open = this.#tables.get(name.toLowerCase());
+    const now = open && tableNow(session, open);
+    if (open !== undefined && now !== undefined && isSame(open.table, now)) {
+      open.table = now;
+      return open;
+    }
+    this.#tables.delete(name.toLowerCase());
+    throw sqlErrors.unknownTable(name, 'HANDLER');
+  }
+
+  /** FLUSH TABLES: the next step begins anew. */
+  rewind(): void {
+    for (const open of this.#tables.values()) open.order = undefined;
+  }
+
+  close(name: string, session: Session): void {
+    this.get(name, session);
+    this.#tables.delete(name.toLowerCase());
+  }
+
+  clear(): void {
+    this.#tables.clear();
+  }
+}
+
+function tableNow({ server }: Session, { database, table }: OpenTable): TableInfo | undefined {
+  try {
+    return server.planner.storedTable(database, table.name);
+  } catch (error) {
+    if (error instanceof SqlError) return undefined;
+    throw error;
+  }
+}
+
+function isSame(before: TableInfo, now: TableInfo): boolean {
+  return before === now || encodeTable(before).equals(encodeTable(now));
+}
+
+export function runHandler(session: Session, statement: HandlerStatement, answer: Answer): ValueOrPromise<void> {
+  const { action, alias, read, table } = statement;
+  const name = (alias ?? table.name).name;
+  if (read !== undefined) return readRows(session, session.handlers.get(name, session), { name, read }, answer);
+  if (action === 'close') session.handlers.close(name, session);
+  else {
+    const database = table.schema?.name ?? session.state.database;
+    if (database === null) throw sqlErrors.noDb();
+    session.handlers.open(name, database, session.server.planner.storedTable(database, table.name.name));
+  }
+  return session.ok(answer);
+}
+
+async function readRows(
+  session: Session,
+  open: OpenTable,
+  { name, read }: { readonly name: string; readonly read: HandlerRead },
+  answer: Answer,
+): Promise<void> {
+  const index = indexOf(open.table, name, read);
+  if (open.order === undefined || open.indexId !== index?.id) {
+    open.order = orderOf(open.table, index);
+    open.indexId = index?.id;
+    open.position = 'start';
+    // Behind another index a step begins at the end that it comes from.
+    if (read.to === 'prev') open.position = 'end';
+  }
+  const { order } = open;
+  const { isBackward, condition } = await placeOf(session, open.position, order, index, read);
+  const alias = quoteName(name);
+  const keys = order.map((column) => `${alias}.${quoteName(column.name)}`);
+  const conditions = [condition.text, ...(read.where === undefined ? [] : [`(${read.where})`])];
+  const sorted = order.map(({ descending }, i) => `${keys[i]}${descending === isBackward ? '' : ' DESC'}`);
+  const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteName(open.database)}.${quoteName(open.table.name)} AS ${alias}
+    WHERE ${conditions.join(' AND ')} ORDER BY ${sorted.join(', ')} LIMIT ${read.limit ?? 1}`;
+  session.unbound = [...condition.parameters, ...session.unbound];
+  const writer = new HandlerWriter(answer.writer, order.length);
+  await session.runText(text, { writer, more: answer.more });
+  open.position = writer.last ?? (isBackward ? 'start' : 'end');
+}
+
+/** Throws 1176. */
+function indexOf(table: TableInfo, alias: string, { index }: HandlerRead): IndexInfo | undefined {
+  if (index === undefined) return undefined;
+  const wanted = index.name.toLowerCase();
+  const found = table.indexes.find(
+    ({ name, state, kind }) => state === 'public' && kind !== 'array' && name.toLowerCase() === wanted,
+  );
+  if (found === undefined) throw sqlErrors.keyDoesNotExist(index.name, alias);
+  return found;
+}
+
+/** The index, and what tells its equal entries apart. */
+function orderOf(table: TableInfo, index: IndexInfo | undefined): readonly OrderColumn[] {
+  const primary = table.indexes.find((candidate) => candidate.primary);
+  const parts = [...(index?.columns ?? []), ...(primary?.columns ?? [])];
+  const order = new Map<number, OrderColumn>();
+  for (const { columnOffset, descending } of parts) {
+    const name = table.columns[columnOffset]?.name;
+    if (name !== undefined && !order.has(columnOffset)) order.set(columnOffset, { name, descending });
+  }
+  return primary === undefined ? [...order.values(), { name: ROW_ID, descending: false }] : [...order.values()];
+}
+
+/* ------------------------------------------------------------------ where to go on */
+
+interface Condition {
+  readonly text: string;
+  readonly parameters: readonly BoundParameter[];
+}
+
+const ALL: Condition = { text: 'TRUE', parameters: [] };
+const NONE: Condition = { text: 'FALSE', parameters: [] };
+
+async function placeOf(
+  session: Session,
+  position: Position,
+  order: readonly OrderColumn[],
+  index: IndexInfo | undefined,
+  { to }: HandlerRead,
+): Promise<{ readonly isBackward: boolean; readonly condition: Condition }> {
+  if (typeof to === 'string') {
+    const isBackward = to === 'prev' || to === 'last';
+    if (to === 'first' || to === 'last') return { isBackward, condition: ALL };
+    if (typeof position !== 'string') return { isBackward, condition: beyond(order, position, isBackward) };
+    return { isBackward, condition: position === (isBackward ? 'end' : 'start') ? ALL : NONE };
+  }
+  const count = index?.columns.length ?? 0;
+  if (to.values.length > count) throw sqlErrors.tooManyKeyParts(count);
+  const values = await valuesOf(session, to.values);
+  const isBackward = to.operator.startsWith('<');
+  const same = equal(order, values);
+  if (to.operator === '=') return { isBackward, condition: same };
+  const others = beyond(order, values, isBackward);
+  return { isBackward, condition: to.operator.endsWith('=') ? either([same, others]) : others };
+}
+
+async function valuesOf(session: Session, texts: readonly string[]): Promise<readonly BoundParameter[]> {
+  const writer = new CapturingWriter();
+  try {
+    await session.runText(`SELECT ${texts.join(', ')}`, { writer, more: false });
+  } catch (error) {
+    // They are no functions of the row.
+    if (error instanceof SqlError && error.errno === UNKNOWN_COLUMN) throw sqlErrors.wrongArguments('HANDLER ... READ');
+    throw error;
+  }
+  return boundValues(writer.resultColumns, writer.resultRows[0] ?? []);
+}
+
+function boundValues(columns: readonly ResultColumn[], row: readonly Datum[]): readonly BoundParameter[] {
+  return columns.map(({ type }, i) => ({ type, value: row[i] ?? null }));
+}
+
+function equal(order: readonly OrderColumn[], values: readonly BoundParameter[]): Condition {
+  const texts = values.map((_, i) => `${quoteName((order[i] as OrderColumn).name)} <=> ?`);
+  return { text: texts.length === 0 ? 'TRUE' : `(${texts.join(' AND ')})`, parameters: values };
+}
+
+function either(conditions: readonly Condition[]): Condition {
+  return {
+    text: `(${conditions.map(({ text }) => text).join(' OR ')})`,
+    parameters: conditions.flatMap(({ parameters }) => parameters),
+  };
+}
+
+/** The rows behind those with the values, in the order or against it. NULL comes before everything else. */
+function beyond(order: readonly OrderColumn[], values: readonly BoundParameter[], isBackward: boolean): Condition {
+  const conditions = values.map((bound, i): Condition => {
+    const { name, descending } = order[i] as OrderColumn;
+    const before = equal(order, values.slice(0, i));
+    const column = quoteName(name);
+    if (bound.value === null) {
+      const text = descending === isBackward ? `${column} IS NOT NULL` : 'FALSE';
+      return { text: `(${before.text} AND ${text})`, parameters: before.parameters };
+    }
+    const text = descending === isBackward ? `${column} > ?` : `(${column} < ? OR ${column} IS NULL)`;
+    return { text: `(${before.text} AND ${text})`, parameters: [...before.parameters, bound] };
+  });
+  return either(conditions);
+}
+
+/* ------------------------------------------------------------------ the answer */
+
+/** Hands rows on without the columns behind the table's own, which say where the last one lies. */
+class HandlerWriter implements ResultWriter {
+  last: readonly BoundParameter[] | undefined;
+  readonly #to: ResultWriter;
+  readonly #extra: number;
+  #keys: readonly ResultColumn[] = [];
+
+  constructor(to: ResultWriter, extra: number) {
+    this.#to = to;
+    this.#extra = extra;
+  }
+
+  ok(...result: Parameters<ResultWriter['ok']>): void {
+    this.#to.ok(...result);
+  }
+
+  columns(columns: readonly ResultColumn[], moreResults: boolean): void {
+    this.#keys = columns.slice(-this.#extra);
+    this.#to.columns(columns.slice(0, -this.#extra), moreResults);
+  }
+
+  rows({ length, columns }: Batch): ValueOrPromise<void> {
+    const keys = columns.slice(-this.#extra).map(({ values }) => values[length - 1] ?? null);
+    if (length > 0) this.last = boundValues(this.#keys, keys);
+    return this.#to.rows({ length, columns: columns.slice(0, -this.#extra) });
+  }
+
+  end(warnings: number, moreResults: boolean): void {
+    this.#to.end(warnings, moreResults);
+  }
+}

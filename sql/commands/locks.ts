@@ -1,0 +1,43 @@
+/** LOCK TABLES, UNLOCK TABLES, LOCK INSTANCE FOR BACKUP, and the kinds of FLUSH TABLES that lock. */
+
+import type { ValueOrPromise } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import type { FlushStatement, LockControl, LockTables } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+
+export async function runLockTables(session: Session, { tables }: LockTables, answer: Answer): Promise<void> {
+  await session.transaction.commit();
+  await session.locks.lockTables(tables);
+  session.ok(answer);
+}
+
+/** Commits only what LOCK TABLES began: dump tools send it inside their snapshot. */
+export function runUnlockTables(session: Session, answer: Answer): ValueOrPromise<void> {
+  const { locks } = session;
+  return locks.isEmpty ? session.ok(answer) : unlockTables(session, answer);
+}
+
+async function unlockTables(session: Session, answer: Answer): Promise<void> {
+  const { locks, transaction } = session;
+  if (locks.hasTables) {
+    await transaction.commit();
+    await locks.unlockTables();
+  }
+  await locks.unlockServer('read');
+  session.ok(answer);
+}
+
+export async function runLockInstance(session: Session, { kind }: LockControl, answer: Answer): Promise<void> {
+  if (kind === 'lock-instance') await session.locks.lockServer('backup');
+  else await session.locks.unlockServer('backup');
+  session.ok(answer);
+}
+
+/** The open transaction is committed already. Nothing is kept open that could be closed: only the locks are left to do. */
+export async function flushTables(session: Session, { tables, lock }: FlushStatement): Promise<void> {
+  const { locks } = session;
+  if (lock === undefined) return locks.checkFlushed();
+  if (locks.hasTables) throw sqlErrors.lockOrActiveTransaction();
+  if (tables.length === 0) return locks.lockServer('read');
+  await locks.lockTables(tables.map((table) => ({ table, alias: undefined, mode: 'read' })));
+}

@@ -1,0 +1,34 @@
+/** What the statements of table maintenance answer: rows that say what became of each table. */
+
+import { sqlErrors } from '../../engine/index.ts';
+import type { PartitionNames, TableName } from '../../parser/index.ts';
+import type { Session } from '../session/session.ts';
+import type { ResultColumn } from '../statement/result.ts';
+import { textColumn } from './rows.ts';
+
+export const MAINTENANCE_COLUMNS: readonly ResultColumn[] = ['Table', 'Op', 'Msg_type', 'Msg_text'].map((name) =>
+  textColumn(name, 128),
+);
+
+/** Throws 1046. */
+export function qualifiedName(session: Session, table: TableName): string {
+  const schema = table.schema?.name ?? session.state.database;
+  if (schema === null) throw sqlErrors.noDb();
+  return `${schema}.${table.name.name}`;
+}
+
+/** What is said of a table that has not the partitions which the statement names; undefined where it has. */
+export function wrongPartitions(
+  { server, state }: Session,
+  table: TableName,
+  names: PartitionNames,
+): readonly (readonly [type: string, text: string])[] | undefined {
+  const schema = table.schema?.name ?? state.database ?? '';
+  const partitioning = server.planner.schema().table(schema, table.name.name)?.partitioning;
+  const failed = ['status', 'Operation failed'] as const;
+  if (partitioning === undefined) return [['Error', sqlErrors.partitionMgmtOnNonpartitioned().message], failed];
+  const parts = partitioning.partitions.flatMap((partition) => [partition, ...partition.subpartitions]);
+  const known = new Set(parts.map(({ name }) => name.toLowerCase()));
+  if (names === 'all' || names.every(({ name }) => known.has(name.toLowerCase()))) return undefined;
+  return [['Error', sqlErrors.dropPartitionNonExistent(`${schema}.${table.name.name}`).message], failed];
+}

@@ -1,0 +1,149 @@
+/** FLUSH, RESET, KILL, and the table maintenance that a store without files has nothing to do for. */
+
+import { type Datum, sqlErrors } from '../../engine/index.ts';
+import type { FlushStatement, KillStatement, ResetStatement, TableMaintenance, TableName } from '../../parser/index.ts';
+import type { Process } from '../monitoring/process-list.ts';
+import { accountName } from '../privilege/account-store.ts';
+import { isSystemRole } from '../privilege/roles.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { analyzeTable } from './analyze.ts';
+import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
+import { integerOf } from './dynamic-statements.ts';
+import { literalValue } from './literal-value.ts';
+import { flushTables } from './locks.ts';
+import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
+import { answerRows } from './rows.ts';
+import { checksumTables, checkTable } from './table-checks.ts';
+
+export async function runKill(
+  session: Session,
+  statement: KillStatement,
+  source: Buffer,
+  answer: Answer,
+): Promise<void> {
+  const { id } = statement;
+  const value = literalValue(session, id) ?? (await session.evaluate(source.subarray(id.start, id.end)));
+  const connectionId = integerOf(value) ?? 0;
+  const { processes, gateways } = session.server;
+  const target = processes.find(connectionId);
+  if (!(await mayKill(session, connectionId, target))) throw sqlErrors.killDenied(connectionId);
+  if (target !== undefined) target.kill(statement.target);
+  else if (gateways !== undefined) await gateways.kill(connectionId, statement.target);
+  else throw sqlErrors.noSuchThread(connectionId);
+  if (target === session && statement.target === 'query') session.checkKilled();
+  session.ok(answer);
+}
+
+/** Everybody his own, an administrator those of others, and those of system users only one of them. */
+async function mayKill(session: Session, connectionId: number, target: Process | undefined): Promise<boolean> {
+  const { access, server } = session;
+  const isAdministrator = access.holdsGlobally('SUPER', 'CONNECTION_ADMIN');
+  if (isAdministrator && access.holdsGlobally('SYSTEM_USER')) return true;
+  const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
+  // A connection that no gateway has listed is not killed: its gateway may only have failed to answer.
+  if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
+  if (session.ownsConnectionsOf(found.user)) return true;
+  if (!isAdministrator) return false;
+  if (target !== undefined) return !target.isSystemUser;
+  const account = await server.accounts.match(found.user, found.host);
+  return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
+}
+
+export async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
+  await session.transaction.commit();
+  if (statement.targets.includes('tables')) {
+    session.handlers.rewind();
+    await flushTables(session, statement);
+  }
+  if (statement.targets.includes('privileges')) {
+    await session.server.accounts.reload();
+    session.server.usage.forgetAll();
+  }
+  if (statement.targets.includes('user_resources')) session.server.usage.forgetHours();
+  if (statement.targets.some((target) => target.endsWith('logs'))) await session.server.logs.reopen();
+  if (statement.targets.some((target) => target === 'logs' || target === 'binary logs')) await rotateBinaryLog(session);
+  session.ok(answer);
+}
+
+/** ALTER INSTANCE RELOAD TLS. tls_version applies as soon as it is set, and certificates are read only at the start. */
+export function runReloadTls(session: Session, answer: Answer): void {
+  const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
+  session.state.warn({ level: 'Warning', errno, message });
+  session.ok(answer);
+}
+
+export async function runReset(session: Session, statement: ResetStatement, answer: Answer): Promise<void> {
+  const [what, name] = statement.target.split(/\s+/);
+  if (what === 'master' || what === 'binary') {
+    await resetBinaryLogs(session, statement.target);
+    session.ok(answer);
+    return;
+  }
+  if (what === 'replica' || what === 'slave') {
+    session.ok(answer);
+    return;
+  }
+  if (what !== 'persist') throw sqlErrors.notSupportedYet(`RESET ${statement.target.toUpperCase()}`);
+  await session.server.persisted.reset(name === '' ? undefined : name);
+  session.ok(answer);
+}
+
+function maintenanceText(operation: string, ofPartitions: boolean): readonly (readonly [type: string, text: string])[] {
+  if (operation === 'optimize') {
+    return [
+      [
+        'note',
+        ofPartitions
+          ? 'Table does not support optimize on partitions. All partitions will be rebuilt and analyzed.'
+          : 'Table does not support optimize, doing recreate + analyze instead',
+      ],
+      ['status', 'OK'],
+    ];
+  }
+  if (operation === 'repair' ? !ofPartitions : operation !== 'check') {
+    return [['note', `The storage engine for the table doesn't support ${operation}`]];
+  }
+  return [['status', 'OK']];
+}
+
+export async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
+  const { operation, tables, options, partitions, keyCache } = statement;
+  if (operation === 'checksum') return checksumTables(session, tables, options, answer);
+  await session.transaction.commit();
+  if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
+  const rows: Datum[][] = [];
+  for (const table of tables) {
+    const name = qualifiedName(session, table);
+    const missing = !(await exists(session, table));
+    if (missing)
+      rows.push(
+        [name, operation, 'Error', `Table '${name}' doesn't exist`],
+        [name, operation, 'status', 'Operation failed'],
+      );
+    else if (partitions !== undefined && wrongPartitions(session, table, partitions) !== undefined)
+      for (const [type, text] of wrongPartitions(session, table, partitions) ?? [])
+        rows.push([name, operation, type, text]);
+    else {
+      if (operation === 'optimize') await analyzeTable(session, table);
+      const reads = operation === 'check' && isStored(session, table) && options.join() !== 'for upgrade';
+      const messages = reads ? await checkTable(session, table) : maintenanceText(operation, partitions !== undefined);
+      for (const [type, text] of messages) rows.push([name, operation, type, text]);
+    }
+  }
+  answerRows(session, MAINTENANCE_COLUMNS, rows, answer);
+}
+
+/** Views and system tables have nothing of their own to look at. */
+function isStored({ server, state }: Session, { schema, name }: TableName): boolean {
+  const table = server.planner.schema().table(schema?.name ?? state.database ?? '', name.name);
+  return table !== undefined && table.view === undefined;
+}
+
+async function exists(session: Session, table: TableName): Promise<boolean> {
+  try {
+    session.server.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
+    return true;
+  } catch {
+    return false;
+  }
+}

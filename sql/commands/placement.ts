@@ -1,0 +1,41 @@
+/** What the placement driver does with regions and why: ADMIN WHY REGION n, ADMIN WHY STORE n. */
+
+import { sqlErrors } from '../../engine/index.ts';
+import { type AdminAnswer, type AdminQuestion, PdError } from '../../pd/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { answerRows, textColumn } from './rows.ts';
+
+const TEXT_LENGTH = 1024;
+const REASON_COLUMNS = [textColumn('ABOUT', 64), textColumn('VERDICT', 64), textColumn('REASON', TEXT_LENGTH)];
+
+/** Throws 1235 for a storage without regions, 9001 when the placement driver does not answer, 1105 with what it refuses. */
+export async function askDriver<Question extends AdminQuestion>(
+  { server }: Session,
+  question: Question,
+): Promise<AdminAnswer<Question['kind']>> {
+  if (server.cluster === undefined) throw sqlErrors.notSupportedYet('regions on this storage');
+  try {
+    return await server.cluster.ask(question);
+  } catch (error) {
+    throw refusalOfDriver(error);
+  }
+}
+
+/** What a client is told when the placement driver refuses or does not answer. */
+export function refusalOfDriver(error: unknown): unknown {
+  if (!(error instanceof PdError)) return error;
+  return error.kind === 'unavailable' ? sqlErrors.pdServerTimeout() : sqlErrors.unknownError(error.message);
+}
+
+export async function explainSchedule(
+  session: Session,
+  { subject, id }: { readonly subject: 'region' | 'store'; readonly id: number },
+  answer: Answer,
+): Promise<void> {
+  const reasons =
+    subject === 'region'
+      ? await askDriver(session, { kind: 'why-region', regionId: id })
+      : await askDriver(session, { kind: 'why-store', storeId: id });
+  const rows = reasons.map(({ about, verdict, text }) => [about, verdict, text]);
+  answerRows(session, REASON_COLUMNS, rows, answer);
+}

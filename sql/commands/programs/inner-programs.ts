@@ -1,0 +1,67 @@
+/** Functions and triggers: programs that run inside a statement. */
+
+import { chain, type ValueOrPromise, whateverComes } from '../../../base/index.ts';
+import type { Datum, TableInfo, TypedValue } from '../../../engine/index.ts';
+import { type CompiledProgram, compiledProgram, runFunction, runTrigger } from '../../program/compiled-program.ts';
+import type { Session } from '../../session/session.ts';
+import type { StatementRun } from '../../session/statement-run.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
+import type { TriggeredRow } from '../../statement/statement-context.ts';
+import { BodyHost, RefusingWriter } from './body-host.ts';
+import { checkDepth } from './call-procedure.ts';
+import { enterProgram } from './program-settings.ts';
+
+/** Without a promise as long as the program waits for nothing. */
+function inside<T>(
+  session: Session,
+  outer: StatementRun,
+  program: CompiledProgram,
+  body: (host: BodyHost) => ValueOrPromise<T>,
+): ValueOrPromise<T> {
+  const { info } = program;
+  checkDepth(session, info);
+  const leave = enterProgram(session, program);
+  session.programs.running.push(info);
+  const { state, functions } = session;
+  const { lastInsertId, rowCount, foundRows } = state;
+  const { lastInsertIdChanges } = functions;
+  const leaveSavepoints = session.transaction.enterProgram();
+  const writer = new RefusingWriter(info.kind);
+  return whateverComes(
+    () =>
+      session.programs.inside(outer, (inner) =>
+        body(new BodyHost(session, { inner, outer, writer, handled: () => undefined })),
+      ),
+    () => {
+      session.programs.running.pop();
+      leave();
+      leaveSavepoints();
+      // LAST_INSERT_ID() and its like speak of the statement outside again.
+      Object.assign(state, { lastInsertId, rowCount, foundRows });
+      session.functions.lastInsertIdChanges = lastInsertIdChanges;
+    },
+  );
+}
+
+export function callFunction(
+  session: Session,
+  outer: StatementRun,
+  info: ProgramInfo,
+  args: readonly TypedValue[],
+): ValueOrPromise<Datum> {
+  const program = compiledProgram(session.env.host, info);
+  return inside(session, outer, program, (host) => runFunction(program, host, args));
+}
+
+export function fireTriggers(
+  session: Session,
+  outer: StatementRun,
+  triggers: readonly ProgramInfo[],
+  table: TableInfo,
+  row: TriggeredRow,
+): ValueOrPromise<void> {
+  return triggers.reduce<ValueOrPromise<void>>((before, info) => {
+    const program = compiledProgram(session.env.host, info, table);
+    return chain(before, () => inside(session, outer, program, (host) => runTrigger(program, host, row)));
+  }, undefined);
+}

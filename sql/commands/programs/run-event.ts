@@ -1,0 +1,19 @@
+/** The body of an event, in a session of the server's own. */
+
+import { compiledProgram, runEvent as runEventBody } from '../../program/compiled-program.ts';
+import { CapturingWriter } from '../../session/capture.ts';
+import type { Session } from '../../session/session.ts';
+import type { ProgramInfo } from '../../statement/program-info.ts';
+import { BodyHost } from './body-host.ts';
+import { insideProgram } from './call-procedure.ts';
+
+/** What its queries answer nobody sees. */
+class UnseenWriter extends CapturingWriter {
+  override rows(): void {}
+}
+
+export async function runEvent(session: Session, info: ProgramInfo): Promise<void> {
+  const host = { inner: undefined, outer: undefined, writer: new UnseenWriter(), handled: () => undefined };
+  const program = compiledProgram(session.env.host, info);
+  await insideProgram(session, program, () => runEventBody(program, new BodyHost(session, host)));
+}

@@ -1,0 +1,17 @@
+/** SIGNAL, RESIGNAL and GET DIAGNOSTICS of a client: bodies of one statement. */
+
+import { chain, type ValueOrPromise } from '../../../base/index.ts';
+import type { Statement } from '../../../parser/index.ts';
+import { compileAlone } from '../../program/compiled-program.ts';
+import type { Answer, Session } from '../../session/session.ts';
+import { BodyHost, RefusingWriter } from './body-host.ts';
+
+export function runAlone(session: Session, statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+  const host = new BodyHost(session, {
+    inner: undefined,
+    outer: undefined,
+    writer: new RefusingWriter('procedure'),
+    handled: () => undefined,
+  });
+  return chain(compileAlone(statement, source).run(host), () => session.ok(answer));
+}

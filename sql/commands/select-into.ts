@@ -1,0 +1,45 @@
+/** SELECT … INTO: the result goes into a file, or its one row into user variables, instead of to the client. */
+
+import type { ValueOrPromise } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
+import type { QueryExpression, Statement } from '../../parser/index.ts';
+import { CapturingWriter } from '../session/capture.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { selectIntoFile } from './select-into-file.ts';
+
+type QueryInto = QueryExpression & { readonly into: NonNullable<QueryExpression['into']> };
+
+export function hasInto(statement: Statement): statement is QueryInto {
+  return statement.kind === 'query' && statement.into !== undefined;
+}
+
+/** Variables: throws 1172 for more than one row, 1222 for another number of columns; no row: a warning. */
+export async function selectInto(
+  session: Session,
+  query: QueryInto,
+  run: (answer: Answer) => ValueOrPromise<void>,
+  answer: Answer,
+): Promise<void> {
+  const { into } = query;
+  if (into.kind !== 'variables') return selectIntoFile(session, query, into, run, answer);
+  const writer = new CapturingWriter();
+  await run({ writer, more: false });
+  const { resultColumns, resultRows } = writer;
+  if (resultColumns.length !== into.targets.length) throw sqlErrors.wrongNumberOfColumnsInSelect();
+  if (resultRows.length > 1) throw sqlErrors.tooManyRows();
+  const [row] = resultRows;
+  if (row === undefined) {
+    session.state.warn({
+      level: 'Warning',
+      errno: 1329,
+      message: 'No data - zero rows fetched, selected, or processed',
+    });
+  }
+  for (const [i, target] of into.targets.entries()) {
+    const type = resultColumns[i]?.type;
+    if (row === undefined || type === undefined) continue;
+    if (target.kind !== 'user-variable') throw sqlErrors.spUndeclaredVar(target.name.name);
+    session.state.setUserVariable(target.name, { value: row[i] ?? null, type });
+  }
+  session.ok(answer, resultRows.length);
+}

@@ -1,0 +1,278 @@
+/** Assigning one system variable: scope rules, conversion, the checks of single variables, what follows from the change. */
+
+import { isPromise } from '../../base/index.ts';
+import {
+  type Datum,
+  findCharset,
+  findCollation,
+  findTimeZone,
+  type SqlError,
+  sqlErrors,
+  type TypedValue,
+} from '../../engine/index.ts';
+import type { VariableScope } from '../../parser/index.ts';
+import { areReadEngines } from '../plan/read-engines.ts';
+import { contradictsLog } from '../replication/binlog-variables.ts';
+import { mayClientSpeak } from '../server/protocol/client-charset.ts';
+import type { Session } from '../session/session.ts';
+import { snapshotTimestamp } from '../session/stale-reads.ts';
+import { reportIgnored } from '../statement/compatibility.ts';
+import { GC_LIFE_TIME, gcLifeTimeValue, storeGcSetting } from '../variables/gc-settings.ts';
+import { alsoSetGlobally } from '../variables/global-value.ts';
+import { ignoredSetting } from '../variables/ignored-variables.ts';
+import { findLocale } from '../variables/locales.ts';
+import { variableText } from '../variables/persisted-variables.ts';
+import { checkSecuritySetting } from '../variables/security-settings.ts';
+import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
+import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
+import { typedVariable } from '../variables/typed-variable.ts';
+import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
+import { convertForVariable } from '../variables/variable-values.ts';
+
+/** Session values that clients cannot set although they exist per session: 1621. */
+const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
+  'max_allowed_packet',
+  'max_user_connections',
+  'net_buffer_length',
+]);
+
+const ENGINES: ReadonlySet<string> = new Set(['innodb', 'shoal', 'myisam', 'memory', 'csv', 'archive', 'blackhole']);
+
+/** Throws 1193, 1228, 1229, 1238, 1621 and what `checked` throws. */
+export async function assignSystemVariable(
+  session: Session,
+  scope: VariableScope | undefined,
+  name: string,
+  value: Datum,
+): Promise<void> {
+  await expressionAssignment(session, scope, name, typedVariable(requireSettable(scope, name), value))();
+}
+
+/** What is left of an assignment once its value is known and allowed. */
+export type Assignment = () => Promise<void>;
+
+/** SET x = expression. */
+export function expressionAssignment(
+  session: Session,
+  scope: VariableScope | undefined,
+  name: string,
+  value: TypedValue,
+): Assignment {
+  const definition = requireSettable(scope, name);
+  const converted = convert(session, scope, definition, value);
+  return assignment(session, scope, definition, converted);
+}
+
+/** SET x = DEFAULT: the global value for a session, the built-in one globally. */
+export function defaultAssignment(session: Session, scope: VariableScope | undefined, name: string): Assignment {
+  const definition = requireSettable(scope, name);
+  const { globals } = session.server;
+  const isSession = scope === undefined || scope === 'session';
+  const value = isSession && definition.hasGlobal ? globals.get(definition) : globals.defaultOf(definition);
+  if (value === definition.default) return () => store(session, scope, definition, value);
+  return assignment(session, scope, definition, value);
+}
+
+/** Reports a value that would have no effect, before anything is assigned. */
+function assignment(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  value: Datum,
+): Assignment {
+  if (contradictsLog(session.server.binlog, definition.name, value)) {
+    reportIgnored(session.state, { what: definition.name, instead: 'the binary log always has whole rows and GTIDs' });
+    return async () => undefined;
+  }
+  reportIgnoredSetting(session, definition, value);
+  return () => store(session, scope, definition, value);
+}
+
+export function reportIgnoredSetting({ state }: Session, definition: VariableDefinition, value: Datum): void {
+  const ignored = ignoredSetting(definition, value);
+  if (ignored !== undefined) reportIgnored(state, ignored);
+}
+
+function requireSettable(scope: VariableScope | undefined, name: string): VariableDefinition {
+  const definition = findVariable(name);
+  if (definition === undefined) throw sqlErrors.unknownSystemVariable(name);
+  const isSession = scope === undefined || scope === 'session';
+  if (definition.readOnly) throw sqlErrors.incorrectGlobalLocalVariable(definition.name, 'read only');
+  if (isSession && !definition.hasSession) throw sqlErrors.globalVariable(definition.name);
+  if (!isSession && !definition.hasGlobal) throw sqlErrors.localVariable(definition.name);
+  if (isSession && SESSION_READ_ONLY.has(definition.name)) {
+    throw sqlErrors.variableIsReadonly('SESSION', definition.name, 'GLOBAL');
+  }
+  return definition;
+}
+
+function convert(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  given: TypedValue,
+): Datum {
+  const { name } = definition;
+  if (SWITCH_LISTS.has(name) && typeof given.value === 'string')
+    return switched(session, scope, definition, given.value);
+  if (name === 'sql_mode') {
+    const mode = sqlModeValue(given.value);
+    for (const { errno, message } of sqlModeWarnings(mode)) session.state.warn({ level: 'Warning', errno, message });
+    return mode;
+  }
+  if (name === GC_LIFE_TIME) return gcLifeTimeValue(given.value, (warning) => session.state.warn(warning));
+  if (name === 'gtid_next') return session.gtidNext.set(String(given.value ?? 'NULL'), session);
+  if (name === 'lc_time_names' || name === 'lc_messages') return localeName(given.value);
+  if (name.startsWith('collation_') || name === 'default_collation_for_utf8mb4')
+    return collationName(definition, given.value);
+  if (name.startsWith('character_set_') && name !== 'character_sets_dir') return charsetName(definition, given.value);
+  const value = convertForVariable(definition, given, (warning) => session.state.warn(warning));
+  return checked(definition, value);
+}
+
+function switched(session: Session, scope: VariableScope | undefined, definition: VariableDefinition, given: string) {
+  const values = scope === undefined || scope === 'session' ? session.state.variables : session.server.globals;
+  const list = { name: definition.name, current: String(values.get(definition)), defaults: String(definition.default) };
+  return changedSwitches(list, given);
+}
+
+function sqlModeValue(value: Datum): string {
+  if (typeof value === 'string') return normalizeSqlMode(value);
+  if (typeof value === 'number' || typeof value === 'bigint') return sqlModeFromNumber(BigInt(value));
+  throw sqlErrors.wrongValueForVariable('sql_mode', value === null ? 'NULL' : String(value));
+}
+
+function localeName(value: Datum): Datum {
+  const name = findLocale(typeof value === 'number' ? value : String(value ?? 'NULL'));
+  if (name === undefined) throw sqlErrors.unknownLocale(String(value ?? 'NULL'));
+  return name;
+}
+
+function collationName(definition: VariableDefinition, value: Datum): Datum {
+  if (value === null) throw sqlErrors.wrongValueForVariable(definition.name, 'NULL');
+  const isNumber = typeof value === 'number';
+  const collation = isNumber ? findCollation(value) : findCollation(String(value).toLowerCase());
+  if (collation === undefined) throw sqlErrors.unknownCollation(String(value));
+  return collation.name;
+}
+
+function charsetName(definition: VariableDefinition, value: Datum): Datum {
+  const { name } = definition;
+  if (value === null) {
+    if (name === 'character_set_results') return null;
+    throw sqlErrors.wrongValueForVariable(name, 'NULL');
+  }
+  const charset =
+    typeof value === 'number' ? findCharset(findCollation(value)?.charset ?? '') : findCharset(charsetAlias(value));
+  if (charset === undefined) throw sqlErrors.unknownCharacterSet(String(value));
+  if (name === 'character_set_client' && !mayClientSpeak(charset.name)) {
+    throw sqlErrors.wrongValueForVariable(name, charset.name);
+  }
+  return charset.name;
+}
+
+/** utf8 still means utf8mb3 to MySQL 8.0. */
+function charsetAlias(value: Datum): string {
+  const name = String(value).toLowerCase();
+  return name === 'utf8' ? 'utf8mb3' : name;
+}
+
+function checked(definition: VariableDefinition, value: Datum): Datum {
+  switch (definition.name) {
+    case 'time_zone': {
+      const name = String(value ?? 'NULL');
+      if (value === null || (name.toUpperCase() !== 'SYSTEM' && findTimeZone(name) === undefined)) {
+        throw sqlErrors.unknownTimeZone(name);
+      }
+      return name.toUpperCase() === 'SYSTEM' ? 'SYSTEM' : (findTimeZone(name)?.name ?? name);
+    }
+    case 'default_storage_engine':
+    case 'default_tmp_storage_engine':
+      if (!ENGINES.has(String(value).toLowerCase())) throw sqlErrors.unknownStorageEngine(String(value));
+      return value;
+    case 'tidb_isolation_read_engines':
+      if (!areReadEngines(value)) throw sqlErrors.wrongValueForVariable(definition.name, String(value ?? 'NULL'));
+      return value;
+    default:
+      return value;
+  }
+}
+
+async function store(
+  session: Session,
+  scope: VariableScope | undefined,
+  definition: VariableDefinition,
+  value: Datum,
+): Promise<void> {
+  if (scope === undefined || scope === 'session') {
+    await storeInSession(session, definition, value);
+    return;
+  }
+  checkLogSetting(session, definition.name, value);
+  checkSecuritySetting(session, definition.name, value);
+  if (scope === 'persist' || scope === 'persist_only') await session.server.persisted.set(definition, value);
+  await storeGcSetting(session.server.storage, definition.name, value);
+  if (scope === 'persist_only') return;
+  const { globals, logSettings } = session.server;
+  if ((await logSettings?.set(definition.name, value)) === true) return;
+  globals.set(definition, value);
+  session.server.logs.settingsChanged(session.log.names);
+  if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
+  if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
+  alsoSetGlobally(globals, definition.name, value);
+  // Files lie on the machine of a server; everything else is the same on all gateways.
+  if (definition.name.endsWith('_file')) return;
+  await session.server.gateways?.tellGlobal(definition.name, variableText(value));
+}
+
+/** Whoever is audited does not say of what. Throws 1227 and 1231. */
+function checkLogSetting({ access, server }: Session, name: string, value: Datum): void {
+  if (name.startsWith('audit_log_') && !access.holdsGlobally('AUDIT_ADMIN')) {
+    throw sqlErrors.specificAccessDenied('AUDIT_ADMIN');
+  }
+  const isWrong =
+    (name === 'log_output' && !/^(FILE|TABLE|NONE)(,(FILE|TABLE|NONE))*$/i.test(String(value))) ||
+    ((name === 'slow_query_log_file' || name === 'general_log_file') && !server.logs.mayWriteTo(String(value ?? '')));
+  if (isWrong) throw sqlErrors.wrongValueForVariable(name, String(value ?? 'NULL'));
+}
+
+/** A transaction is in the binlog as a whole, in one form. */
+const WHOLE_TRANSACTION: ReadonlyMap<string, () => SqlError> = new Map([
+  ['sql_log_bin', sqlErrors.sqlLogBinInTransaction],
+  ['binlog_format', sqlErrors.binlogFormatInTransaction],
+  ['binlog_row_value_options', () => sqlErrors.notSettableInTransaction('binlog_row_value_options')],
+]);
+
+async function storeInSession(session: Session, definition: VariableDefinition, value: Datum): Promise<void> {
+  const { state } = session;
+  const { name } = definition;
+  const refusal = WHOLE_TRANSACTION.get(name);
+  if (refusal !== undefined && session.transaction.inTransaction) throw refusal();
+  if (name === 'autocommit' && value === 1 && !state.autocommit) {
+    const committed = session.transaction.commit();
+    if (isPromise(committed)) await committed;
+  }
+  if (name === 'last_insert_id' || name === 'identity') state.lastInsertId = value as number | bigint;
+  if (name === 'character_set_results') state.resultCollationId = undefined;
+  if (name === 'tidb_snapshot') {
+    if (session.transaction.inTransaction) throw sqlErrors.invalidAsOf("as of timestamp can't be set in transaction.");
+    state.snapshotTs = await snapshotTimestamp(session, value);
+  }
+  state.variables.set(definition, value);
+  alsoSet(session, name, value);
+  state.refresh();
+  state.noteVariable(name);
+}
+
+/** Variables that go together: a connection's character set and its collation. */
+function alsoSet(session: Session, name: string, value: Datum): void {
+  const { variables } = session.state;
+  for (const kind of ['connection', 'database', 'server']) {
+    if (name === `character_set_${kind}` && typeof value === 'string') {
+      variables.setByName(`collation_${kind}`, findCharset(value)?.defaultCollation ?? null);
+    }
+    if (name === `collation_${kind}` && typeof value === 'string') {
+      variables.setByName(`character_set_${kind}`, findCollation(value)?.charset ?? null);
+    }
+  }
+}

@@ -1,0 +1,182 @@
+/**
+ * SHOW of the binary log, of who reads it, and of this server as a replica, which it never is. Old spellings answer with the
+ * old titles, as MySQL 8.0 does.
+ */
+
+import { type Datum, fieldTypes, sqlErrors, withNullable } from '../../../engine/index.ts';
+import type { ShowLimit, ShowTarget } from '../../../parser/index.ts';
+import type { Answer, Session } from '../../session/session.ts';
+import type { BinaryLog } from '../../statement/binary-log.ts';
+import type { ResultColumn } from '../../statement/result.ts';
+import { answerRows, batchOf, resultColumn, textColumn } from '../rows.ts';
+
+const ROWS_PER_BATCH = 256;
+
+function text(name: string, length: number): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.varchar(length), false));
+}
+
+function number(name: string): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.bigint({ unsigned: true }), false));
+}
+
+function smallNumber(name: string): ResultColumn {
+  return resultColumn(name, withNullable(fieldTypes.int({ unsigned: true }), false));
+}
+
+const STATUS_COLUMNS = [
+  text('File', 512),
+  number('Position'),
+  text('Binlog_Do_DB', 255),
+  text('Binlog_Ignore_DB', 255),
+  textColumn('Executed_Gtid_Set', 65_535),
+];
+const LOG_COLUMNS = [text('Log_name', 255), number('File_size'), text('Encrypted', 3)];
+const EVENT_COLUMNS = [
+  text('Log_name', 255),
+  number('Pos'),
+  text('Event_type', 20),
+  smallNumber('Server_id'),
+  number('End_log_pos'),
+  textColumn('Info', 65_535),
+];
+
+function replicaColumns([server, source, uuid]: readonly [string, string, string]): readonly ResultColumn[] {
+  return [smallNumber(server), text('Host', 255), smallNumber('Port'), smallNumber(source), text(uuid, 36)];
+}
+
+const REPLICA_STATUS = (
+  'Replica_IO_State Source_Host Source_User Source_Port Connect_Retry Source_Log_File Read_Source_Log_Pos ' +
+  'Relay_Log_File Relay_Log_Pos Relay_Source_Log_File Replica_IO_Running Replica_SQL_Running Replicate_Do_DB ' +
+  'Replicate_Ignore_DB Replicate_Do_Table Replicate_Ignore_Table Replicate_Wild_Do_Table ' +
+  'Replicate_Wild_Ignore_Table Last_Errno Last_Error Skip_Counter Exec_Source_Log_Pos Relay_Log_Space ' +
+  'Until_Condition Until_Log_File Until_Log_Pos Source_SSL_Allowed Source_SSL_CA_File Source_SSL_CA_Path ' +
+  'Source_SSL_Cert Source_SSL_Cipher Source_SSL_Key Seconds_Behind_Source Source_SSL_Verify_Server_Cert ' +
+  'Last_IO_Errno Last_IO_Error Last_SQL_Errno Last_SQL_Error Replicate_Ignore_Server_Ids Source_Server_Id ' +
+  'Source_UUID Source_Info_File SQL_Delay SQL_Remaining_Delay Replica_SQL_Running_State Source_Retry_Count ' +
+  'Source_Bind Last_IO_Error_Timestamp Last_SQL_Error_Timestamp Source_SSL_Crl Source_SSL_Crlpath ' +
+  'Retrieved_Gtid_Set Executed_Gtid_Set Auto_Position Replicate_Rewrite_DB Channel_Name Source_TLS_Version ' +
+  'Source_public_key_path Get_Source_public_key Network_Namespace'
+).split(' ');
+
+function oldTitle(name: string): string {
+  return name.replace('Get_Source', 'Get_master').replace('Source', 'Master').replace('Replica_', 'Slave_');
+}
+
+const COLUMNS = {
+  replicas: replicaColumns(['Server_Id', 'Source_Id', 'Replica_UUID']),
+  'slave hosts': replicaColumns(['Server_id', 'Master_id', 'Slave_UUID']),
+  'replica status': REPLICA_STATUS.map((name) => textColumn(name, 256)),
+  'slave status': REPLICA_STATUS.map((name) => textColumn(oldTitle(name), 256)),
+} as const;
+
+/** Undefined for what is none of these. */
+export function showBinaryLogs(session: Session, what: ShowTarget, answer: Answer): Promise<void> | undefined {
+  switch (what.kind) {
+    case 'master status':
+      return showStatus(session, answer);
+    case 'binary logs':
+      return showFiles(session, answer);
+    case 'binlog events':
+      return showEvents(session, what, answer);
+    case 'replicas':
+    case 'slave hosts':
+      return showReplicas(session, what.kind, answer);
+    case 'replica status':
+    case 'slave status':
+      return showReplicaStatus(session, what, answer);
+    default:
+      return undefined;
+  }
+}
+
+async function showReplicas(session: Session, kind: 'replicas' | 'slave hosts', answer: Answer): Promise<void> {
+  if (kind === 'slave hosts') warnOfSpelling(session, 'SHOW SLAVE HOSTS', 'SHOW REPLICAS');
+  answerRows(session, COLUMNS[kind], await registered(session), answer);
+}
+
+/** Nothing; throws 3074 for a channel, as there are none. */
+async function showReplicaStatus(
+  session: Session,
+  { kind, channel = '' }: ShowTarget & { readonly kind: 'replica status' | 'slave status' },
+  answer: Answer,
+): Promise<void> {
+  if (channel !== '') throw sqlErrors.slaveChannelDoesNotExist(channel);
+  if (kind === 'slave status') warnOfSpelling(session, 'SHOW SLAVE STATUS', 'SHOW REPLICA STATUS');
+  answerRows(session, COLUMNS[kind], [], answer);
+}
+
+function warnOfSpelling(session: Session, old: string, instead: string): void {
+  const { errno, message } = sqlErrors.warnDeprecatedSyntax(old, instead);
+  session.state.warn({ level: 'Warning', errno, message });
+}
+
+async function showStatus(session: Session, answer: Answer): Promise<void> {
+  const status = await session.server.binlog?.status();
+  const rows =
+    status === undefined || status.file === ''
+      ? []
+      : [[status.file, status.position, '', '', status.executed.toString()]];
+  answerRows(session, STATUS_COLUMNS, rows, answer);
+}
+
+async function showFiles(session: Session, answer: Answer): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') throw sqlErrors.noBinaryLogging();
+  const files = await binlog.files();
+  const rows = files.map(({ name, bytes }) => [name, bytes, 'No']);
+  answerRows(session, LOG_COLUMNS, rows, answer);
+}
+
+/** Those of one file, the first where none is named; as the client reads them. */
+async function showEvents(
+  session: Session,
+  { file, position, limit }: ShowTarget & { readonly kind: 'binlog events' | 'relaylog events' },
+  answer: Answer,
+): Promise<void> {
+  const { binlog } = session.server;
+  if (binlog === undefined || (await binlog.status()).file === '') {
+    answerRows(session, EVENT_COLUMNS, [], answer);
+    return;
+  }
+  const lines = binlog.events({
+    ...(file === undefined ? {} : { file }),
+    ...(position === undefined ? {} : { position: Number(position) }),
+  });
+  const { writer, more } = answer;
+  let hasColumns = false;
+  for await (const rows of batches(session, lines, limit)) {
+    if (!hasColumns) writer.columns(EVENT_COLUMNS, more);
+    hasColumns = true;
+    await writer.rows(batchOf(EVENT_COLUMNS, rows));
+  }
+  if (!hasColumns) writer.columns(EVENT_COLUMNS, more);
+  session.state.rowCount = -1;
+  writer.end(session.state.warningCount, more);
+}
+
+async function* batches(
+  session: Session,
+  lines: ReturnType<BinaryLog['events']>,
+  { offset, count }: ShowLimit = { offset: 0, count: Number.POSITIVE_INFINITY },
+): AsyncGenerator<Datum[][]> {
+  let rows: Datum[][] = [];
+  let seen = 0;
+  if (count === 0) return;
+  for await (const { file, position, type, serverId, end, info } of lines) {
+    if (++seen <= offset) continue;
+    rows.push([file, position, type, serverId, end, info]);
+    if (seen === offset + count) break;
+    if (rows.length < ROWS_PER_BATCH) continue;
+    session.checkKilled();
+    yield rows;
+    rows = [];
+  }
+  if (rows.length > 0) yield rows;
+}
+
+async function registered({ server }: Session): Promise<Datum[][]> {
+  const sourceId = server.globals.number('server_id');
+  const replicas = (await server.gateways?.replicas()) ?? server.replicas.registered();
+  return replicas.map(({ serverId, host, port, uuid }) => [serverId, host, port, sourceId, uuid]);
+}

@@ -1,0 +1,202 @@
+/** SHOW PLACEMENT [FOR …] and SHOW PLACEMENT LABELS: policies, what they are for, and how far the replicas have come. */
+
+import type { ValueOrPromise } from '../../../base/index.ts';
+import { sqlErrors, storedIds, type TableInfo, tableRange } from '../../../engine/index.ts';
+import type { ShowTarget } from '../../../parser/index.ts';
+import { type HexRange, PdError, type PlacementState } from '../../../pd/index.ts';
+import { regionRangeOf } from '../../../tikv-lite/index.ts';
+import { settingsText } from '../../catalog/placement-policy.ts';
+import { newestPolicies, type Policies } from '../../catalog/policy-store.ts';
+import { hex, policyOf } from '../../placement/placed-table.ts';
+import type { Answer, Session } from '../../session/session.ts';
+import { askDriver, refusalOfDriver } from '../placement.ts';
+import { quoteName, quoteText } from '../quoted.ts';
+
+type PlacementTarget =
+  | { readonly kind: 'placement' | 'placement labels' }
+  | Extract<ShowTarget, { readonly kind: 'placement of database' | 'placement of table' }>;
+
+const KINDS: ReadonlySet<ShowTarget['kind']> = new Set([
+  'placement',
+  'placement labels',
+  'placement of database',
+  'placement of table',
+]);
+
+export function isPlacement(what: ShowTarget): what is PlacementTarget {
+  return KINDS.has(what.kind);
+}
+
+/** `where` is what of the answer is wanted, as SQL. */
+export async function showPlacement(
+  session: Session,
+  what: PlacementTarget,
+  where: string,
+  answer: Answer,
+): Promise<void> {
+  if (what.kind === 'placement labels') {
+    return answerShown(session, ['Key', 'Values'], await labelRows(session), where, answer);
+  }
+  const places = new Places(session, await newestPolicies(session.server.storage));
+  const rows = what.kind === 'placement' ? [...(await clusterRows(session)), ...places.policies()] : [];
+  rows.push(...(await places.rows(what)));
+  return answerShown(session, ['Target', 'Placement', 'Scheduling_State'], rows, where, answer);
+}
+
+function answerShown(
+  session: Session,
+  titles: readonly string[],
+  rows: readonly (readonly string[])[],
+  where: string,
+  answer: Answer,
+): ValueOrPromise<void> {
+  const lines = (rows.length === 0 ? [titles.map(() => '')] : rows).map(
+    (row) =>
+      `SELECT ${row.map((text, at) => `${quoteText(session, text)} AS ${quoteName(titles[at] ?? '')}`).join(', ')}`,
+  );
+  const limit = rows.length === 0 ? ' LIMIT 0' : '';
+  return session.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);
+}
+
+/** The rule that everything has which no policy is for. */
+async function clusterRows(session: Session): Promise<(readonly string[])[]> {
+  const settings = await session.server.cluster?.ask({ kind: 'settings' }).catch((error: unknown) => {
+    // A database in memory has no placement driver.
+    if (error instanceof PdError && error.kind === 'invalid-value') return undefined;
+    throw refusalOfDriver(error);
+  });
+  if (settings === undefined) return [];
+  const faulty = await askDriver(session, { kind: 'regions', limit: 1, fault: 'miss-peer' });
+  return [['CLUSTER', `VOTERS=${settings['max-replicas']}`, faulty.length === 0 ? 'SCHEDULED' : 'INPROGRESS']];
+}
+
+/** The labels of the stores with their values, a JSON list. */
+async function labelRows({ server }: Session): Promise<readonly (readonly string[])[]> {
+  const values = new Map<string, Set<string>>();
+  for (const { store } of (await server.cluster?.stores()) ?? []) {
+    for (const { key, value } of store.labels) values.set(key, (values.get(key) ?? new Set()).add(value));
+  }
+  const listed = [...values].map(([key, found]) => [
+    key,
+    `[${[...found]
+      .sort()
+      .map((one) => JSON.stringify(one))
+      .join(', ')}]`,
+  ]);
+  return listed.sort(([a = ''], [b = '']) => (a < b ? -1 : 1));
+}
+
+interface Place {
+  readonly target: string;
+  readonly policy: string;
+  readonly ranges: readonly HexRange[];
+}
+
+const STATES: Readonly<Record<PlacementState, string>> = {
+  scheduled: 'SCHEDULED',
+  'in-progress': 'INPROGRESS',
+  pending: 'PENDING',
+};
+
+class Places {
+  readonly #session: Session;
+  readonly #policies: Policies;
+
+  constructor(session: Session, policies: Policies) {
+    this.#session = session;
+    this.#policies = policies;
+  }
+
+  policies(): readonly (readonly string[])[] {
+    return [...this.#policies.values()].map(({ name, settings }) => [`POLICY ${name}`, settingsText(settings), 'NULL']);
+  }
+
+  async rows(what: PlacementTarget): Promise<readonly (readonly string[])[]> {
+    const places = this.#places(what);
+    const states = await this.#states(places.map(({ ranges }) => ranges));
+    return places.map(({ target, policy }, at) => {
+      const settings = this.#policies.get(policy.toLowerCase())?.settings ?? {};
+      return [target, settingsText(settings), states[at] ?? 'PENDING'];
+    });
+  }
+
+  #places(what: PlacementTarget): readonly Place[] {
+    const { access, state, server } = this.#session;
+    const databases = [...server.planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
+    switch (what.kind) {
+      case 'placement of database': {
+        const name = what.database.name;
+        const found = databases.filter(([database]) => database === name && access.seesDatabase(name));
+        if (found.length === 0) throw sqlErrors.badDb(name);
+        return found.flatMap(([database, { info, tables }]) =>
+          this.#ofDatabase(database, info.placement?.name, tables),
+        );
+      }
+      case 'placement of table': {
+        const database = what.table.schema?.name ?? state.database;
+        if (database === null) throw sqlErrors.noDb();
+        const table = server.planner.schema().database(database)?.tables.get(what.table.name.name);
+        if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
+        return this.#ofTable(database, table, what.partition?.name);
+      }
+      default:
+        return [
+          ...databases
+            .filter(([name]) => access.seesDatabase(name))
+            .flatMap(([name, { info, tables }]) => this.#ofDatabase(name, info.placement?.name, tables)),
+          ...databases.flatMap(([name, { tables }]) =>
+            [...tables.values()]
+              .filter((table) => access.seesTable(name, table.name))
+              .sort((a, b) => (a.name < b.name ? -1 : 1))
+              .flatMap((table) => this.#ofTable(name, table, undefined)),
+          ),
+        ];
+    }
+  }
+
+  #ofDatabase(name: string, policy: string | undefined, tables: ReadonlyMap<string, TableInfo>): readonly Place[] {
+    if (policy === undefined) return [];
+    const ranges = [...tables.values()].filter(({ view }) => view === undefined).flatMap(rangesOf);
+    return [{ target: `DATABASE ${name}`, policy, ranges }];
+  }
+
+  /** The table and its partitions, or one of them. Throws 1735. */
+  #ofTable(database: string, table: TableInfo, partition: string | undefined): readonly Place[] {
+    const own = policyOf(table);
+    const target = `TABLE ${database}.${table.name}`;
+    const { partitioning } = table;
+    const isWanted = ({ name }: { readonly name: string }): boolean =>
+      partition === undefined || name.toLowerCase() === partition.toLowerCase();
+    const parts = partitioning?.partitions.filter(isWanted) ?? [];
+    if (partition !== undefined && parts.length === 0) throw sqlErrors.unknownPartition(partition, table.name);
+    const places = parts.flatMap((part): readonly Place[] => {
+      const policy = policyOf(part) ?? own;
+      if (policy === undefined || partitioning === undefined) return [];
+      const only = { ...table, partitioning: { ...partitioning, partitions: [part] } };
+      return [{ target: `${target} PARTITION ${part.name}`, policy, ranges: rangesOf(only) }];
+    });
+    if (partition !== undefined || own === undefined) return places;
+    return [{ target, policy: own, ranges: rangesOf(table) }, ...places];
+  }
+
+  /** Of each list of ranges the state of the one that is least far. */
+  async #states(places: readonly (readonly HexRange[])[]): Promise<readonly string[]> {
+    if (places.length === 0) return [];
+    // With one store there is nothing to do.
+    if (this.#session.server.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
+    const states = await askDriver(this.#session, { kind: 'placement-states', ranges: places.flat() });
+    let at = 0;
+    return places.map((ranges) => {
+      const own = new Set(states.slice(at, (at += ranges.length)));
+      const worst = (['pending', 'in-progress', 'scheduled'] as const).find((state) => own.has(state)) ?? 'scheduled';
+      return STATES[worst];
+    });
+  }
+}
+
+function rangesOf(table: TableInfo): readonly HexRange[] {
+  return storedIds(table).map((id) => {
+    const { start, end } = regionRangeOf(tableRange(id));
+    return { start: hex(start), end: hex(end) };
+  });
+}

@@ -1,0 +1,157 @@
+/** BEGIN, COMMIT, ROLLBACK, savepoints, SET TRANSACTION. */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import type {
+  EndTransaction,
+  Expression,
+  SavepointStatement,
+  SetTransaction,
+  StartTransaction,
+} from '../../parser/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
+import { readOnlyServerError } from '../session/read-only-modes.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { timestampOf } from '../session/stale-reads.ts';
+import type { IsolationLevel, TransactionCharacteristics } from '../session/transaction-control.ts';
+import { transactionFailure } from '../session/transaction-errors.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
+
+/** What MySQL's storage engine calls something it cannot do. */
+const HA_ERR_UNSUPPORTED = 138;
+
+export function startTransaction(
+  session: Session,
+  statement: StartTransaction,
+  source: Buffer,
+  answer: Answer,
+): ValueOrPromise<void> {
+  if (statement.asOf !== undefined) return startInPast(session, statement.asOf, source, answer);
+  return chain(commitAndUnlock(session), () => {
+    const started = session.transaction.start({
+      readOnly: statement.access === undefined ? undefined : statement.access === 'read only',
+      snapshot: statement.consistentSnapshot,
+    });
+    return chain(started, () => {
+      if (statement.consistentSnapshot) warnOfIgnoredSnapshot(session);
+      session.ok(answer);
+    });
+  });
+}
+
+function warnOfIgnoredSnapshot(session: Session): void {
+  if (session.transaction.characteristics().isolation === 'REPEATABLE-READ') return;
+  session.state.warn({
+    level: 'Warning',
+    errno: HA_ERR_UNSUPPORTED,
+    message:
+      'InnoDB: WITH CONSISTENT SNAPSHOT was ignored because this phrase can only be used with REPEATABLE READ isolation level.',
+  });
+}
+
+/** START TRANSACTION READ ONLY AS OF TIMESTAMP: everything in it reads as of that time. */
+async function startInPast(session: Session, time: Expression, source: Buffer, answer: Answer): Promise<void> {
+  const asOf = await timestampOf(session, time, source);
+  await commitAndUnlock(session);
+  await session.transaction.start({ readOnly: true, snapshot: false, asOf });
+  session.ok(answer);
+}
+
+/** LOCK TABLES ends where a transaction begins. */
+function commitAndUnlock(session: Session): ValueOrPromise<void> {
+  return chain(commit(session), () => (session.locks.hasTables ? session.locks.unlockTables() : undefined));
+}
+
+/** Commits what is open; a failure comes as MySQL reports it. */
+function commit(session: Session): ValueOrPromise<void> {
+  const rethrow = (error: unknown): never => {
+    throw error instanceof TransactionError ? transactionFailure(error, true).error : error;
+  };
+  try {
+    const done = session.transaction.commit();
+    return isPromise(done) ? done.catch(rethrow) : done;
+  } catch (error) {
+    return rethrow(error);
+  }
+}
+
+/** A server that became read-only meanwhile takes no more changes. */
+function commitIfAllowed(session: Session): ValueOrPromise<void> {
+  const error = session.transaction.isDirty ? readOnlyServerError(session.server.globals, session.access) : undefined;
+  if (error === undefined) return commit(session);
+  return chain(session.transaction.rollback(), () => {
+    throw error;
+  });
+}
+
+export function endTransaction(session: Session, statement: EndTransaction, answer: Answer): ValueOrPromise<void> {
+  const { transaction } = session;
+  const completion = session.state.variables.getByName('completion_type');
+  const isChained = statement.chain ?? completion === 'CHAIN';
+  const release = statement.release ?? completion === 'RELEASE';
+  const previous = isChained ? transaction.characteristics() : undefined;
+  const done = statement.kind === 'commit' ? commitIfAllowed(session) : transaction.rollback();
+  transaction.forgetNext();
+  const finish = (): void => afterEnd(session, previous, release && !isChained, answer);
+  return isPromise(done) ? done.then(finish) : finish();
+}
+
+function afterEnd(
+  session: Session,
+  previous: TransactionCharacteristics | undefined,
+  release: boolean,
+  answer: Answer,
+): void {
+  if (previous !== undefined) session.transaction.startLike(previous);
+  session.ok(answer);
+  if (release) session.control.disconnect();
+}
+
+export function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): void {
+  const { transaction } = session;
+  const { name } = statement.name;
+  if (statement.kind === 'savepoint') {
+    const { changeNotes, database } = session.state;
+    if (changeNotes !== undefined && changeNotes.transaction?.isHidden !== true)
+      transaction.noteStatement({
+        kind: 'query',
+        text: `SAVEPOINT ${quoteIdentifier(name)}`,
+        database: database ?? undefined,
+        variables: changeNotes.session?.noted(false)?.settings,
+      });
+    transaction.savepoint(name);
+  }
+  if (statement.kind === 'rollback-to-savepoint') transaction.rollbackToSavepoint(name);
+  if (statement.kind === 'release-savepoint') transaction.releaseSavepoint(name);
+  session.ok(answer);
+}
+
+/** SET TRANSACTION: without a scope for the next transaction, else through the variables. */
+export async function setTransaction(
+  session: Session,
+  statement: SetTransaction,
+  source: Buffer,
+  answer: Answer,
+): Promise<void> {
+  const asOf = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
+  const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;
+  const readOnly = statement.access === undefined ? undefined : statement.access === 'read only';
+  if (statement.scope === undefined) {
+    if (isolation !== undefined) reportIgnoredSetting(session, requireVariable('transaction_isolation'), isolation);
+    const characteristics = {
+      ...(isolation === undefined ? {} : { isolation }),
+      ...(readOnly === undefined ? {} : { readOnly }),
+    };
+    session.transaction.setNext(characteristics, asOf);
+    session.ok(answer);
+    return;
+  }
+  if (isolation !== undefined) {
+    await assignSystemVariable(session, statement.scope, 'transaction_isolation', isolation);
+  }
+  if (readOnly !== undefined) {
+    await assignSystemVariable(session, statement.scope, 'transaction_read_only', readOnly ? 1 : 0);
+  }
+  session.ok(answer);
+}

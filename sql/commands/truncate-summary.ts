@@ -1,0 +1,34 @@
+/** TRUNCATE TABLE of what performance_schema has counted, and of logs: they begin anew. */
+
+import type { Statement } from '../../parser/index.ts';
+import type { Answer, Session } from '../session/session.ts';
+
+const SCHEMA = 'performance_schema';
+const DIGESTS = 'events_statements_summary_by_digest';
+const STATEMENTS = /^events_statements_summary_\w+_by_event_name$/;
+/** Summaries and histories; other tables there cannot be emptied. */
+const COUNTED = /^(events|file|memory|objects|socket|table)_\w*(summary|history)\w*$/;
+
+/** False for any other statement. */
+export function truncatesSummary(session: Session, statement: Statement, answer: Answer): boolean | Promise<void> {
+  if (statement.kind !== 'truncate-table') return false;
+  const { schema, name } = statement.table;
+  const [database, table] = [schema?.name ?? session.state.database, name.name.toLowerCase()];
+  if (database?.toLowerCase() === 'mysql' && (table === 'slow_log' || table === 'general_log')) {
+    return truncateLog(session, table, answer);
+  }
+  if (database?.toLowerCase() !== SCHEMA || !COUNTED.test(table)) return false;
+  if (session.server.planner.schema().virtualTable(SCHEMA, table) === undefined) return false;
+  session.access.check([{ kind: 'table', database: SCHEMA, table, privileges: ['DROP'] }]);
+  if (table === DIGESTS) session.server.summaries.clear();
+  if (STATEMENTS.test(table)) session.server.activities.clearStatements();
+  session.ok(answer);
+  return true;
+}
+
+async function truncateLog(session: Session, table: 'slow_log' | 'general_log', answer: Answer): Promise<void> {
+  session.access.check([{ kind: 'table', database: 'mysql', table, privileges: ['DROP'] }]);
+  const { slow, general } = session.server.logs;
+  await (table === 'slow_log' ? slow : general).clearTable();
+  session.ok(answer);
+}

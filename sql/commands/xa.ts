@@ -1,0 +1,195 @@
+/**
+ * XA statements: START … END … PREPARE … COMMIT. Until PREPARE a branch is its session's, and ends with it; then it is the server's
+ * (`prepared-branches.ts`). Sessions with temporary tables, and those with xa_detach_on_prepare off, keep theirs.
+ */
+
+import { type Datum, fieldTypes, sqlErrors } from '../../engine/index.ts';
+import type { Statement, XaStatement } from '../../parser/index.ts';
+import { EXACT_FORMAT, type XaNote } from '../catalog/binlog-records.ts';
+import { readOnlyRefusal } from '../privilege/read-only.ts';
+import { type Branch, nameOf, type Xid } from '../session/prepared-xa-transactions.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { isTold, toldBranch } from '../session/xa-rollback.ts';
+import { answerRows, resultColumn, textColumn } from './rows.ts';
+
+/** The session's branch waits for its end, and the session may name what comes next. */
+export function isPrepared(session: Session): boolean {
+  return session.branch?.phase === 'prepared';
+}
+
+/** Whether the statement commits or rolls back a branch that was prepared. */
+export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
+  if (xid === undefined || (action !== 'commit' && action !== 'rollback')) return false;
+  return isPrepared(session) || session.server.branches.has(xid);
+}
+
+const RECOVER_COLUMNS = [
+  resultColumn('formatID', fieldTypes.bigint()),
+  resultColumn('gtrid_length', fieldTypes.bigint()),
+  resultColumn('bqual_length', fieldTypes.bigint()),
+  textColumn('data', 128),
+];
+
+export async function runXa(session: Session, statement: XaStatement, answer: Answer): Promise<void> {
+  const { xid, action, option } = statement;
+  if (action === 'recover') {
+    answerRows(session, RECOVER_COLUMNS, recoverable(session), answer);
+    return;
+  }
+  if (xid === undefined) throw sqlErrors.xaerInval();
+  const branch = session.branch;
+  if (action === 'start') await start(session, xid, option, branch);
+  else if (action === 'end') end(xid, option, branch);
+  else if (action === 'prepare') prepare(session, xid, branch);
+  else await finish(session, statement, xid, branch);
+  session.ok(answer);
+}
+
+function failure(branch: Branch | undefined): Error {
+  return sqlErrors.xaerRmfail(branch === undefined ? 'NON-EXISTING' : branch.phase.toUpperCase());
+}
+
+async function start(
+  session: Session,
+  xid: Xid,
+  option: XaStatement['option'],
+  branch: Branch | undefined,
+): Promise<void> {
+  if (option === 'resume' && branch?.phase === 'idle') {
+    if (nameOf(branch.xid) !== nameOf(xid)) throw sqlErrors.xaerNota();
+    branch.phase = 'active';
+    return;
+  }
+  if (option !== undefined) throw sqlErrors.xaerInval();
+  if (branch !== undefined) throw failure(branch);
+  if (session.transaction.inTransaction) throw sqlErrors.xaerOutside();
+  session.server.branches.begin(xid);
+  session.branch = { xid, phase: 'active' };
+  await session.transaction.start({ snapshot: false });
+}
+
+function end(xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
+  if (option !== undefined) throw sqlErrors.xaerInval();
+  if (branch?.phase !== 'active') throw failure(branch);
+  if (nameOf(branch.xid) !== nameOf(xid)) throw sqlErrors.xaerNota();
+  branch.phase = 'idle';
+}
+
+function prepare(session: Session, xid: Xid, branch: Branch | undefined): void {
+  if (branch?.phase !== 'idle') throw failure(branch);
+  if (nameOf(branch.xid) !== nameOf(xid)) throw sqlErrors.xaerNota();
+  const isKept = session.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
+  if (!isKept) session.server.branches.checkRoom();
+  branch.phase = 'prepared';
+  if (!isKept) detach(session, branch);
+}
+
+function detach(session: Session, { xid }: Branch): void {
+  session.branch = undefined;
+  session.server.branches.add({ xid, transaction: session.transaction.handOver() });
+}
+
+/** COMMIT and ROLLBACK. */
+async function finish(
+  session: Session,
+  { action, option }: XaStatement,
+  xid: Xid,
+  branch: Branch | undefined,
+): Promise<void> {
+  const isOnePhase = option === 'one phase' && branch?.phase === 'idle';
+  let wasPrepared = branch?.phase === 'prepared';
+  if (branch !== undefined) {
+    const mayEnd = wasPrepared || (branch.phase === 'idle' && (isOnePhase || action === 'rollback'));
+    if (!mayEnd) throw failure(branch);
+    if (nameOf(branch.xid) !== nameOf(xid)) throw failure(branch);
+    session.branch = undefined;
+    session.server.branches.forget(xid);
+  } else {
+    if (session.transaction.inTransaction) throw failure(branch);
+    session.transaction.takeOver(session.server.branches.take(xid).transaction);
+    wasPrepared = true;
+  }
+  if (action === 'rollback') return rollback(session, xid, wasPrepared);
+  const note = noteOf(session, xid, { isOnePhase });
+  if (note !== undefined) session.transaction.noteBranch(note);
+  await session.transaction.commit();
+}
+
+/** Behind PREPARE the binlog has it as MySQL's has: with its rows, which were never there. */
+async function rollback(session: Session, xid: Xid, wasPrepared: boolean): Promise<void> {
+  const { transaction, server } = session;
+  const note = wasPrepared ? noteOf(session, xid, { isOnePhase: false, isRolledBack: true }) : undefined;
+  if (note === undefined || !isTold(server)) return transaction.rollback();
+  const branch = transaction.handOver();
+  try {
+    const told = branch && (await toldBranch(server, branch, note));
+    if (told !== undefined) {
+      transaction.takeOver(told);
+      await transaction.commit();
+    }
+  } finally {
+    transaction.takeOver(branch);
+    await transaction.rollback();
+  }
+}
+
+/** The binlog has branches, and tables that come with their rows, as MySQL's has them. */
+export function hasExactLog({ server }: Session): boolean {
+  return (server.logSettings?.kinds.eventFormat ?? 1) >= EXACT_FORMAT;
+}
+
+/** Undefined where the binlog is not told of it. */
+function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'isRolledBack'>): XaNote | undefined {
+  const { changeNotes } = session.state;
+  if (changeNotes === undefined || changeNotes.transaction?.isHidden === true) return undefined;
+  const endedAs = how.isOnePhase || !hasExactLog(session) ? undefined : session.gtidNext.owned;
+  const settings = {
+    ...changeNotes.session?.noted(false)?.settings,
+    foreign_key_checks: session.state.number('foreign_key_checks'),
+    unique_checks: session.state.number('unique_checks'),
+  };
+  return { kind: 'xa', ...xid, ...how, endedAs, settings };
+}
+
+/** The session ends or begins anew: what is not prepared is rolled back with it. */
+export function leaveBranch(session: Session): void {
+  const branch = session.branch;
+  if (branch === undefined) return;
+  if (branch.phase === 'prepared' && session.temporary === undefined) {
+    detach(session, branch);
+    return;
+  }
+  session.branch = undefined;
+  session.server.branches.forget(branch.xid);
+}
+
+/** Throws 1399 for what a branch has no room for: its own end but by XA, and rows behind XA END. */
+export function refuseInBranch(session: Session, statement: Statement): void {
+  const branch = session.branch;
+  if (branch === undefined || statement.kind === 'xa') return;
+  const { kind } = statement;
+  const ends = kind === 'commit' || kind === 'rollback' || kind === 'start-transaction';
+  const isRefused = ends || readOnlyRefusal(statement).transaction === 'after commit' || kind === 'flush';
+  if (isRefused || (branch.phase === 'idle' && usesTables(statement))) throw failure(branch);
+}
+
+function usesTables(statement: Statement): boolean {
+  const { kind } = statement;
+  if (kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'load-data') return true;
+  return kind === 'query' && namesTable(statement);
+}
+
+function namesTable(node: unknown): boolean {
+  if (typeof node !== 'object' || node === null || node instanceof Uint8Array) return false;
+  return (node as { readonly kind?: unknown }).kind === 'table' || Object.values(node).some(namesTable);
+}
+
+function recoverable(session: Session): Datum[][] {
+  const own = session.branch;
+  const all = [...session.server.branches.all].map(({ xid }) => xid);
+  return [...all, ...(own?.phase === 'prepared' ? [own.xid] : [])].map(recoverRow);
+}
+
+function recoverRow({ formatId, gtrid, bqual }: Xid): Datum[] {
+  return [formatId, gtrid.length, bqual.length, gtrid + bqual];
+}

@@ -1,0 +1,250 @@
+/**
+ * Runs a definition statement where its tables are: in the cluster's catalog, or for temporary ones in the catalog that the
+ * session has to itself. The code is the same for both.
+ */
+
+import { sqlErrors } from '../engine/index.ts';
+import {
+  type BaseTable,
+  type CreateTable,
+  type CreateTableLike,
+  type DropTable,
+  statementSource,
+  type TableName,
+} from '../parser/index.ts';
+import { tellText } from './catalog/binlog-records.ts';
+import type { Catalog } from './catalog/catalog.ts';
+import { changeKeys } from './catalog/change-keys.ts';
+import { reportIgnoredClauses } from './ddl/compatibility/ignored-clauses.ts';
+import type { FilledTable, RowCopier } from './ddl/create-table-select.ts';
+import { type DefinitionContext, databaseFor, qualify } from './ddl/definition-context.ts';
+import { withDefinitionLocks } from './ddl/definition-locks.ts';
+import { countingOutcome, executeDefinition } from './ddl/execute-definition.ts';
+import { definerOf, routineInfo } from './ddl/program-statements.ts';
+import { loggedDefinition } from './ddl/program-text.ts';
+import { showTableLike } from './ddl/show-create.ts';
+import { noteOf } from './ddl/statement-job.ts';
+import { copyIntoTable, copyWithStatement, type SessionView } from './dml/copy-into-table.ts';
+import { okOutcome } from './dml/write-outcome.ts';
+import { quoteIdentifier } from './plan/quoting.ts';
+import type { SchemaChange } from './statement/schema-changes.ts';
+import type { StatementOutcome } from './statement/statement-context.ts';
+import { tableInZone } from './table/zoned-default.ts';
+import { RoutedStorage } from './temporary/routed-storage.ts';
+import type { TemporaryTables } from './temporary/temporary-tables.ts';
+
+export interface DefinitionRun {
+  /** The cluster's. */
+  readonly catalog: Catalog;
+  readonly temporary: TemporaryTables | undefined;
+  /** Makes room for the first temporary table. */
+  openTemporary(): Promise<TemporaryTables>;
+  readonly definition: Omit<DefinitionContext, 'catalog'>;
+}
+
+export async function runDefinition(statement: SchemaChange, run: DefinitionRun): Promise<StatementOutcome> {
+  const { temporary } = run;
+  reportIgnoredClauses(run.definition.statement, statement);
+  const isOwn = createsTemporaryTable(statement) || changesTemporaryTable(statement, run);
+  if (isOwn) return defineTemporary(statement, temporary ?? (await run.openTemporary()), run);
+  const rest = statement.kind === 'drop-table' ? await dropTemporary(statement, run) : statement;
+  if (rest === undefined) return okOutcome({});
+  const { statement: context } = run.definition;
+  const [told, source] = recorded(rest, statement, run);
+  const job = noteOf(told, source, run.catalog.gatewayId, usesOwnTables(statement, run));
+  const outcome = await withDefinitionLocks(rest, run.catalog, context, (withoutWriters) => {
+    const current = { ...clusterContext(run), job, withoutWriters };
+    return executeDefinition(rest, current, (table, columns, select) =>
+      copyIntoTable(
+        run.catalog,
+        { environment: current.environment, context, view: viewFor(table, run) },
+        table,
+        columns,
+        select,
+      ),
+    );
+  });
+  // IF EXISTS and its like: what is as it was here may be otherwise elsewhere.
+  const text = job.job === undefined ? job.text : undefined;
+  const tell = text && tellText(context.changeNotes, text);
+  if (tell !== undefined) await changeKeys(run.catalog.storage, [], tell);
+  return outcome;
+}
+
+/** The record of a statement does without the session's own tables, which nobody else knows: neither is one dropped there, nor is a table like one. */
+function recorded(
+  rest: SchemaChange,
+  statement: SchemaChange,
+  { definition: { source, statement: context, environment }, temporary, catalog }: DefinitionRun,
+): [SchemaChange, Pick<DefinitionContext, 'source' | 'statement'>] {
+  if (rest.kind === 'create-table-like') {
+    const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
+    const like = temporary?.catalog.snapshot().table(from as string, rest.like.name.name);
+    if (like !== undefined) {
+      const shown = showTableLike(
+        tableInZone(like, context.evaluation.timeZone),
+        catalog.snapshot().database(to as string)?.info,
+      );
+      const exists = rest.ifNotExists ? 'IF NOT EXISTS ' : '';
+      const name = [rest.table.schema, rest.table.name].flatMap((part) => (part ? [quoteIdentifier(part.name)] : []));
+      const text = Buffer.from(`CREATE TABLE ${exists}${name.join('.')} ${shown}`);
+      return [
+        { ...rest, start: 0, end: text.length },
+        { source: text, statement: context },
+      ];
+    }
+  }
+  if (rest.kind === 'create-program') {
+    const { definition, name } = rest;
+    const database = environment.catalog.database(name.schema?.name ?? context.currentDatabase() ?? '');
+    const routine =
+      definition.kind !== 'routine' || database === undefined
+        ? undefined
+        : routineInfo(definition, name.name.name, database.info.collation);
+    const definer = definerOf(rest.definer, context.evaluation.session.currentUser());
+    const written = statementSource(source, rest, context.evaluation.sqlMode);
+    const text = Buffer.from(loggedDefinition(rest, definer, written, routine));
+    return [
+      { ...rest, start: 0, end: text.length },
+      { source: text, statement: context },
+    ];
+  }
+  if (rest.kind !== 'drop-table' || rest.tables.length === (statement as DropTable).tables.length)
+    return [rest, { source, statement: context }];
+  const names = rest.tables.map(({ schema, name }) =>
+    [...(schema === undefined ? [] : [schema]), name].map((part) => quoteIdentifier(part.name)).join('.'),
+  );
+  const text = Buffer.from(`DROP TABLE ${rest.ifExists ? 'IF EXISTS ' : ''}${names.join(', ')}`);
+  return [
+    { ...rest, start: 0, end: text.length },
+    { source: text, statement: context },
+  ];
+}
+
+/** Whether a new table is made of one that the session has to itself. */
+function usesOwnTables(node: unknown, { temporary, definition }: DefinitionRun): boolean {
+  if (temporary === undefined) return false;
+  const isOwn = ({ schema, name }: TableName): boolean =>
+    temporary.has(schema?.name ?? definition.statement.currentDatabase() ?? '', name.name);
+  const visit = (part: unknown): boolean => {
+    if (typeof part !== 'object' || part === null || part instanceof Uint8Array) return false;
+    const { kind } = part as { readonly kind?: unknown };
+    if (kind === 'table' && isOwn((part as BaseTable).table)) return true;
+    return Object.values(part).some(visit);
+  };
+  const { kind } = node as SchemaChange;
+  if (kind === 'create-table-like') return isOwn((node as CreateTableLike).like);
+  return kind === 'create-table' && visit((node as CreateTable).as);
+}
+
+/**
+ * The query of a new table reads the temporary tables that its privileges were checked for. If one of them hides the new table
+ * itself, the rows are inserted under a name that no table can have.
+ */
+function viewFor(
+  { database, info: { name } }: FilledTable,
+  { catalog, temporary }: DefinitionRun,
+): SessionView | undefined {
+  if (temporary === undefined) return undefined;
+  const storage = new RoutedStorage(catalog.storage, temporary.storage);
+  if (!temporary.has(database, name)) return { storage, over: (schema) => temporary.over(schema) };
+  const alias = `${name} `;
+  return { storage, targetName: alias, over: (schema) => temporary.overWithAlias(schema, { database, name, alias }) };
+}
+
+/** With the schema as it is by now, and as the session sees it. */
+function clusterContext({ catalog, temporary, definition }: DefinitionRun): DefinitionContext {
+  const stored = catalog.snapshot();
+  const environment = { ...definition.environment, catalog: temporary?.over(stored) ?? stored };
+  return { ...definition, catalog, environment };
+}
+
+/** The table that a statement changes, where it changes one that is there. */
+function changedTable(statement: SchemaChange): TableName | undefined {
+  switch (statement.kind) {
+    case 'alter-table':
+    case 'truncate-table':
+    case 'create-index':
+    case 'drop-index':
+      return statement.table;
+    default:
+      return undefined;
+  }
+}
+
+function createsTemporaryTable(statement: SchemaChange): boolean {
+  return (statement.kind === 'create-table' || statement.kind === 'create-table-like') && statement.temporary;
+}
+
+function changesTemporaryTable(statement: SchemaChange, { temporary, definition }: DefinitionRun): boolean {
+  const name = changedTable(statement);
+  if (name === undefined || temporary === undefined) return false;
+  const database = name.schema?.name ?? definition.statement.currentDatabase();
+  return database !== null && temporary.has(database, name.name.name);
+}
+
+async function defineTemporary(
+  statement: SchemaChange,
+  tables: TemporaryTables,
+  { catalog, definition }: DefinitionRun,
+): Promise<StatementOutcome> {
+  const stored = catalog.snapshot();
+  const context = (): DefinitionContext => ({
+    ...definition,
+    catalog: tables.catalog,
+    environment: { ...definition.environment, catalog: tables.over(stored) },
+  });
+  if (statement.kind === 'create-table' || statement.kind === 'create-table-like') {
+    const { database } = qualify(context(), statement.table);
+    await tables.enter(databaseFor({ snapshot: stored }, context(), database).info);
+  }
+  const copied = countCopied(statement, tables, context());
+  const copy: RowCopier = (table, columns, select) => {
+    const { environment, statement: own } = context();
+    return copyWithStatement(tables.catalog, { environment, context: own }, table, columns, select);
+  };
+  try {
+    const outcome = await executeDefinition(statement, context(), copy);
+    return copied === 0 ? outcome : countingOutcome(definition.statement, copied);
+  } finally {
+    await tables.sweep();
+  }
+}
+
+/** MySQL copies a temporary table whatever is altered, and counts its rows in the answer. */
+function countCopied(statement: SchemaChange, tables: TemporaryTables, context: DefinitionContext): number {
+  const altered = statement.kind === 'truncate-table' ? undefined : changedTable(statement);
+  if (altered === undefined) return 0;
+  const { database, name } = qualify(context, altered);
+  return tables.countRows(database, name);
+}
+
+/**
+ * DROP TABLE ends the session's own tables first, and those of the cluster where there is no own one of the name; with
+ * TEMPORARY only the former. Answers what is left for the cluster's catalog.
+ */
+async function dropTemporary(statement: DropTable, run: DefinitionRun): Promise<DropTable | undefined> {
+  const { temporary } = run;
+  if (temporary === undefined && !statement.temporary) return statement;
+  const context = clusterContext(run);
+  const names = statement.tables.map((table) => ({ table, ...qualify(context, table) }));
+  const isOwn = ({ database, name }: (typeof names)[number]): boolean => temporary?.has(database, name) === true;
+  const others = names.filter((name) => !isOwn(name));
+  if (statement.temporary && others.length > 0) {
+    const missing = others.map(({ database, name }) => `${database}.${name}`);
+    if (!statement.ifExists) throw sqlErrors.badTable(missing.join(','));
+    for (const name of missing) {
+      const { errno, message } = sqlErrors.badTable(name);
+      context.statement.warn({ level: 'Note', errno, message });
+    }
+  }
+  const own = names.filter(isOwn).map(({ table }) => table);
+  if (temporary !== undefined && own.length > 0) {
+    await executeDefinition({ ...statement, tables: own }, { ...context, catalog: temporary.catalog }, noCopier);
+    await temporary.sweep();
+  }
+  if (statement.temporary || others.length === 0) return undefined;
+  return { ...statement, tables: others.map(({ table }) => table) };
+}
+
+const noCopier: RowCopier = () => Promise.reject(new Error('DROP TABLE copies no rows'));

@@ -1,0 +1,137 @@
+/**
+ * DELETE: reads and locks the rows, and removes them with what hangs on them: a batch before the next is read where only one
+ * table is looked at and nothing hangs on its rows.
+ */
+
+import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { type Batch, type Handle, type HeldRows, SqlError } from '../../engine/index.ts';
+import type { BoundWrite } from '../binder/bind-write.ts';
+import { rowBinder } from '../binder/table-expression.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import { countReads, type ExecutionContext, locksOf, type OperatorFactory } from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { RowChangers } from '../table/row-changer.ts';
+import type { StoredRow } from '../table/stored-row.ts';
+import { WriteSession } from '../table/write-session.ts';
+import type { CatalogOf } from './guarded-write.ts';
+import { afterReading, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import { TargetRows } from './target-rows.ts';
+import { isIgnorable, okOutcome } from './write-outcome.ts';
+
+export { bindDeleteStatement as bindDelete } from '../binder/bind-write.ts';
+
+const NO_COLUMNS: ReadonlySet<number> = new Set();
+
+export class DeletePlan {
+  readonly #bound: BoundWrite;
+  readonly #catalogOf: CatalogOf;
+  readonly #source: OperatorFactory;
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #tableReads: number;
+  readonly #targets: readonly TargetRows[];
+  readonly #removesWhileReading: boolean;
+
+  constructor(bound: BoundWrite, catalogOf: CatalogOf) {
+    const { environment } = bound.context;
+    const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
+    this.#bound = bound;
+    this.#catalogOf = catalogOf;
+    this.#source = compilePlan(bound.plan.plan);
+    this.#initial = compileInitial(bound.plan.initial);
+    this.#tableReads = countReads(bound.plan);
+    this.#targets = bound.targets.map((target) => new TargetRows(target, bound.targets, changers));
+    this.#removesWhileReading = bound.targets.length === 1 && mayChangeWhileRead(bound.plan.plan, NO_COLUMNS);
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+    );
+    return chain(opened, (context) => this.#read(statement, context));
+  }
+
+  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const session = new WriteSession(statement, context.evaluation, locksOf(context));
+    const source = this.#source(context);
+    const [target] = this.#targets;
+    if (!this.#removesWhileReading || target?.changer.changesAlone(session) !== true) {
+      return afterReading(source, context.evaluation, (held) => this.#removeAll(held, session));
+    }
+    let affectedRows = 0;
+    const removeBatch = (batch: Batch): ValueOrPromise<void> => {
+      const rows = rowsOf(batch)
+        .map((row) => target.find(session, row))
+        .filter((row) => row !== undefined);
+      affectedRows += rows.length;
+      return target.changer.remove(session, rows);
+    };
+    return chain(eachBatch(source, context.evaluation, removeBatch), () => this.#outcome([[target, affectedRows]]));
+  }
+
+  #outcome(removed: readonly (readonly [TargetRows, number])[]): StatementOutcome {
+    let affectedRows = 0;
+    for (const [{ changer }, count] of removed) {
+      this.#catalogOf(changer.table).statistics.add(changer.table.id, -count);
+      affectedRows += count;
+    }
+    return okOutcome({ affectedRows });
+  }
+
+  /** One table after the other. */
+  async #removeAll(held: HeldRows, session: WriteSession): Promise<StatementOutcome> {
+    const removed: [TargetRows, number][] = [];
+    for (const target of this.#targets) {
+      const seen = new Set<Handle>();
+      await target.changer.rowsAreLocked(session);
+      const remove = target.changer.isWithoutChildren(session) ? this.#removeRows : this.#removeParents;
+      await eachBatch(held.reader(), session.evaluation, (batch) => remove(target, session, rowsOf(batch), seen));
+      removed.push([target, seen.size]);
+    }
+    return this.#outcome(removed);
+  }
+
+  /** `seen`: rows that are gone already. */
+  readonly #removeRows = (
+    target: TargetRows,
+    session: WriteSession,
+    input: readonly Row[],
+    seen: Set<Handle>,
+  ): ValueOrPromise<void> => {
+    const rows: StoredRow[] = [];
+    for (const values of input) {
+      const row = target.find(session, values);
+      if (row === undefined || seen.has(row.handle)) continue;
+      seen.add(row.handle);
+      rows.push(row);
+    }
+    return target.changer.remove(session, rows);
+  };
+
+  /** One by one: a row may be gone with an earlier one, and then counts for nothing. */
+  readonly #removeParents = async (
+    target: TargetRows,
+    session: WriteSession,
+    input: readonly Row[],
+    seen: Set<Handle>,
+  ): Promise<void> => {
+    for (const values of input) {
+      const row = target.find(session, values);
+      if (row === undefined || seen.has(row.handle)) continue;
+      const mark = this.#bound.ignore ? session.transaction.checkpoint() : undefined;
+      try {
+        await target.changer.remove(session, [row]);
+        seen.add(row.handle);
+      } catch (error) {
+        if (mark === undefined || !isIgnorable(error)) throw error;
+        session.transaction.rollbackTo(mark);
+        if (error instanceof SqlError) session.evaluation.warnError(error);
+      }
+      await session.pause();
+    }
+  };
+}

@@ -1,0 +1,103 @@
+/**
+ * A write plan behind metadata locks: its transaction takes a shared lock on every table the statement may change. When
+ * the schema has changed by the time they are there, the statement has to be planned again.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import type { TableInfo } from '../../engine/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { type GuardedTables, lockTables } from '../executor/table-guard.ts';
+import type { Need } from '../statement/required-privileges.ts';
+import {
+  type ExecutablePlan,
+  SchemaMoved,
+  type StatementContext,
+  type StatementOutcome,
+} from '../statement/statement-context.ts';
+import type { WrittenTable } from '../table/row-changer.ts';
+
+/** The catalog that has a table: the cluster's, or the session's own for temporary ones. */
+export type CatalogOf = (table: TableInfo) => Catalog;
+
+export interface GuardedWriteOptions {
+  readonly catalog: Catalog;
+  /** The newest schema of the session that made the plan. */
+  readonly newest: () => CatalogSnapshot;
+  /** The schema the plan was made for. */
+  readonly snapshot: CatalogSnapshot;
+  readonly targets: readonly WrittenTable[];
+  readonly cacheable: boolean;
+  readonly fixedSlots: readonly number[];
+  readonly needs: readonly Need[];
+  /** Ids of the tables that the statement names, those that it changes included. */
+  readonly namedTables: ReadonlySet<number>;
+  /** Tables that its queries read FOR UPDATE or FOR SHARE. */
+  readonly lockingReads?: GuardedTables;
+  readonly plan: Pick<ExecutablePlan, 'execute'>;
+}
+
+export interface ReachedTable extends WrittenTable {
+  /** Only looked into. */
+  readonly isParent?: boolean;
+}
+
+/** The targets, the tables that foreign keys carry changes on to, and those in which they look for parents. */
+export function reachedTables(snapshot: CatalogSnapshot, targets: readonly WrittenTable[]): readonly ReachedTable[] {
+  const reached = new Map<number, ReachedTable>();
+  const visit = (written: WrittenTable): void => {
+    if (reached.has(written.table.id)) return;
+    reached.set(written.table.id, written);
+    for (const { database, table } of snapshot.referencing(written.database, written.table.name))
+      visit({ database, table });
+  };
+  for (const target of targets) visit(target);
+  for (const { table } of [...reached.values()]) {
+    for (const { referencedDatabase: database, referencedTable } of table.foreignKeys) {
+      const parent = snapshot.table(database, referencedTable);
+      if (parent !== undefined && !reached.has(parent.id)) {
+        reached.set(parent.id, { database, table: parent, isParent: true });
+      }
+    }
+  }
+  return [...reached.values()];
+}
+
+export class GuardedWrite implements ExecutablePlan {
+  readonly columns = [];
+  readonly isWrite = true;
+  readonly cacheable: boolean;
+  readonly fixedSlots: readonly number[];
+  readonly needs: readonly Need[];
+  readonly #options: GuardedWriteOptions;
+  /** Those of the cluster: temporary tables have no other writers. */
+  readonly #tables: GuardedTables;
+  readonly writesOwnOnly: boolean;
+  readonly namedTables: ReadonlySet<number>;
+
+  constructor(options: GuardedWriteOptions) {
+    this.#options = options;
+    this.cacheable = options.cacheable;
+    this.fixedSlots = options.fixedSlots;
+    this.needs = options.needs;
+    this.namedTables = options.namedTables;
+    const written = reachedTables(options.snapshot, options.targets).filter(({ table }) => !isTemporaryTable(table));
+    this.#tables = new Map([
+      ...(options.lockingReads ?? []),
+      ...written.map(({ table }) => [table.id, 'write'] as const),
+    ]);
+    this.writesOwnOnly = written.length === 0;
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    for (const { table } of this.#options.targets) statement.refuseNamedOutside(table);
+    return chain(statement.transaction.writable(), (transaction) => {
+      const wait = lockTables(this.#options.catalog.metadataLocks, this.#tables, transaction, statement);
+      if (isPromise(wait)) return wait.then(() => this.execute(statement));
+      const { newest, snapshot, plan } = this.#options;
+      if (newest().version !== snapshot.version) throw new SchemaMoved();
+      return plan.execute(statement);
+    });
+  }
+}

@@ -1,0 +1,178 @@
+/** INSERT and REPLACE: the statement's own rows, or those of a query, go into the table. */
+
+import { chain, defined, isPromise, mapInSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
+import type { Operator, SqlWarning } from '../../engine/index.ts';
+import { countWarnings, ignoring, SqlError } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
+import type { BoundInsert, InsertItem } from '../binder/bind-insert.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import { type ExecutionContext, locksOf, type OperatorFactory, withEvaluation } from '../executor/execution-context.ts';
+import {
+  type CompiledInitialSubquery,
+  compileInitial,
+  evaluateForRow,
+  openWriting,
+} from '../executor/initial-subqueries.ts';
+import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { WriteSession } from '../table/write-session.ts';
+import type { AssignedValue } from './assigned-value.ts';
+import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
+import { afterReading, eachBatch, GatheredRows, type Row, readsTable, rowsOf } from './source-rows.ts';
+import { okOutcome } from './write-outcome.ts';
+
+export class InsertPlan {
+  readonly #bound: BoundInsert;
+  readonly #catalog: Catalog;
+  readonly #inserter: RowInserter;
+  /** Behind the plain ones. */
+  #rows: readonly (readonly AssignedValue[])[] = [];
+  readonly #source: OperatorFactory | undefined;
+  readonly #sourceItems: readonly AssignedValue[];
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #rowSubqueries: readonly CompiledInitialSubquery[];
+  /** The query may be read while rows go into the table. */
+  readonly #insertsWhileReading: boolean;
+  /** Several rows: the answer counts records, duplicates and warnings. */
+  readonly #isBulk: boolean;
+  /** An upsert reads the row that it meets, and its subqueries read beside that. */
+  readonly #tableReads: number;
+
+  static *of(bound: BoundInsert, catalog: Catalog): Steps<InsertPlan> {
+    const plan = new InsertPlan(bound, catalog);
+    plan.#rows = yield* mapInSteps(bound.rows, (row) => plan.#assigned(row));
+    return plan;
+  }
+
+  private constructor(bound: BoundInsert, catalog: Catalog) {
+    this.#bound = bound;
+    this.#catalog = catalog;
+    this.#inserter = new RowInserter(bound, catalog);
+    this.#source = bound.source === undefined ? undefined : compilePlan(bound.source.plan);
+    this.#sourceItems = this.#assigned(bound.sourceItems);
+    const subqueries = compileInitial(bound.initial.initial);
+    const ofRows = new Set(bound.onDuplicate.map(({ subquery }) => subquery?.slot));
+    this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
+    this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
+    this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
+    this.#tableReads = 1 + (bound.onDuplicate.length > 0 ? subqueries.length : 0);
+    this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(statement, this.#bound.initial.slotCount, this.#initial, this.#tableReads);
+    return chain(opened, (context) => this.#run(statement, context));
+  }
+
+  #run(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const { evaluation, count } = this.#isBulk ? countWarnings(base) : { evaluation: base, count: noWarnings };
+    const run = this.#inserter.begin(new WriteSession(statement, evaluation, locksOf(context)));
+    if (this.#rowSubqueries.length > 0) run.evaluateSubquery = this.#subqueriesIn(withEvaluation(context, evaluation));
+    if (this.#bound.rowCount > 0) this.#inserter.leaveClaimsToCommit(run, this.#bound.rowCount);
+    for (const warning of this.#bound.context.warnings) evaluation.warn(warning);
+    if (this.#source === undefined)
+      return this.#insert(run, count, () => this.#inserter.insert(run, this.#ownRows(run)));
+    const source = this.#source(this.#bound.ignore ? withEvaluation(context, base) : context);
+    if (this.#insertsWhileReading && this.#inserter.changesOnlyTarget(run.session)) {
+      return this.#insert(run, count, () => this.#insertFrom(source, run));
+    }
+    return afterReading(source, evaluation, (held) =>
+      this.#insert(run, count, () => this.#insertFrom(held.reader(), run)),
+    );
+  }
+
+  #assigned(items: readonly InsertItem[]): readonly AssignedValue[] {
+    const { offsets } = this.#bound;
+    return items.map((item, i) => this.#inserter.item(item, offsets[i] as number));
+  }
+
+  #ownRows({ session }: InsertRun): RowFeed {
+    const { rowCount, plainRows } = this.#bound;
+    const warn = (warning: SqlWarning): void => session.evaluation.warn(warning);
+    const items = (at: number): readonly AssignedValue[] =>
+      plainRows !== undefined && at < plainRows.count
+        ? this.#assigned(plainRows.row(at, warn))
+        : (this.#rows[at - (plainRows?.count ?? 0)] as readonly AssignedValue[]);
+    return { count: rowCount, items, input: () => undefined };
+  }
+
+  #subqueriesIn(context: ExecutionContext): InsertRun['evaluateSubquery'] {
+    return (subquery, row) => {
+      const compiled = this.#rowSubqueries.find(({ slot }) => slot === subquery.slot);
+      return evaluateForRow(defined(compiled, 'a subquery was planned'), subquery, row, context);
+    };
+  }
+
+  #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
+    const { evaluation, transaction } = run.session;
+    const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
+    if (transaction.isRemote !== true) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
+    return this.#insertGathered(source, run, new GatheredRows(insert));
+  }
+
+  async #insertGathered(source: Operator, { session }: InsertRun, gathered: GatheredRows): Promise<void> {
+    try {
+      await eachBatch(source, session.evaluation, (batch) => gathered.add(batch));
+    } catch (error) {
+      // What stands in the way of the rows before the one that cannot be read comes first.
+      await gathered.end();
+      throw error;
+    }
+    await gathered.end();
+  }
+
+  #feed(rows: readonly Row[]): RowFeed {
+    return { count: rows.length, items: () => this.#sourceItems, input: (at) => rows[at] };
+  }
+
+  #insert(
+    run: InsertRun,
+    warnings: () => number,
+    insertAll: () => ValueOrPromise<void>,
+  ): ValueOrPromise<StatementOutcome> {
+    const fail = (cause: unknown): ValueOrPromise<never> => {
+      // Rows before the one that failed may be refused, which comes first.
+      const isEarly = run.claimsAtCommit && cause instanceof SqlError;
+      const error = isEarly ? new TransactionError('write-conflict', cause.message) : cause;
+      return chain(run.ids.abandon(error), () => {
+        throw error;
+      });
+    };
+    let inserted: ValueOrPromise<void>;
+    try {
+      inserted = insertAll();
+    } catch (error) {
+      return fail(error);
+    }
+    const finish = (): ValueOrPromise<StatementOutcome> =>
+      chain(run.ids.finish(), (lastInsertId) => this.#outcome(run, lastInsertId, warnings));
+    return isPromise(inserted) ? inserted.then(finish, fail) : finish();
+  }
+
+  /** The commit found a key taken: the rows will be counted, and get their ids, once more. */
+  #takeBack(run: InsertRun): void {
+    this.#catalog.statistics.add(this.#bound.table.id, -run.added);
+    run.ids.takeBack();
+  }
+
+  #outcome(run: InsertRun, lastInsertId: number | bigint, warnings: () => number): StatementOutcome {
+    const { copied, deleted } = run;
+    const records = run.records - run.omitted;
+    const { ignore, context, table } = this.#bound;
+    this.#catalog.statistics.add(table.id, run.added);
+    if (run.claimsAtCommit) run.session.statement.whenRedone(() => this.#takeBack(run));
+    const updated = context.environment.countFoundRows ? run.touched : run.updated;
+    // Of the rows of a query only those that changed count.
+    const duplicates = ignore ? records - copied : deleted + (this.#source === undefined ? updated : run.updated);
+    return okOutcome({
+      affectedRows: copied + deleted + updated,
+      lastInsertId,
+      info: this.#isBulk ? `Records: ${records}  Duplicates: ${duplicates}  Warnings: ${warnings()}` : '',
+    });
+  }
+}
+
+function noWarnings(): number {
+  return 0;
+}

@@ -1,0 +1,109 @@
+/**
+ * Rows of a file on their way into a table: LOAD DATA hands them over in batches, each of which runs like a statement of its
+ * own, with its locks, its redo after a write conflict and its rollback. What the batches share is in `LoadTotals`.
+ */
+
+import { chain, type ValueOrPromise } from '../../base/index.ts';
+import type { Datum, FieldType } from '../../engine/index.ts';
+import { ignoring } from '../../engine/index.ts';
+import type { BoundInsert } from '../binder/bind-insert.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { forgetSpools } from '../executor/compile-plan.ts';
+import { type ExecutionContext, locksOf } from '../executor/execution-context.ts';
+import {
+  type CompiledInitialSubquery,
+  compileInitial,
+  evaluateInitial,
+  openWriting,
+} from '../executor/initial-subqueries.ts';
+import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import type { RisingKeys } from '../table/rising-keys.ts';
+import { WriteSession } from '../table/write-session.ts';
+import type { AssignedValue } from './assigned-value.ts';
+import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
+import { okOutcome } from './write-outcome.ts';
+
+/** What the rows of a file came to so far. One object per LOAD DATA; a batch adds to it when it is through. */
+export class LoadTotals {
+  records = 0;
+  /** Rows that REPLACE removed. */
+  deleted = 0;
+  /** Rows that are not in the table. */
+  skipped = 0;
+  affectedRows = 0;
+  /** The first AUTO_INCREMENT value, else the last id that the file gave. */
+  lastInsertId: number | bigint = 0;
+}
+
+export interface LoadBatch {
+  readonly count: number;
+  /** All fields are texts, or bytes, of this type. */
+  readonly fieldType: FieldType;
+  readonly totals: LoadTotals;
+  /**
+   * The fields of row `at` for the columns of the statement's list, or all columns of the table, in their order; user variables
+   * of the list are not among them. Undefined: the file has no such field. Asked for when the
+   * row's turn has come, and from the first row on when the batch is redone: here user variables get their values, and
+   * warnings of the row are given.
+   */
+  fields(at: number): readonly (Datum | undefined)[];
+}
+
+/** Serves as many batches as there are while the schema stays. */
+export class LoadPlan {
+  readonly #bound: BoundInsert;
+  readonly #catalog: Catalog;
+  readonly #inserter: RowInserter;
+  readonly #items: readonly AssignedValue[];
+  readonly #initial: readonly CompiledInitialSubquery[];
+
+  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: RisingKeys) {
+    const inserter = new RowInserter(bound, catalog, risingKeys);
+    this.#bound = bound;
+    this.#catalog = catalog;
+    this.#inserter = inserter;
+    this.#items = bound.sourceItems.map((item, i) => inserter.fileItem(item, bound.offsets[i] as number));
+    this.#initial = compileInitial(bound.initial.initial);
+  }
+
+  execute(statement: StatementContext, batch: LoadBatch): ValueOrPromise<StatementOutcome> {
+    const { initial, repeatsInitial } = this.#bound;
+    const opened = openWriting(statement, initial.slotCount, repeatsInitial ? [] : this.#initial, 1);
+    return chain(opened, (context) => {
+      const evaluation = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+      const session = new WriteSession(statement, evaluation, locksOf(context), batch.totals.affectedRows > 0);
+      const run = this.#inserter.begin(session, batch.totals.records);
+      const feed = this.#feedOf(batch);
+      return chain(repeatsInitial ? this.#insertEach(run, feed, context) : this.#inserter.insert(run, feed), () =>
+        chain(run.ids.finish(), (lastInsertId) => this.#finish(run, batch, lastInsertId)),
+      );
+    });
+  }
+
+  async #insertEach(run: InsertRun, feed: RowFeed, context: ExecutionContext): Promise<void> {
+    for (let at = 0; at < feed.count; at++) {
+      const fields = feed.input(at);
+      await evaluateInitial(this.#initial, context);
+      await forgetSpools(context, [...context.spools.keys()]);
+      await this.#inserter.insert(run, { count: 1, items: feed.items, input: () => fields });
+    }
+  }
+
+  /** A missing field reaches its AssignedValue as undefined. */
+  #feedOf(batch: LoadBatch): RowFeed {
+    return { count: batch.count, items: () => this.#items, input: (at) => batch.fields(at) as readonly Datum[] };
+  }
+
+  #finish(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {
+    this.#catalog.statistics.add(this.#bound.table.id, run.added);
+    totals.records += count;
+    totals.deleted += run.deleted;
+    totals.skipped += count - run.copied;
+    totals.affectedRows += run.copied + run.deleted;
+    const { session } = run.session.evaluation;
+    const isFirst = totals.records === count;
+    if (isFirst || totals.lastInsertId === 0) totals.lastInsertId = lastInsertId;
+    else session.setLastInsertId(totals.lastInsertId);
+    return okOutcome({ affectedRows: run.copied + run.deleted, lastInsertId: totals.lastInsertId });
+  }
+}

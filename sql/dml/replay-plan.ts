@@ -1,0 +1,238 @@
+/**
+ * Changed rows of a binlog, applied as MySQL's replicas do: rows are found by their keys, ids and columns that an event lacks
+ * follow the table's rules, foreign keys are looked at as the event says. All events of a BINLOG statement are one statement.
+ */
+
+import { defined, type ValueOrPromise } from '../../base/index.ts';
+import {
+  type ColumnInfo,
+  columnAssigner,
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  findTimeZone,
+  type SqlMode,
+  sqlErrors,
+} from '../../engine/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { wholeId } from '../catalog/id-allocator.ts';
+import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import { locksOf, openExecution } from '../executor/execution-context.ts';
+import type { ColumnMatch, ReplayedRow, ReplayedRows } from '../statement/event-decoder.ts';
+import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { findRows, placeImage, type RowFinder, type RowImage, replicatedColumns } from '../table/replayed-rows.ts';
+import type { RowChanger, RowChangers, WrittenTable } from '../table/row-changer.ts';
+import type { RowValue } from '../table/table-rules.ts';
+import type { NewRow } from '../table/table-writer.ts';
+import { WriteSession } from '../table/write-session.ts';
+import { okOutcome } from './write-outcome.ts';
+
+export interface ReplaySettings {
+  /** replica_type_conversions. */
+  readonly conversions: ReadonlySet<string>;
+  /** rbr_exec_mode = IDEMPOTENT: rows that are there are replaced, those that are missing passed over. */
+  readonly isIdempotent: boolean;
+}
+
+interface PlacedRow {
+  readonly before: RowImage | undefined;
+  readonly after: RowImage | undefined;
+}
+
+const UTC = defined(findTimeZone('+00:00'), 'UTC');
+/** Rows whose keys are claimed together, where locks travel. */
+const ROWS_AHEAD = 128;
+
+export class ReplayPlan {
+  readonly #events: readonly (readonly [ReplayedRows, WrittenTable])[];
+  readonly #changers: RowChangers;
+  readonly #catalog: Catalog;
+  readonly #settings: ReplaySettings;
+
+  constructor(
+    events: readonly (readonly [ReplayedRows, WrittenTable])[],
+    changers: RowChangers,
+    catalog: Catalog,
+    settings: ReplaySettings,
+  ) {
+    this.#events = events;
+    this.#changers = changers;
+    this.#catalog = catalog;
+    this.#settings = settings;
+  }
+
+  async execute(statement: StatementContext): Promise<StatementOutcome> {
+    const context = await openExecution(statement, 0, 'write', 1);
+    // What the source has stored is stored here, too, whatever the session's sql_mode says of it.
+    const sqlMode: SqlMode = { ...context.evaluation.sqlMode, strict: false, noZeroDate: false, noZeroInDate: false };
+    const evaluation = deriveEvaluation(context.evaluation, { sqlMode, timeZone: UTC });
+    let before: ReplayedRows | undefined;
+    for (const [event, target] of this.#events) {
+      // To the binlog here, events with other flags are another statement.
+      const goesOn = before?.checksForeignKeys === event.checksForeignKeys;
+      if (!goesOn && statement.outermost !== undefined) statement.outermost.firstWrites = undefined;
+      const session = new WriteSession(statement, evaluation, locksOf(context), goesOn);
+      if (!event.checksForeignKeys) session.skipForeignKeys();
+      before = event;
+      await new EventApplier(session, this.#changers.of(target), this.#catalog, this.#settings).apply(event, target);
+    }
+    return okOutcome({});
+  }
+}
+
+class EventApplier {
+  readonly #session: WriteSession;
+  readonly #changer: RowChanger;
+  readonly #catalog: Catalog;
+  readonly #settings: ReplaySettings;
+  #rows = 0;
+
+  constructor(session: WriteSession, changer: RowChanger, catalog: Catalog, settings: ReplaySettings) {
+    this.#session = session;
+    this.#changer = changer;
+    this.#catalog = catalog;
+    this.#settings = settings;
+  }
+
+  async apply(event: ReplayedRows, target: WrittenTable): Promise<void> {
+    const rows = placeRows(event, target, this.#settings, this.#session.evaluation);
+    if (event.kind === 'insert') return this.#insert(rows.map(({ after }) => after as RowImage));
+    const finder = await this.#finder(rows);
+    await this.#changer.rowsAreLocked(this.#session);
+    for (const { before, after } of rows) {
+      await this.#changeOne(finder, before as RowImage, after);
+      const pause = this.#session.pause();
+      if (pause !== undefined) await pause;
+    }
+    if (event.kind === 'delete') this.#catalog.statistics.add(this.#changer.table.id, -rows.length);
+  }
+
+  #finder(rows: readonly PlacedRow[]): Promise<RowFinder> {
+    return findRows(
+      this.#session,
+      this.#changer.writer,
+      rows.map(({ before }) => before as RowImage),
+    );
+  }
+
+  async #changeOne(finder: RowFinder, before: RowImage, after: RowImage | undefined): Promise<void> {
+    const session = this.#session;
+    const row = await finder.find(before);
+    if (row === undefined) {
+      if (this.#settings.isIdempotent) return;
+      throw sqlErrors.keyNotFound(this.#changer.table.name);
+    }
+    if (after === undefined) return this.#changer.remove(session, [row]);
+    const values = row.values.map((value, offset) => (after[offset] === undefined ? value : (after[offset] as Datum)));
+    const given = new Set(values.keys());
+    await this.#changer.update(session, row, values, given, ++this.#rows);
+    const { codec } = this.#changer.writer;
+    const { pkIsHandle, isCommonHandle } = this.#changer.table;
+    finder.changed(pkIsHandle || isCommonHandle ? codec.handle(values, 0n, session.zone) : row.handle, values);
+  }
+
+  // ---- new rows -------------------------------------------------------------------------------------------------------
+
+  async #insert(images: readonly RowImage[]): Promise<void> {
+    const session = this.#session;
+    const { writer, table } = this.#changer;
+    await this.#followIds(images);
+    const claimsAhead = session.transaction.isRemote === true && this.#changer.needsOnlyKeys(session);
+    for (let first = 0; first < images.length; first += ROWS_AHEAD) {
+      const made: NewRow[] = [];
+      for (const image of images.slice(first, first + ROWS_AHEAD)) made.push(await this.#makeRow(image));
+      const claimed = claimsAhead && made.length > 1 ? await writer.claimAhead(session, made) : 0;
+      for (const row of made.slice(0, claimed)) writer.put(session, row);
+      for (const row of made.slice(claimed)) {
+        if (this.#settings.isIdempotent) await this.#makeWay(row);
+        const inserted = this.#changer.insert(session, row);
+        if (inserted !== undefined) await inserted;
+      }
+      session.evaluation.checkInterrupted();
+      await session.evaluation.yieldIfDue?.();
+    }
+    this.#catalog.statistics.add(table.id, images.length);
+  }
+
+  async #makeWay(row: NewRow): Promise<void> {
+    const { writer } = this.#changer;
+    for (const { handle } of await writer.conflicts(this.#session, row, { all: true })) {
+      const existing = await writer.read(this.#session, handle);
+      if (existing !== undefined) await this.#changer.remove(this.#session, [existing]);
+    }
+  }
+
+  /** Later ids are larger than those of the event. */
+  async #followIds(images: readonly RowImage[]): Promise<void> {
+    const { rules, table } = this.#changer;
+    if (rules.autoIncrement === undefined) return;
+    const { offset } = rules.autoIncrement;
+    const largest = images.reduce((most, image) => {
+      const id = wholeId((image[offset] ?? 0) as number | bigint);
+      return id > most ? id : most;
+    }, 0n);
+    if (largest > 0n) await this.#catalog.ids.rebase(autoIncrementKey(table.databaseId, table.id), largest);
+  }
+
+  #makeRow(image: RowImage): ValueOrPromise<NewRow> {
+    const session = this.#session;
+    const { rules, table, writer } = this.#changer;
+    const number = ++this.#rows;
+    const values = rules.initial.map((value, offset) =>
+      image[offset] === undefined ? value : (image[offset] as Datum),
+    );
+    for (const offset of [...rules.computedDefaults, ...rules.required]) {
+      if (image[offset] !== undefined) continue;
+      values[offset] = (rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+    }
+    this.#changer.complete(session, values, number);
+    const encode = (rowId: bigint): NewRow =>
+      writer.encode(session, { handle: writer.codec.handle(values, rowId, session.zone), values });
+    if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
+    const rowId = this.#catalog.ids.allocate(rowIdKey(table.databaseId, table.id));
+    return typeof rowId === 'bigint' ? encode(rowId) : rowId.then(encode);
+  }
+}
+
+type Convert = (evaluation: EvaluationContext, value: Datum, rowNumber: number) => Datum;
+
+/** The rows of an event by the columns of the table, converted where they have to be. Throws 1677. */
+function placeRows(
+  event: ReplayedRows,
+  { database, table }: WrittenTable,
+  settings: ReplaySettings,
+  evaluation: EvaluationContext,
+): readonly PlacedRow[] {
+  const columns = replicatedColumns(table);
+  const matches = event.match(columns);
+  const shared = columns.slice(0, matches.length);
+  const converters = matches.map((match, i) => {
+    if (match.kind === 'same') return undefined;
+    if (!isAllowed(match, settings.conversions)) {
+      throw sqlErrors.replicaConversionFailed(i + 1, `${database}.${table.name}`, match.from, match.to);
+    }
+    return columnAssigner((match as ColumnMatch & { readonly kind: 'converted' }).type, shared[i] as ColumnInfo);
+  });
+  const isConverted = converters.some((convert) => convert !== undefined);
+  const place = (image: ReplayedRow['before'], number: number): RowImage | undefined => {
+    if (image === null) return undefined;
+    const fitting = isConverted ? image.map((value, i) => converted(converters[i], evaluation, value, number)) : image;
+    return placeImage(fitting, shared, table);
+  };
+  return event
+    .rows(columns)
+    .map(({ before, after }, i) => ({ before: place(before, i + 1), after: place(after, i + 1) }));
+}
+
+function converted(
+  convert: Convert | undefined,
+  evaluation: EvaluationContext,
+  value: Datum | undefined,
+  number: number,
+): Datum | undefined {
+  return convert === undefined || value === undefined || value === null ? value : convert(evaluation, value, number);
+}
+
+function isAllowed(match: ColumnMatch, conversions: ReadonlySet<string>): boolean {
+  return match.kind === 'converted' && conversions.has(match.isLossy ? 'ALL_LOSSY' : 'ALL_NON_LOSSY');
+}

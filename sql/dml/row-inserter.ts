@@ -1,0 +1,503 @@
+/**
+ * Rows on their way into one table, for INSERT, REPLACE and LOAD DATA: made from given values, defaults and ids, then handed
+ * to the table's RowChanger one by one; what stands in their way is skipped, replaced or updated. Where locks travel, and
+ * nothing but a free key lets a row in, rows are made ahead, so that the keys of many are claimed together.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { type Datum, type Handle, reportDataError, SqlError, sqlErrors } from '../../engine/index.ts';
+import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-insert.ts';
+import type { RowSubquery } from '../binder/row-subquery.ts';
+import { rowBinder } from '../binder/table-expression.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import type { RisingKeys } from '../table/rising-keys.ts';
+import { type RowChanger, RowChangers } from '../table/row-changer.ts';
+import { checkNulls } from '../table/row-triggers.ts';
+import { isSameRow, type StoredRow } from '../table/stored-row.ts';
+import { RowSkipped, type RowValue } from '../table/table-rules.ts';
+import type { Conflict, NewRow } from '../table/table-writer.ts';
+import type { WriteSession } from '../table/write-session.ts';
+import { type AssignedValue, assignedColumn, assignedValue, ColumnValues } from './assigned-value.ts';
+import { everyId, type IdSource, InsertIds } from './insert-ids.ts';
+import { isIgnorable } from './write-outcome.ts';
+
+/** Rows made ahead of their locks. */
+const ROWS_AHEAD = 128;
+/** So many a commit writes in one phase; a longer one has to hold its locks from the start. */
+const MAX_UNCLAIMED_KEYS = 49_152;
+
+/** The rows of one call: each is asked for when its turn has come, and again when the statement is redone. */
+export interface RowFeed {
+  readonly count: number;
+  /** How the given columns get their values. */
+  items(at: number): readonly AssignedValue[];
+  /** What the items are computed over; undefined: the row as far as it is made. */
+  input(at: number): readonly Datum[] | undefined;
+}
+
+/** Counters of one execution, as MySQL keeps them. */
+export class InsertRun {
+  readonly session: WriteSession;
+  readonly ids: InsertIds;
+  /** Rows so far, for messages. */
+  records: number;
+  /** Those that a check kept out under IGNORE: MySQL does not count them. */
+  omitted = 0;
+  /** Rows that were stored, updated ones included. */
+  copied = 0;
+  deleted = 0;
+  updated = 0;
+  /** Rows that an upsert found, changed or not. */
+  touched = 0;
+  /** By how much the table has grown. */
+  added = 0;
+  /** Whether the keys of its rows are free is left to the commit. */
+  claimsAtCommit = false;
+  /** Where ON DUPLICATE KEY UPDATE has subqueries that depend on the row. */
+  evaluateSubquery: ((subquery: RowSubquery, row: readonly Datum[]) => Promise<void>) | undefined;
+
+  /** `before`: rows of the statement that came before those of this execution. */
+  constructor(session: WriteSession, ids: InsertIds, before = 0) {
+    this.session = session;
+    this.ids = ids;
+    this.records = before;
+  }
+}
+
+interface LeftColumn {
+  readonly offset: number;
+  readonly value: RowValue;
+}
+
+interface Assignment extends AssignedValue {
+  readonly offset: number;
+  readonly subquery: RowSubquery | undefined;
+}
+
+export class RowInserter {
+  readonly #bound: BoundInsert;
+  readonly #catalog: Catalog;
+  readonly #changer: RowChanger;
+  /** By column offset. */
+  readonly #columnValues: ColumnValues[] = [];
+  readonly #onDuplicate: readonly Assignment[];
+  readonly #updatedOffsets: ReadonlySet<number>;
+  readonly #sets: readonly Assignment[];
+  /** Columns that no row gives a value: those with an expression for a default, and those that ought to have been given. */
+  readonly #computed: readonly LeftColumn[];
+  readonly #required: readonly LeftColumn[];
+  readonly #refusesNull: boolean;
+  readonly #idSource: IdSource | undefined;
+  /** The AUTO_INCREMENT column; -1 for none. */
+  readonly #idOffset: number;
+  readonly #rowIdKey;
+  readonly #risingKeys: RisingKeys | undefined;
+
+  /** `risingKeys`: of a table that nobody else writes, and that has no unique key but that of its records. */
+  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: RisingKeys) {
+    const { table, database, offsets } = bound;
+    const { environment } = bound.context;
+    this.#bound = bound;
+    this.#catalog = catalog;
+    this.#changer = new RowChangers(environment.catalog, () => catalog, rowBinder(environment)).of({
+      database,
+      table,
+      viewChecks: bound.viewChecks,
+      partitions: bound.partitions,
+    });
+    this.#refusesNull = bound.rowCount === 1;
+    const refusesNull = this.#refusesNull || bound.source !== undefined;
+    this.#onDuplicate = bound.onDuplicate.map((assignment) => this.#assignment(assignment, refusesNull));
+    this.#updatedOffsets = new Set(this.#onDuplicate.map(({ offset }) => offset));
+    this.#sets = bound.sets.map((assignment) => this.#assignment(assignment, false));
+    const { rules } = this.#changer;
+    const given = new Set([...offsets, ...this.#sets.map(({ offset }) => offset)]);
+    const left = (offsets: readonly number[]): readonly LeftColumn[] =>
+      offsets
+        .filter((offset) => !given.has(offset))
+        .map((offset) => ({ offset, value: rules.defaults[offset] as RowValue }));
+    this.#computed = left(rules.computedDefaults);
+    this.#required = left(rules.required);
+    const { autoIncrement: column } = rules;
+    const key = autoIncrementKey(table.databaseId, table.id);
+    const losesIds = bound.source !== undefined;
+    this.#idSource =
+      column === undefined
+        ? undefined
+        : { column, key, allocator: catalog.ids, everyId: everyId(column.type), losesIds };
+    this.#idOffset = column?.offset ?? -1;
+    this.#rowIdKey = rowIdKey(table.databaseId, table.id);
+    this.#risingKeys = risingKeys;
+  }
+
+  #assignment({ offset, value, subquery }: BoundAssignment, refusesNull: boolean): Assignment {
+    const column = assignedColumn(this.#bound.table, offset);
+    return { offset, subquery, ...assignedValue(value, column, new Map(), refusesNull) };
+  }
+
+  /** How a column gets the value of `item`. */
+  item(item: InsertItem, offset: number): AssignedValue {
+    let column = this.#columnValues[offset];
+    if (column === undefined) {
+      column = new ColumnValues(this.#bound.table, offset, this.#refusesNull);
+      this.#columnValues[offset] = column;
+    }
+    return column.of(item);
+  }
+
+  /** The same for the field of a file: its NULL is nothing to a column that must have a value. */
+  fileItem(item: InsertItem, offset: number): AssignedValue {
+    const { type, name } = assignedColumn(this.#bound.table, offset);
+    const given = this.item(item, offset);
+    if (type.nullable || item === undefined) return given;
+    const { assign } = given;
+    const emptied = this.#changer.rules.missing[offset] as RowValue;
+    return {
+      value: (row, evaluation) => given.value?.(row, evaluation),
+      assign: (evaluation, field, number) => {
+        if (field !== null) return assign(evaluation, field, number);
+        if (type.name !== 'timestamp') reportDataError(evaluation, sqlErrors.warnNullToNotNull(name, number));
+        return emptied([], evaluation, number);
+      },
+    };
+  }
+
+  /** Starts an execution; `before` rows of the statement went in with others. */
+  begin(session: WriteSession, before = 0): InsertRun {
+    const { table, offsets, replace, namesColumns } = this.#bound;
+    const given = [...offsets, ...this.#sets.map(({ offset }) => offset), ...this.#updatedOffsets];
+    session.gives(table, namesColumns ? new Set(given) : undefined, true);
+    if (replace && !this.#changer.isWithoutChildren(session)) session.replaces();
+    return new InsertRun(session, new InsertIds(session.statement, this.#idSource), before);
+  }
+
+  /**
+   * Hardly ever is somebody in the way of a row: its keys are not claimed one by one. Should one not be
+   * free after all, the statement runs again, and does so.
+   */
+  leaveClaimsToCommit(run: InsertRun, rows: number): void {
+    const { session } = run;
+    const { writer } = this.#changer;
+    const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
+    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#yields();
+    run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
+  }
+
+  /** No other table changes with the rows that go in. */
+  changesOnlyTarget(session: WriteSession): boolean {
+    if (this.#changer.hasTriggers) return false;
+    return !this.#yields() || this.#changer.isWithoutChildren(session);
+  }
+
+  /** A promise only where a row has to wait, or others have waited long enough; from there on row by row. */
+  insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
+    if (feed.count > 1 && this.#claimsAhead(run.session)) return this.#insertAhead(run, feed);
+    for (let i = 0; i < feed.count; i++) {
+      const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
+      if (pending !== undefined) return this.#insertLater(run, feed, i + 1, pending);
+    }
+  }
+
+  async #insertLater(run: InsertRun, feed: RowFeed, first: number, pending: Promise<void>): Promise<void> {
+    await pending;
+    for (let i = first; i < feed.count; i++) {
+      const written = this.#insertOne(run, feed, i);
+      if (written !== undefined) await written;
+      const pause = run.session.pause();
+      if (pause !== undefined) await pause;
+    }
+  }
+
+  #insertOne(run: InsertRun, feed: RowFeed, at: number): ValueOrPromise<void> {
+    const input = feed.input(at);
+    const row = this.#makeRow(run, feed.items(at), input);
+    if (isPromise(row)) return row.then((late) => (late === undefined ? undefined : this.#write(run, late, input)));
+    return row === undefined ? undefined : this.#write(run, row, input);
+  }
+
+  #claimsAhead(session: WriteSession): boolean {
+    const { source, rowCount, replace } = this.#bound;
+    // The rows of a file that give way to others are many, and hardly ever do.
+    const isFile = source === undefined && rowCount === 0;
+    const mayClaim = isFile ? !replace : !this.#yields();
+    return session.transaction.isRemote === true && mayClaim && this.#changer.needsOnlyKeys(session);
+  }
+
+  async #insertAhead(run: InsertRun, feed: RowFeed): Promise<void> {
+    for (let first = 0; first < feed.count; first += ROWS_AHEAD) {
+      run.session.evaluation.checkInterrupted();
+      await run.session.evaluation.yieldIfDue?.();
+      const made: NewRow[] = [];
+      let refused: { readonly error: unknown } | undefined;
+      for (let i = first; i < Math.min(feed.count, first + ROWS_AHEAD) && refused === undefined; i++) {
+        try {
+          const row = await this.#makeRow(run, feed.items(i), feed.input(i));
+          if (row !== undefined) made.push(row);
+          run.ids.kept();
+        } catch (error) {
+          refused = { error };
+        }
+      }
+      run.ids.spend();
+      await this.#writeAhead(run, made);
+      // The rows before the one that cannot be made had their turn: what stands in their way comes first.
+      if (refused !== undefined) throw refused.error;
+    }
+  }
+
+  async #writeAhead(run: InsertRun, rows: readonly NewRow[]): Promise<void> {
+    const { writer } = this.#changer;
+    const claimed = await writer.claimAhead(run.session, rows);
+    for (const row of rows.slice(0, claimed)) writer.put(run.session, row);
+    run.copied += claimed;
+    run.added += claimed;
+    for (const row of rows.slice(claimed)) await this.#write(run, row, undefined);
+  }
+
+  /* ---------------------------------------------------------------- making rows */
+
+  /** Undefined for a row that IGNORE leaves out. */
+  #makeRow(
+    run: InsertRun,
+    items: readonly AssignedValue[],
+    input: readonly Datum[] | undefined,
+  ): ValueOrPromise<NewRow | undefined> {
+    const number = ++run.records;
+    const { session } = run;
+    const { rules } = this.#changer;
+    const values = rules.initial.slice();
+    const given = this.#fill(session, values, items, input ?? values, number);
+    // Said once per statement.
+    const isTriggered = this.#changer.triggers.hasBefore('INSERT');
+    if (isTriggered) for (const { offset } of this.#required) values[offset] = null;
+    else if (number === 1)
+      for (const { offset, value } of this.#required) values[offset] = value(values, session.evaluation, 1);
+    for (const { offset, value } of this.#computed) values[offset] = value(values, session.evaluation, number);
+    if (isTriggered) return this.#makeTriggered(run, values, given, number);
+    return this.#finishRow(run, values, given, number);
+  }
+
+  /** An id that is still to be made is 0 to triggers. */
+  #makeTriggered(
+    run: InsertRun,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<NewRow | undefined> {
+    const { session } = run;
+    const at = this.#idOffset;
+    const before = at < 0 ? null : (values[at] as Datum);
+    if (at >= 0 && before === null) values[at] = 0;
+    return chain(this.#changer.triggers.before(session, 'INSERT', undefined, values), () => {
+      // A trigger may give what the statement has left out.
+      for (const { offset, value } of this.#required) {
+        if (values[offset] === null) values[offset] = value(values, session.evaluation, number);
+      }
+      checkNulls(this.#bound.table, values);
+      const id = at < 0 ? undefined : values[at];
+      if (at < 0 || id === (before ?? 0)) {
+        if (at >= 0) values[at] = before;
+        return this.#finishRow(run, values, given, number);
+      }
+      return this.#finishRow(run, values, id, number);
+    });
+  }
+
+  #finishRow(
+    run: InsertRun,
+    values: Datum[],
+    given: Datum | undefined,
+    number: number,
+  ): ValueOrPromise<NewRow | undefined> {
+    const { session } = run;
+    // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
+    try {
+      this.#changer.complete(session, values, number);
+    } catch (error) {
+      if (!(error instanceof RowSkipped)) throw error;
+      run.omitted++;
+      return undefined;
+    }
+    const settled = this.#idSource === undefined ? undefined : run.ids.settle(values, given);
+    return isPromise(settled) ? settled.then(() => this.#encode(run, values)) : this.#encode(run, values);
+  }
+
+  /** Answers what the AUTO_INCREMENT column was given. */
+  #fill(
+    session: WriteSession,
+    values: Datum[],
+    items: readonly AssignedValue[],
+    input: readonly Datum[],
+    number: number,
+  ): Datum | undefined {
+    const { offsets } = this.#bound;
+    let given: Datum | undefined;
+    for (let i = 0; i < items.length; i++) {
+      const offset = offsets[i] as number;
+      const value = this.#assign(session, values, offset, items[i] as AssignedValue, input, number);
+      if (offset === this.#idOffset) given = value;
+    }
+    for (const set of this.#sets) {
+      const value = this.#assign(session, values, set.offset, set, values, number);
+      if (set.offset === this.#idOffset) given = value;
+    }
+    return given;
+  }
+
+  #assign(
+    { evaluation }: WriteSession,
+    values: Datum[],
+    offset: number,
+    item: AssignedValue,
+    input: readonly Datum[],
+    number: number,
+  ): Datum {
+    const { rules } = this.#changer;
+    if (item.value === undefined) {
+      values[offset] = (rules.defaults[offset] as RowValue)(values, evaluation, number);
+      return values[offset];
+    }
+    const value = item.value(input, evaluation);
+    if (value === null && (offset === this.#idOffset || this.#changer.triggers.hasBefore('INSERT'))) {
+      values[offset] = null;
+      return null;
+    }
+    if (value === undefined) {
+      reportDataError(evaluation, sqlErrors.warnTooFewRecords(number));
+      values[offset] = (rules.missing[offset] as RowValue)(values, evaluation, number);
+    } else {
+      values[offset] = item.assign(evaluation, value, number);
+    }
+    return values[offset];
+  }
+
+  #encode(run: InsertRun, values: Datum[]): ValueOrPromise<NewRow | undefined> {
+    const { table } = this.#bound;
+    const encode = (rowId: bigint): NewRow | undefined => this.#place(run, values, rowId);
+    if (table.pkIsHandle || table.isCommonHandle) return encode(0n);
+    const rowId = this.#catalog.ids.allocate(this.#rowIdKey);
+    return isPromise(rowId) ? rowId.then(encode) : encode(rowId);
+  }
+
+  /** Undefined for a row that belongs nowhere, where IGNORE leaves it out. */
+  #place(run: InsertRun, values: Datum[], rowId: bigint): NewRow | undefined {
+    const { session } = run;
+    try {
+      return this.#changer.writer.encode(session, { handle: this.#changer.handleOf(session, values, rowId), values });
+    } catch (error) {
+      if (!this.#bound.ignore || !(error instanceof SqlError) || !isIgnorable(error)) throw error;
+      session.evaluation.warnError(error);
+      run.ids.refused();
+      return undefined;
+    }
+  }
+
+  /* ---------------------------------------------------------------- writing rows */
+
+  /** Rows may take the place of others, or give way to them. */
+  #yields(): boolean {
+    const { replace, ignore } = this.#bound;
+    return replace || ignore || this.#onDuplicate.length > 0;
+  }
+
+  #write(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+    if (run.claimsAtCommit) {
+      this.#changer.writer.putUnclaimed(run.session, row);
+      return this.#added(run);
+    }
+    if (this.#risingKeys?.isAbove(this.#changer.writer.codec.recordKey(row.handle)) === true) {
+      return chain(this.#changer.insertClaimed(run.session, row), () => this.#added(run));
+    }
+    if (this.#yields()) return this.#writeOver(run, row, input);
+    const pending = this.#changer.insert(run.session, row);
+    return isPromise(pending) ? pending.then(() => this.#added(run)) : this.#added(run);
+  }
+
+  #added(run: InsertRun): void {
+    run.copied++;
+    run.added++;
+    run.ids.kept();
+  }
+
+  /** Where other rows may be in the way: IGNORE, REPLACE, ON DUPLICATE KEY UPDATE. */
+  async #writeOver(run: InsertRun, row: NewRow, input: readonly Datum[] | undefined): Promise<void> {
+    const { session } = run;
+    const { ignore, replace } = this.#bound;
+    const mark = ignore ? session.transaction.checkpoint() : undefined;
+    try {
+      const conflicts = await this.#changer.writer.conflicts(session, row, { all: replace });
+      const [first] = conflicts;
+      if (first === undefined) {
+        await this.#changer.insertClaimed(session, row);
+        this.#added(run);
+      } else if (this.#onDuplicate.length > 0) await this.#updateExisting(run, first, row, input);
+      else if (replace) await this.#replaceExisting(run, conflicts, row);
+      else throw first.error();
+    } catch (error) {
+      if (mark === undefined || !isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      run.ids.refused();
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+    }
+  }
+
+  async #replaceExisting(run: InsertRun, conflicts: readonly Conflict[], row: NewRow): Promise<void> {
+    const { session } = run;
+    const { writer } = this.#changer;
+    let deleted = 0;
+    const isWithoutChildren = this.#changer.isWithoutChildren(session);
+    const handles = new Set<Handle>();
+    for (const { handle, isLast } of conflicts) {
+      if (handles.has(handle)) continue;
+      handles.add(handle);
+      const existing = await writer.read(session, handle);
+      if (existing === undefined) continue;
+      // Where no other key is left to look at MySQL makes it an update: it compares the rows, and logs one change.
+      const isUpdate = isLast && isWithoutChildren && !this.#changer.triggers.has('DELETE');
+      if (isUpdate && isSameRow(existing.values, row.values)) {
+        run.copied++;
+        run.ids.kept();
+        return;
+      }
+      await this.#changer.remove(session, [existing]);
+      if (isUpdate) session.repeatOrder();
+      deleted++;
+    }
+    await this.#changer.insertClaimed(session, row);
+    run.deleted += deleted;
+    run.added -= deleted;
+    this.#added(run);
+  }
+
+  async #updateExisting(
+    run: InsertRun,
+    { handle }: Conflict,
+    wanted: StoredRow,
+    input: readonly Datum[] | undefined,
+  ): Promise<void> {
+    const { session, records: number } = run;
+    const before = await this.#changer.writer.read(session, handle, session.readsMore);
+    if (before === undefined) return;
+    const values = before.values.slice();
+    const both = [...values, ...wanted.values, ...(input?.slice(this.#bound.offsets.length) ?? [])];
+    for (const { offset, value, assign, subquery } of this.#onDuplicate) {
+      if (subquery !== undefined) await run.evaluateSubquery?.(subquery, both);
+      const given = value?.(both, session.evaluation) ?? null;
+      if (value === undefined) {
+        values[offset] = (this.#changer.rules.defaults[offset] as RowValue)(values, session.evaluation, number);
+      } else {
+        // NULL for an AUTO_INCREMENT column is no error here, but makes no id either.
+        values[offset] = given === null && offset === this.#idOffset ? 0 : assign(session.evaluation, given, number);
+      }
+      both[offset] = values[offset] as Datum;
+    }
+    run.touched++;
+    const isChanged = await this.#changer.update(session, before, values, this.#updatedOffsets, number);
+    run.ids.gaveWay();
+    if (!isChanged) return;
+    run.copied++;
+    run.updated++;
+    run.ids.changed(values[this.#idOffset] ?? null);
+  }
+}

@@ -1,0 +1,185 @@
+/**
+ * The rows that a write reads before it changes something: batch by batch, or all of them first where the changes would show
+ * in what is still to be read. Then they are kept, on disk when they are many.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import {
+  type Batch,
+  batchBytes,
+  type Datum,
+  type EvaluationContext,
+  HeldRows,
+  nullRow,
+  type Operator,
+} from '../../engine/index.ts';
+import { partitionFunction } from '../partition/partition-function.ts';
+import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
+
+export type Row = Datum[];
+
+/** Below this a batch is not worth a look at the clock. */
+const MIN_ROWS_FOR_PAUSE = 16;
+const MIN_GATHERED_ROWS = 128;
+const MAX_GATHERED_BYTES = 1 << 20;
+
+/**
+ * Hands the batches of `operator` to `take`, which may keep them; the next one is read when it is done. At once where nothing
+ * has to wait. The operator is closed in any case.
+ */
+export function eachBatch(
+  operator: Operator,
+  evaluation: EvaluationContext,
+  take: (batch: Batch) => ValueOrPromise<void>,
+): ValueOrPromise<void> {
+  try {
+    const opened = operator.open();
+    if (isPromise(opened)) return eachLater(operator, evaluation, take, opened);
+    for (;;) {
+      const batch = operator.next();
+      if (isPromise(batch)) return eachLater(operator, evaluation, take, batch);
+      if (batch === null) break;
+      const pending = take(batch) ?? pauseAfter(batch, evaluation);
+      if (pending !== undefined) return eachLater(operator, evaluation, take, pending);
+    }
+  } catch (error) {
+    return chain(operator.close(), () => {
+      throw error;
+    });
+  }
+  return operator.close();
+}
+
+async function eachLater(
+  operator: Operator,
+  evaluation: EvaluationContext,
+  take: (batch: Batch) => ValueOrPromise<void>,
+  pending: Promise<unknown>,
+): Promise<void> {
+  try {
+    let batch = (await pending) as Batch | null | undefined;
+    for (;;) {
+      batch = batch === undefined ? await operator.next() : batch;
+      if (batch === null) return;
+      await take(batch);
+      await pauseAfter(batch, evaluation);
+      batch = undefined;
+    }
+  } finally {
+    await operator.close();
+  }
+}
+
+function pauseAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> | undefined {
+  return batch.length < MIN_ROWS_FOR_PAUSE ? undefined : evaluation.yieldIfDue?.();
+}
+
+/** Reads all rows before `use` gets them, which may go through them more than once. */
+export function afterReading<T>(
+  operator: Operator,
+  evaluation: EvaluationContext,
+  use: (rows: HeldRows) => ValueOrPromise<T>,
+): ValueOrPromise<T> {
+  const held = new HeldRows(operator.output, evaluation);
+  let done: ValueOrPromise<T>;
+  try {
+    done = chain(
+      eachBatch(operator, evaluation, (batch) => held.append(batch)),
+      () => use(held),
+    );
+  } catch (error) {
+    return chain(held.close(), () => {
+      throw error;
+    });
+  }
+  return isPromise(done) ? closeAfter(held, done) : chain(held.close(), () => done);
+}
+
+async function closeAfter<T>(held: HeldRows, done: Promise<T>): Promise<T> {
+  try {
+    return await done;
+  } finally {
+    await held.close();
+  }
+}
+
+/** All rows of an operator, charged to the statement. */
+export function allRows(operator: Operator, evaluation: EvaluationContext): ValueOrPromise<Row[]> {
+  const all: Row[] = [];
+  const done = eachBatch(operator, evaluation, (batch) => {
+    if (batch.length >= MIN_ROWS_FOR_PAUSE) evaluation.memory.consume(batchBytes(batch));
+    for (const row of rowsOf(batch)) all.push(row);
+  });
+  return chain(done, () => all);
+}
+
+/**
+ * Puts small batches together before somebody gets their rows, for whom each call is a trip over the network. Who has handed over
+ * all batches calls `end`.
+ */
+export class GatheredRows {
+  readonly #take: (rows: readonly Row[]) => ValueOrPromise<void>;
+  #rows: Row[] = [];
+  #bytes = 0;
+
+  constructor(take: (rows: readonly Row[]) => ValueOrPromise<void>) {
+    this.#take = take;
+  }
+
+  add(batch: Batch): ValueOrPromise<void> {
+    this.#bytes += batchBytes(batch);
+    for (const row of rowsOf(batch)) this.#rows.push(row);
+    if (this.#rows.length >= MIN_GATHERED_ROWS || this.#bytes >= MAX_GATHERED_BYTES) return this.end();
+  }
+
+  end(): ValueOrPromise<void> {
+    const rows = this.#rows;
+    this.#rows = [];
+    this.#bytes = 0;
+    if (rows.length > 0) return this.#take(rows);
+  }
+}
+
+export function rowsOf({ columns, length }: Batch): Row[] {
+  const rows: Row[] = [];
+  const nulls = nullRow(columns.length);
+  for (let i = 0; i < length; i++) rows.push(nulls.slice());
+  for (let c = 0; c < columns.length; c++) {
+    const { values } = columns[c]!;
+    for (let i = 0; i < length; i++) rows[i]![c] = values[i] as Datum;
+  }
+  return rows;
+}
+
+/**
+ * The rows come from one range of one table, which a scan shows as it was in the beginning, so that rows may change while
+ * later ones are still to be read. `changed`: columns that do; a row whose key moves could be found again all the same where
+ * ranges are read one after the other.
+ */
+export function mayChangeWhileRead(plan: PhysicalPlan, changed: ReadonlySet<number>): boolean {
+  switch (plan.kind) {
+    case 'filter':
+    case 'project':
+    case 'limit':
+      return mayChangeWhileRead(plan.child, changed);
+    case 'point-get':
+      return true;
+    case 'scan': {
+      const keys = plan.table.indexes.filter((index) => index.primary || index === plan.index);
+      const deciding = plan.table.partitioning === undefined ? [] : partitionFunction(plan.table).offsets;
+      const moves =
+        deciding.some((offset) => changed.has(offset)) ||
+        keys.some((key) => key.columns.some(({ columnOffset }) => changed.has(columnOffset)));
+      return !moves && plan.ranges.points.every(({ values }) => values.length === 1);
+    }
+    default:
+      return false;
+  }
+}
+
+/** Whether the plan reads rows of a table, beside what its initial subqueries did. */
+export function readsTable(plan: PhysicalPlan, tableId: number): boolean {
+  if (plan.kind === 'reader') return plan.scan.table.id === tableId;
+  if ((plan.kind === 'scan' || plan.kind === 'point-get') && plan.table.id === tableId) return true;
+  return physicalChildren(plan).some((child) => readsTable(child, tableId));
+}

@@ -1,0 +1,270 @@
+/**
+ * UPDATE: reads and locks the rows, and changes them one by one: those of a batch before the next is read, or all of them
+ * in the end where a change could show in what is read later. Later assignments see what earlier ones set; of several tables
+ * that is so for the first one only, whose changes all others see.
+ */
+
+import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { type Batch, countWarnings, type Datum, ignoring, mayTakeLong, SqlError } from '../../engine/index.ts';
+import type { BoundTarget, BoundUpdate } from '../binder/bind-write.ts';
+import { rowBinder } from '../binder/table-expression.ts';
+import { compilePlan } from '../executor/compile-plan.ts';
+import {
+  countReads,
+  type ExecutionContext,
+  locksOf,
+  type OperatorFactory,
+  withEvaluation,
+} from '../executor/execution-context.ts';
+import { type CompiledInitialSubquery, compileInitial, openWriting } from '../executor/initial-subqueries.ts';
+import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import { RowChangers } from '../table/row-changer.ts';
+import type { StoredRow } from '../table/stored-row.ts';
+import type { RowValue } from '../table/table-rules.ts';
+import { WriteSession } from '../table/write-session.ts';
+import { type AssignedValue, assignedColumn, assignedValue } from './assigned-value.ts';
+import type { CatalogOf } from './guarded-write.ts';
+import { afterReading, allRows, eachBatch, mayChangeWhileRead, type Row, rowsOf } from './source-rows.ts';
+import { TargetRows } from './target-rows.ts';
+import { isIgnorable, okOutcome } from './write-outcome.ts';
+
+export { bindUpdateStatement as bindUpdate } from '../binder/bind-write.ts';
+
+const NO_VALUES: readonly Datum[] = [];
+
+interface Assignment extends AssignedValue {
+  readonly offset: number;
+  readonly position: number;
+}
+
+interface Target {
+  readonly rows: TargetRows;
+  readonly assignments: readonly Assignment[];
+  readonly assigned: ReadonlySet<number>;
+}
+
+export class UpdatePlan {
+  readonly #bound: BoundUpdate;
+  readonly #source: OperatorFactory;
+  readonly #initial: readonly CompiledInitialSubquery[];
+  readonly #tableReads: number;
+  readonly #targets: readonly Target[];
+  /** Several assignments, or several tables: those of the first table are seen by what follows them. */
+  readonly #showsChanges: boolean;
+  readonly #isNamedTwice: boolean;
+  readonly #isSlow: boolean;
+  /** A batch of rows may change before the next one is read, as long as nothing hangs on them. */
+  readonly #changesWhileReading: boolean;
+
+  constructor(bound: BoundUpdate, catalogOf: CatalogOf) {
+    const { environment } = bound.context;
+    const changers = new RowChangers(environment.catalog, catalogOf, rowBinder(environment));
+    this.#bound = bound;
+    this.#source = compilePlan(bound.plan.plan);
+    this.#initial = compileInitial(bound.plan.initial);
+    this.#tableReads = countReads(bound.plan);
+    this.#targets = bound.targets.map((target, i) => {
+      const assignments = assignmentsOf(bound, target, i);
+      const assigned = new Set(assignments.map(({ offset }) => offset));
+      return { rows: new TargetRows(target, bound.targets, changers), assignments, assigned };
+    });
+    const [first, ...others] = bound.targets;
+    this.#isNamedTwice = others.some(({ table }) => table.id === first?.table.id);
+    this.#isSlow = bound.assignments.some(({ value }) => value !== undefined && mayTakeLong(value));
+    this.#showsChanges = bound.assignments.length > 1 && !this.#isNamedTwice;
+    const [target] = this.#targets;
+    this.#changesWhileReading =
+      this.#targets.length === 1 && target !== undefined && mayChangeWhileRead(bound.plan.plan, changedColumns(target));
+  }
+
+  execute(statement: StatementContext): ValueOrPromise<StatementOutcome> {
+    const opened = openWriting(
+      statement,
+      this.#bound.plan.slotCount,
+      this.#initial,
+      this.#tableReads,
+      this.#bound.plan.plan,
+    );
+    return chain(opened, (context) => this.#read(statement, context));
+  }
+
+  #read(statement: StatementContext, context: ExecutionContext): ValueOrPromise<StatementOutcome> {
+    const base = this.#bound.ignore ? ignoring(context.evaluation) : context.evaluation;
+    const { evaluation, count } = countWarnings(base);
+    const session = new WriteSession(statement, evaluation, locksOf(context));
+    for (const { rows, assigned } of this.#targets) if (assigned.size > 0) session.gives(rows.changer.table, assigned);
+    const idChanges = evaluation.session.lastInsertIdChanges;
+    const run: UpdateRun = { session, idChanges, matched: 0, changed: 0, before: 0, seen: new Map(), warnings: count };
+    const source = this.#source(withEvaluation(context, evaluation));
+    const isStreamed = this.#changesWhileReading && this.#targets[0]?.rows.changer.changesAlone(session) === true;
+    const updateBatch = (batch: Batch): ValueOrPromise<void> => this.#updateAll(run, rowsOf(batch));
+    const done = isStreamed
+      ? eachBatch(source, evaluation, updateBatch)
+      : this.#targets.length === 1
+        ? afterReading(source, evaluation, (held) => eachBatch(held.reader(), evaluation, updateBatch))
+        : chain(allRows(source, evaluation), (rows) => this.#updateAll(run, rows));
+    return chain(done, () => this.#outcome(run));
+  }
+
+  #outcome({ session, matched, changed, idChanges, warnings }: UpdateRun): StatementOutcome {
+    const { session: functions } = session.evaluation;
+    return okOutcome({
+      affectedRows: this.#bound.context.environment.countFoundRows ? matched : changed,
+      // LAST_INSERT_ID(n) is told to the client, too.
+      lastInsertId: functions.lastInsertIdChanges === idChanges ? 0 : functions.lastInsertId(),
+      info: `Rows matched: ${matched}  Changed: ${changed}  Warnings: ${warnings()}`,
+    });
+  }
+
+  /** A promise only where a row has to wait, or others have waited long enough; from there on step by step. */
+  #updateAll(run: UpdateRun, rows: readonly Row[]): ValueOrPromise<void> {
+    for (let t = 0; t < this.#targets.length; t++) {
+      for (let i = -1; i < rows.length; i++) {
+        const pending = this.#step(run, rows, t, i);
+        if (pending !== undefined) return this.#updateLater(run, rows, t, i, pending);
+      }
+    }
+    run.before += rows.length;
+  }
+
+  async #updateLater(
+    run: UpdateRun,
+    rows: readonly Row[],
+    target: number,
+    row: number,
+    pending: Promise<void>,
+  ): Promise<void> {
+    await pending;
+    let i = row + 1;
+    for (let t = target; t < this.#targets.length; t++) {
+      for (; i < rows.length; i++) {
+        const waits = this.#step(run, rows, t, i);
+        if (waits !== undefined) await waits;
+      }
+      i = -1;
+    }
+    run.before += rows.length;
+  }
+
+  /** One row of a target; −1 begins with the target. */
+  #step(run: UpdateRun, rows: readonly Row[], t: number, i: number): Promise<void> | undefined {
+    const target = this.#targets[t] as Target;
+    if (i < 0) {
+      if (t > 0) run.seen.clear();
+      const locked = target.rows.changer.rowsAreLocked(run.session);
+      return isPromise(locked) ? locked : undefined;
+    }
+    const changed = this.#updateOne(run, target, rows[i] as Row, run.before + i + 1);
+    if (isPromise(changed)) {
+      return changed.then((isChanged) => {
+        if (isChanged) run.changed++;
+        return run.session.pause(this.#isSlow);
+      });
+    }
+    if (changed) run.changed++;
+    return run.session.pause(this.#isSlow);
+  }
+
+  #updateOne(run: UpdateRun, target: Target, input: Row, number: number): ValueOrPromise<boolean> {
+    const { session } = run;
+    const row = target.rows.find(session, input);
+    if (row === undefined) return false;
+    const known = this.#changesWhileReading ? undefined : run.seen.get(row.handle);
+    if (known !== undefined) {
+      if (this.#isSeenByOthers(target)) target.rows.show(input, known);
+      return false;
+    }
+    const values = row.values.slice();
+    // What one scan finds it finds once.
+    if (!this.#changesWhileReading) run.seen.set(row.handle, this.#isSeenByOthers(target) ? values : NO_VALUES);
+    run.matched++;
+    const changed = this.#bound.ignore
+      ? this.#tryUpdate(session, target, input, row, values, number)
+      : this.#updateRow(session, target, input, row, values, number);
+    if (!this.#isSeenByOthers(target)) return changed;
+    return chain(changed, (isChanged) => {
+      target.rows.show(input, values);
+      return isChanged;
+    });
+  }
+
+  #isSeenByOthers(target: Target): boolean {
+    return this.#targets.length > 1 && target === this.#targets[0] && !this.#isNamedTwice;
+  }
+
+  /** IGNORE: a row that cannot be changed stays as it is, and so do those that it would take with it. */
+  async #tryUpdate(
+    session: WriteSession,
+    target: Target,
+    input: readonly Datum[],
+    row: StoredRow,
+    values: Datum[],
+    number: number,
+  ): Promise<boolean> {
+    const mark = session.transaction.checkpoint();
+    try {
+      return await this.#updateRow(session, target, input, row, values, number);
+    } catch (error) {
+      if (!isIgnorable(error)) throw error;
+      session.transaction.rollbackTo(mark);
+      for (const [offset, value] of row.values.entries()) values[offset] = value;
+      if (error instanceof SqlError) session.evaluation.warnError(error);
+      return false;
+    }
+  }
+
+  #updateRow(
+    session: WriteSession,
+    target: Target,
+    input: readonly Datum[],
+    row: StoredRow,
+    values: Datum[],
+    number: number,
+  ): ValueOrPromise<boolean> {
+    const { evaluation } = session;
+    const { assignments, assigned } = target;
+    const { changer } = target.rows;
+    const seen = this.#showsChanges && target === this.#targets[0] ? input.slice() : input;
+    for (const { offset, position, value, assign } of assignments) {
+      const given = value?.(seen, evaluation) ?? null;
+      const next =
+        value === undefined
+          ? (changer.rules.defaults[offset] as RowValue)(values, evaluation, number)
+          : // A trigger may have another value for a column that takes no NULL.
+            given === null && changer.triggers.hasBefore('UPDATE')
+            ? null
+            : assign(evaluation, given, number);
+      values[offset] = next;
+      if (seen !== input && position >= 0) (seen as Datum[])[position] = next;
+    }
+    return changer.update(session, row, values, assigned, number);
+  }
+}
+
+function assignmentsOf({ assignments }: BoundUpdate, target: BoundTarget, index: number): readonly Assignment[] {
+  return assignments
+    .filter((assignment) => assignment.target === index)
+    .map(({ offset, value }) => ({
+      offset,
+      position: target.positions[offset] ?? -1,
+      ...assignedValue(value, assignedColumn(target.table, offset), new Map(), false),
+    }));
+}
+
+/** What the statement may change of a row: what it assigns, and what follows from that. */
+function changedColumns({ rows, assigned }: Target): ReadonlySet<number> {
+  const { generated, onUpdateNow } = rows.changer.rules;
+  return new Set([...assigned, ...[...generated, ...onUpdateNow].map(({ offset }) => offset)]);
+}
+
+interface UpdateRun {
+  readonly session: WriteSession;
+  readonly idChanges: number;
+  /** Rows of the statement in earlier batches. */
+  before: number;
+  /** The rows of the table under way by their old handles, with their new values where later tables see them. */
+  readonly seen: Map<string, readonly Datum[]>;
+  readonly warnings: () => number;
+  matched: number;
+  changed: number;
+}

@@ -1,0 +1,145 @@
+/**
+ * Scans that find their records first, each once, and then read them in their own order: by the elements of a multi-valued index,
+ * and by several indexes for the sides of an OR. All conditions stay filters, so whoever finds too much, or gives up, loses time only.
+ */
+
+import { defined, type Key, type KeyRange, nextKey, prefixNextKey, type ValueOrPromise } from '../../base/index.ts';
+import {
+  type Batch,
+  compileExpression,
+  type FieldType,
+  type IndexInfo,
+  type Json,
+  type Operator,
+} from '../../engine/index.ts';
+import type { ArraySearch, KeyAccess, PhysicalScan } from '../plan/physical-plan.ts';
+import { elementsOf } from '../table/array-index.ts';
+import { tableCodec } from '../table/table-codec.ts';
+import { countPairs } from './examined-rows.ts';
+import type { ExecutionContext, OperatorFactory } from './execution-context.ts';
+import { compileRanges } from './key-ranges.ts';
+
+/** No join and no text search has this number; the ranges are taken as soon as they are given. */
+const GIVEN_BY_FINDER = -1;
+/** Where indexes lead to more, all records are read. */
+const MAX_FOUND = 50_000;
+const PAGE_ENTRIES = 128;
+
+/** Ranges of the entries of an index, or of records. */
+interface Sought {
+  readonly index: IndexInfo | undefined;
+  readonly ranges: readonly KeyRange[];
+}
+
+/** Undefined: no index can tell the records. */
+type Seeker = (context: ExecutionContext) => readonly Sought[] | undefined;
+
+export function compileFoundRecords(
+  plan: PhysicalScan,
+  compile: (records: PhysicalScan) => OperatorFactory,
+): OperatorFactory {
+  const everything = { points: [], low: undefined, high: undefined };
+  const records: PhysicalScan = { ...plan, index: undefined, array: undefined, merged: undefined, ranges: everything };
+  const scan = compile({ ...records, givenBy: GIVEN_BY_FINDER });
+  const allRecords = compileRanges(records);
+  const seek = plan.array === undefined ? mergeSeeker(plan, plan.merged ?? []) : arraySeeker(plan, plan.array);
+  return (context) =>
+    new FoundRecordsOperator(scan(context), context, async () => {
+      const sought = seek(context);
+      return (sought && (await recordsOf(plan, sought, context))) ?? allRecords(context.evaluation);
+    });
+}
+
+function mergeSeeker(plan: PhysicalScan, merged: readonly KeyAccess[]): Seeker {
+  const sides = merged.map((side) => ({ index: side.index, rangesOf: compileRanges({ ...plan, ...side }) }));
+  return ({ evaluation }) => sides.map(({ index, rangesOf }) => ({ index, ranges: rangesOf(evaluation) }));
+}
+
+function arraySeeker(plan: PhysicalScan, { wanted, needsAll }: ArraySearch): Seeker {
+  const array = defined(
+    tableCodec(plan.table).arrays.find(({ index }) => index.id === plan.index?.id),
+    'a multi-valued index has a codec',
+  );
+  const leading = compileRanges(plan);
+  const { evaluateRow } = compileExpression(wanted);
+  return ({ evaluation }) => {
+    const document = evaluateRow([], evaluation) as Json | null;
+    if (document === null) return [];
+    const all = elementsOf(document.root).map((node) => array.keyOf(node, evaluation.timeZone));
+    const keys = new Set(needsAll ? all.filter((key) => key !== undefined).slice(0, 1) : all);
+    const before = leading(evaluation);
+    if (keys.size === 0 || keys.has(undefined) || keys.size * before.length > MAX_FOUND) return undefined;
+    keys.delete(null);
+    const starts = before.flatMap(({ start }) => [...keys].map((key) => (start + key) as Key));
+    return [{ index: array.index, ranges: starts.map((start) => ({ start, end: prefixNextKey(start) })) }];
+  };
+}
+
+/** In key order, and apart; undefined where they are too many. */
+async function recordsOf(
+  { table }: PhysicalScan,
+  sought: readonly Sought[],
+  { reader, evaluation, statement }: ExecutionContext,
+): Promise<readonly KeyRange[] | undefined> {
+  const codec = tableCodec(table);
+  const keys: Key[] = [];
+  for (const { index, ranges } of sought) {
+    if (index === undefined) continue;
+    const entries = codec.indexCodec(index);
+    for (const range of ranges) {
+      const scanner = reader.scan(range, { limit: PAGE_ENTRIES });
+      try {
+        for (let page = await scanner.next(PAGE_ENTRIES); page.length > 0; page = await scanner.next(PAGE_ENTRIES)) {
+          countPairs(statement, page);
+          for (const { key, value } of page) keys.push(codec.recordKey(entries.decodeHandle(key, value)));
+          if (keys.length > MAX_FOUND) return undefined;
+          await evaluation.yieldIfDue?.();
+        }
+      } finally {
+        scanner.close();
+      }
+      evaluation.checkInterrupted();
+    }
+  }
+  const whole = sought.flatMap(({ index, ranges }) => (index === undefined ? ranges : []));
+  return joined([...whole, ...keys.map((start) => ({ start, end: nextKey(start) }))]);
+}
+
+function joined(ranges: KeyRange[]): readonly KeyRange[] {
+  const apart: KeyRange[] = [];
+  for (const range of ranges.sort((left, right) => (left.start < right.start ? -1 : 1))) {
+    const last = apart.at(-1);
+    if (last === undefined || (last.end !== undefined && last.end <= range.start)) apart.push(range);
+    else if (last.end !== undefined && (range.end === undefined || range.end > last.end))
+      apart[apart.length - 1] = { start: last.start, end: range.end };
+  }
+  return apart;
+}
+
+class FoundRecordsOperator implements Operator {
+  readonly output: readonly FieldType[];
+  readonly #records: Operator;
+  readonly #context: ExecutionContext;
+  readonly #find: () => Promise<readonly KeyRange[]>;
+
+  constructor(records: Operator, context: ExecutionContext, find: () => Promise<readonly KeyRange[]>) {
+    this.output = records.output;
+    this.#records = records;
+    this.#context = context;
+    this.#find = find;
+  }
+
+  async open(): Promise<void> {
+    const ranges = await this.#find();
+    this.#context.givenRanges.set(GIVEN_BY_FINDER, ranges);
+    await this.#records.open();
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    return this.#records.next();
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#records.close();
+  }
+}

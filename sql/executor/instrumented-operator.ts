@@ -1,0 +1,104 @@
+/** Operators that count for EXPLAIN ANALYZE: rows, and time with everything below. */
+
+import { isPromise, type ValueOrPromise } from '../../base/index.ts';
+import type { Batch, Operator } from '../../engine/index.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+
+/** Over all executions of one step of a plan. */
+export interface OperatorFigures {
+  loops: number;
+  rows: number;
+  /** Until the first rows came. */
+  firstMs: number;
+  totalMs: number;
+  /** Of steps that a generated loop over columns did. */
+  isColumnar?: boolean;
+  /** Of a scan over columns: packs of rows, and those that it left out by their bounds. */
+  packs?: { readonly packs: number; readonly skipped: number };
+}
+
+export class OperatorWatch {
+  readonly #clock: () => number;
+  readonly #figures = new Map<PhysicalPlan, OperatorFigures>();
+
+  /** `clock` answers milliseconds with a fraction. */
+  constructor(clock: () => number) {
+    this.#clock = clock;
+  }
+
+  figuresOf(plan: PhysicalPlan): OperatorFigures | undefined {
+    return this.#figures.get(plan);
+  }
+
+  watch(plan: PhysicalPlan, operator: Operator): Operator {
+    return new WatchedOperator(operator, this.countFor(plan), this.#clock);
+  }
+
+  nowMs(): number {
+    return this.#clock();
+  }
+
+  /** To be added to by those who do the step in another way. */
+  countFor(plan: PhysicalPlan): OperatorFigures {
+    let figures = this.#figures.get(plan);
+    if (figures === undefined) {
+      figures = { loops: 0, rows: 0, firstMs: 0, totalMs: 0 };
+      this.#figures.set(plan, figures);
+    }
+    return figures;
+  }
+}
+
+class WatchedOperator implements Operator {
+  readonly output: Operator['output'];
+  readonly #operator: Operator;
+  readonly #figures: OperatorFigures;
+  readonly #clock: () => number;
+  #spentMs = 0;
+  #hasRows = false;
+
+  constructor(operator: Operator, figures: OperatorFigures, clock: () => number) {
+    this.output = operator.output;
+    this.#operator = operator;
+    this.#figures = figures;
+    this.#clock = clock;
+  }
+
+  open(): ValueOrPromise<void> {
+    this.#figures.loops++;
+    this.#spentMs = 0;
+    this.#hasRows = false;
+    return this.#timed(this.#operator.open());
+  }
+
+  next(): ValueOrPromise<Batch | null> {
+    const startMs = this.#clock();
+    const batch = this.#operator.next();
+    return isPromise(batch) ? batch.then((late) => this.#count(late, startMs)) : this.#count(batch, startMs);
+  }
+
+  #count(batch: Batch | null, startMs: number): Batch | null {
+    this.#spend(startMs);
+    if (!this.#hasRows) {
+      this.#hasRows = true;
+      this.#figures.firstMs += this.#spentMs;
+    }
+    if (batch !== null) this.#figures.rows += batch.length;
+    return batch;
+  }
+
+  #timed(done: ValueOrPromise<void>): ValueOrPromise<void> {
+    const startMs = this.#clock();
+    return isPromise(done) ? done.then(() => this.#spend(startMs)) : this.#spend(startMs);
+  }
+
+  #spend(startMs: number): void {
+    const spentMs = this.#clock() - startMs;
+    this.#spentMs += spentMs;
+    this.#figures.totalMs += spentMs;
+  }
+
+  close(): ValueOrPromise<void> {
+    return this.#operator.close();
+  }
+}

@@ -1,0 +1,54 @@
+/**
+ * What conditions over a computed table say of single columns: `column = text`, `column LIKE text` and `column IN (texts)`.
+ * They are tried on a value before the row that it belongs to is made, and again on the row.
+ */
+
+import { compilePredicate, type EvaluationContext, type Expression } from '../../engine/index.ts';
+import type { MayWant } from '../catalog/virtual-schema.ts';
+import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
+
+interface EarlyTest {
+  /** Of the column, in capitals. */
+  readonly name: string;
+  passes(value: string, context: EvaluationContext): boolean;
+}
+
+const COMPARISONS: ReadonlySet<string> = new Set(['=', 'in', 'like']);
+
+export type EarlyTests = readonly EarlyTest[];
+
+export function compileEarlyTests({ columns, conditions = [] }: PhysicalVirtualScan): EarlyTests {
+  return conditions.flatMap(operandsOf).flatMap((condition): EarlyTest[] => {
+    const index = columnOfTexts(condition);
+    const name = index === undefined ? undefined : columns[index]?.name.toUpperCase();
+    if (index === undefined || name === undefined) return [];
+    const { test } = compilePredicate(condition);
+    const row: string[] = [];
+    const passes = (value: string, context: EvaluationContext): boolean => {
+      row[index] = value;
+      return test(row, context);
+    };
+    return [{ name, passes }];
+  });
+}
+
+export function mayWant(tests: EarlyTests, context: EvaluationContext): MayWant {
+  return (name, value) => tests.every((test) => test.name !== name || test.passes(value, context));
+}
+
+function operandsOf(condition: Expression): readonly Expression[] {
+  return condition.kind === 'call' && condition.name === 'and' ? condition.args.flatMap(operandsOf) : [condition];
+}
+
+/** Which column is compared, with nothing but texts that are the same for all rows. */
+function columnOfTexts(condition: Expression): number | undefined {
+  if (condition.kind !== 'call' || !COMPARISONS.has(condition.name)) return undefined;
+  const [column, ...texts] = condition.args;
+  return column?.kind === 'column' && column.type.class === 'string' && texts.every(isText) ? column.index : undefined;
+}
+
+/** As it is, or in the character set of the column. */
+function isText(node: Expression): boolean {
+  if (node.type.class !== 'string' || node.kind === 'column') return false;
+  return node.kind !== 'call' || (node.name === 'cast' && node.args.every(isText));
+}

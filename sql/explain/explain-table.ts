@@ -1,0 +1,308 @@
+/** EXPLAIN FORMAT=TRADITIONAL: one row per table, in the columns and words of MySQL. */
+
+import {
+  type ColumnInfo,
+  decimalBinarySize,
+  type EvaluationContext,
+  type Expression,
+  type FieldType,
+  INTEGER_BYTES,
+  type IndexInfo,
+  partitionLeaves,
+  type TableInfo,
+} from '../../engine/index.ts';
+import { compilePartitions } from '../executor/partition-pruning.ts';
+import { columnUids } from '../plan/expressions.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
+import {
+  type PhysicalPlan,
+  type PhysicalPointGet,
+  type PhysicalScan,
+  physicalChildren,
+} from '../plan/physical-plan.ts';
+import { columnSource } from './column-names.ts';
+import { mergedKeys } from './index-merge-text.ts';
+
+export const TABLE_COLUMNS = [
+  'id',
+  'select_type',
+  'table',
+  'partitions',
+  'type',
+  'possible_keys',
+  'key',
+  'key_len',
+  'ref',
+  'rows',
+  'filtered',
+  'Extra',
+] as const;
+
+export type TableRow = readonly (string | number | null)[];
+
+/** What stands above a table and shows in its row. */
+interface Above {
+  readonly id: number;
+  readonly type: string;
+  /** Of the steps above that the first table tells. */
+  readonly extra: readonly string[];
+  /** Names of the columns that parameters stand for. */
+  readonly bound: ReadonlyMap<number, string>;
+  /** With the statement's parameters. */
+  readonly evaluation: EvaluationContext;
+}
+
+/** `plans`: the statement's, then those of the subqueries that are computed before it. */
+export function explainTable(
+  plans: readonly PhysicalPlan[],
+  kind: string,
+  evaluation: EvaluationContext,
+): readonly TableRow[] {
+  const main = kind !== 'SIMPLE' || plans.length === 1 ? kind : 'PRIMARY';
+  return plans.flatMap((plan, i) =>
+    rowsOf(plan, { id: i + 1, type: i === 0 ? main : 'SUBQUERY', extra: [], bound: new Map(), evaluation }),
+  );
+}
+
+function rowsOf(plan: PhysicalPlan, above: Above): readonly TableRow[] {
+  switch (plan.kind) {
+    case 'scan':
+    case 'point-get':
+      return [accessRow(plan, above)];
+    case 'reader':
+      return [accessRow({ ...plan.scan, passingRows: plan.estimatedRows }, above)];
+    case 'values':
+    case 'stored-call':
+    case 'text-search':
+      return [row(above, { Extra: 'No tables used' })];
+    case 'virtual-scan':
+      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100 })];
+    case 'json-table': {
+      const Extra = 'Table function: json_table; Using temporary';
+      return [row(above, { table: plan.alias, type: 'ALL', rows: plan.estimatedRows, filtered: 100, Extra })];
+    }
+    case 'cte-scan': {
+      const name = plan.plan === undefined ? plan.alias : `<derived${above.id + 1}>`;
+      const own = row(above, { table: name, type: 'ALL', rows: plan.estimatedRows, filtered: 100 });
+      return [
+        own,
+        ...(plan.plan === undefined
+          ? []
+          : rowsOf(plan.plan, { ...above, id: above.id + 1, type: 'DERIVED', extra: [] })),
+      ];
+    }
+    case 'hash-join':
+      return [
+        ...rowsOf(plan.left, above),
+        ...rowsOf(plan.right, { ...above, extra: ['Using join buffer (hash join)'] }),
+      ];
+    case 'loop-join':
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: ['Using join buffer'] })];
+    case 'index-join': {
+      const bound = new Map(above.bound);
+      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, { ...above, extra: [], bound })];
+    }
+    case 'apply': {
+      const bound = new Map(above.bound);
+      for (const { column, slot } of plan.bindings) bound.set(slot, nameOf(plan.left, column));
+      const isJoin = plan.mode.kind === 'join';
+      const inner = isJoin
+        ? { ...above, extra: [], bound }
+        : { ...above, id: above.id + 1, type: 'DEPENDENT SUBQUERY', extra: [], bound };
+      return [...rowsOf(plan.left, above), ...rowsOf(plan.right, inner)];
+    }
+    case 'sort':
+    case 'top-n':
+      return rowsOf(plan.child, withExtra(above, 'Using filesort'));
+    case 'aggregate':
+      return rowsOf(plan.child, plan.groupBy.length === 0 ? above : withExtra(above, 'Using temporary'));
+    case 'distinct':
+      return rowsOf(plan.child, withExtra(above, 'Using temporary'));
+    case 'filter': {
+      const [first, ...others] = rowsOf(plan.child, withExtra(above, 'Using where'));
+      return first === undefined ? [] : [first, ...others];
+    }
+    case 'set-operation': {
+      const [first, ...others] = plan.children;
+      const name = plan.operator.toUpperCase();
+      const ids = plan.children.map((_, i) => above.id + i).join(',');
+      return [
+        ...(first === undefined
+          ? []
+          : rowsOf(first, { ...above, type: above.type === 'SIMPLE' ? 'PRIMARY' : above.type, extra: [] })),
+        ...others.flatMap((child, i) => rowsOf(child, { ...above, id: above.id + i + 1, type: name, extra: [] })),
+        ...(plan.all
+          ? []
+          : [
+              row(
+                { ...above, type: `${name} RESULT` },
+                { id: null, table: `<${name.toLowerCase()}${ids}>`, type: 'ALL', Extra: 'Using temporary' },
+              ),
+            ]),
+      ];
+    }
+    default:
+      return physicalChildren(plan).flatMap((child) => rowsOf(child, above));
+  }
+}
+
+function withExtra(above: Above, extra: string): Above {
+  return above.extra.includes(extra) ? above : { ...above, extra: [...above.extra, extra] };
+}
+
+type Cells = Partial<Record<(typeof TABLE_COLUMNS)[number], string | number | null>>;
+
+function row(above: Above, cells: Cells): TableRow {
+  const all: Cells = { id: String(above.id), select_type: above.type, ...cells };
+  return TABLE_COLUMNS.map((name) => all[name] ?? null);
+}
+
+/* ------------------------------------------------------------------ tables */
+
+type Access = PhysicalScan | PhysicalPointGet;
+
+function accessRow(plan: Access, above: Above): TableRow {
+  const { table, estimatedRows, passingRows = estimatedRows, conditions } = plan;
+  const read = Math.max(1, estimatedRows);
+  const used = usedKey(plan);
+  const points =
+    plan.kind === 'point-get' ? plan.key.map((value) => [value]) : plan.ranges.points.map(({ values }) => values);
+  const type = accessType(plan);
+  const parts = keyPartsUsed(plan, points.length, used);
+  const isReference = type === 'const' || type === 'eq_ref' || type === 'ref';
+  const extra = [
+    ...(conditions.length > 0 || type === 'range' ? ['Using where'] : []),
+    ...(plan.kind === 'scan' && plan.covering ? ['Using index'] : []),
+    ...(plan.kind === 'scan' && plan.reverse ? ['Backward index scan'] : []),
+    ...above.extra,
+  ];
+  return row(above, {
+    table: plan.alias,
+    partitions: partitionsRead(plan, above.evaluation),
+    type: type === 'const' && above.bound.size > 0 ? 'eq_ref' : type,
+    possible_keys: possibleKeys(plan, used),
+    key: mergedKeys(plan) ?? used?.name ?? null,
+    key_len: used === undefined ? null : String(keyLength(table, used, parts)),
+    ref: isReference ? points.map(([value]) => reference(value, above.bound)).join(',') : null,
+    rows: read,
+    filtered: Math.min(100, (100 * Math.max(1, passingRows)) / read),
+    Extra: extra.length === 0 ? null : [...new Set(extra)].join('; '),
+  });
+}
+
+/** Subpartitions with their partitions in front. */
+function partitionsRead({ table, partitions }: Access, evaluation: EvaluationContext): string | null {
+  const { partitioning } = table;
+  if (partitioning === undefined || partitions === undefined) return null;
+  const leaves = partitionLeaves(partitioning);
+  const names = compilePartitions(
+    table,
+    partitions,
+  )(evaluation).map((at) => {
+    const { partition, subpartition } = leaves[at] as (typeof leaves)[number];
+    const { name, subpartitions } = partitioning.partitions[partition] as (typeof partitioning.partitions)[number];
+    const inner = subpartitions[subpartition];
+    return inner === undefined ? name : `${name}_${inner.name}`;
+  });
+  return names.length === 0 ? null : names.join(',');
+}
+
+function usedKey(plan: Access): IndexInfo | undefined {
+  const isByRecord = plan.kind === 'point-get' || isRestricted(plan.ranges);
+  return plan.index ?? (isByRecord ? plan.table.indexes.find(({ primary }) => primary) : undefined);
+}
+
+function accessType(plan: Access): string {
+  if (plan.kind === 'point-get') return 'const';
+  if (plan.merged !== undefined) return 'index_merge';
+  if (plan.array !== undefined) return plan.array.needsAll ? 'ref' : 'range';
+  const { points, low, high, condition } = plan.ranges;
+  const isRange = low !== undefined || high !== undefined || condition !== undefined;
+  if (isRange || points.some(({ values }) => values.length !== 1)) return 'range';
+  if (points.length > 0) return 'ref';
+  return plan.index === undefined ? 'ALL' : 'index';
+}
+
+function keyPartsUsed(plan: Access, points: number, used: IndexInfo | undefined): number {
+  if (plan.kind === 'point-get') return points;
+  const { low, high, condition } = plan.ranges;
+  const isRange = low !== undefined || high !== undefined || condition !== undefined;
+  if (points === 0 && !isRange) return used?.columns.length ?? 0;
+  return points + (isRange ? 1 : 0);
+}
+
+/** Those whose first column is in the conditions. */
+function possibleKeys({ table, conditions, columns, offsets }: Access, used: IndexInfo | undefined): string | null {
+  const named = new Set<number>();
+  for (const condition of conditions) {
+    for (const position of columnUids(condition)) if (position < columns.length) named.add(offsets[position] as number);
+  }
+  const names = table.indexes
+    .filter((index) => index === used || (!index.invisible && named.has(index.columns[0]?.columnOffset ?? -1)))
+    .map(({ name }) => name);
+  return names.length === 0 ? null : names.join(',');
+}
+
+function reference(value: Expression | undefined, bound: ReadonlyMap<number, string>): string {
+  if (value?.kind === 'parameter') return bound.get(value.index) ?? 'const';
+  return value?.kind === 'constant' ? 'const' : 'func';
+}
+
+/** database.table.column, where the column is one of a table. */
+function nameOf(plan: PhysicalPlan, position: number): string {
+  const source = columnSource(plan, position);
+  return source === undefined ? 'func' : `${source.database}.${source.table}.${source.column}`;
+}
+
+/* ------------------------------------------------------------------ key lengths */
+
+function keyLength(table: TableInfo, index: IndexInfo, parts: number): number {
+  let bytes = 0;
+  for (const { columnOffset, prefixLength } of index.columns.slice(0, parts)) {
+    const { type } = table.columns[columnOffset] as ColumnInfo;
+    bytes += valueBytes(type, prefixLength) + (type.nullable ? 1 : 0);
+  }
+  return bytes;
+}
+
+const VARYING: ReadonlySet<string> = new Set([
+  'varchar',
+  'varbinary',
+  'text',
+  'blob',
+  'tinytext',
+  'tinyblob',
+  'mediumtext',
+  'mediumblob',
+  'longtext',
+  'longblob',
+]);
+
+/** InnoDB's: texts count with all the bytes that their characters may take, and two for a length. */
+function valueBytes(type: FieldType, prefixLength: number): number {
+  const { name, length, scale } = type;
+  const fraction = Math.ceil(Math.max(0, scale) / 2);
+  switch (type.class) {
+    case 'string':
+    case 'bytes': {
+      const units = prefixLength > 0 ? prefixLength : length;
+      return units * type.charset.maxBytes + (VARYING.has(name) ? 2 : 0);
+    }
+    case 'decimal':
+      return decimalBinarySize(length, scale);
+    case 'real':
+      return name === 'float' ? 4 : 8;
+    case 'datetime':
+      return name === 'date' ? 3 : (name === 'timestamp' ? 4 : 5) + fraction;
+    case 'time':
+      return 3 + fraction;
+    case 'enum':
+      return type.elements.length > 255 ? 2 : 1;
+    case 'set':
+      return Math.max(1, Math.ceil(type.elements.length / 8));
+    default:
+      if (name === 'year') return 1;
+      return name === 'bit' ? Math.ceil(length / 8) : (INTEGER_BYTES[name as keyof typeof INTEGER_BYTES] ?? 8);
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Rows of a delimited text file, by the FIELDS and LINES clauses of LOAD DATA. Feed it pieces, take whole rows.
+ *
+ * Everything here is a binary string, one character per byte, so that fields keep their bytes whatever the file's
+ * character set. Lines without escapes and quotes are cut up at once; the others are read character by character.
+ */
+
+import type { IsWide } from '../session/wide-characters.ts';
+import type { FileFormat } from './file-format.ts';
+
+/** Enclosure and escape have one character or none. */
+export interface DelimitedFormat extends Omit<FileFormat, 'isOptional'> {
+  readonly isWide: IsWide | undefined;
+}
+
+export interface FileRow {
+  /** Null is SQL NULL; fields that the line lacks are missing. */
+  readonly fields: readonly (string | null)[];
+  /** The line went on behind the last field that was asked for. */
+  readonly isTooLong: boolean;
+}
+
+/** Whoever takes a file apart. */
+export interface RowReader {
+  /** Bytes that are no whole row yet, or were not asked for. */
+  readonly unreadBytes: number;
+  push(piece: string): void;
+  /** The file is over: what is left is the last line. */
+  end(): void;
+  /** Undefined when the next row is not all there, or there is none. */
+  next(): FileRow | undefined;
+}
+
+/** What a backslash makes of the character behind it; others stay as they are. */
+export const ESCAPES: Readonly<Record<string, string>> = {
+  '0': '\0',
+  b: '\b',
+  n: '\n',
+  r: '\r',
+  t: '\t',
+  Z: '\x1a',
+};
+
+/** Where a field or a line ends, and where the next begins. */
+interface End {
+  readonly isLineEnd: boolean;
+  readonly next: number;
+}
+
+export class DelimitedReader implements RowReader {
+  readonly #format: DelimitedFormat;
+  readonly #fieldCount: number;
+  readonly #cutsLines: boolean;
+  /** Character codes with which something else than text may begin. */
+  readonly #special: Uint8Array;
+  /** How far ahead of a character its meaning may lie. */
+  readonly #lookAhead: number;
+  #ignoredLines: number;
+  #text = '';
+  #at = 0;
+  #isLast = false;
+  /** So much has to be there before an unfinished row is looked at again: long rows are not read over and over. */
+  #wantedBytes = 0;
+  /** Where the next escape stands; the text's length for nowhere, less than `#at` when that is not known. */
+  #nextEscape = -1;
+
+  /** `fieldCount`: fields that are taken of each line. */
+  constructor(format: DelimitedFormat, fieldCount: number, ignoredLines: number) {
+    const { fieldTerminator, enclosure, escape: escapeCharacter, lineStart, isWide } = format;
+    // Where lines end like fields, they have as many fields as were asked for.
+    const lineTerminator = fieldTerminator === format.lineTerminator ? '' : format.lineTerminator;
+    this.#format = { ...format, lineTerminator };
+    this.#fieldCount = fieldCount;
+    this.#ignoredLines = lineTerminator === '' ? 0 : ignoredLines;
+    this.#cutsLines = enclosure === '' && lineStart === '' && lineTerminator !== '' && isWide === undefined;
+    this.#lookAhead = Math.max(fieldTerminator.length, lineTerminator.length) + 4;
+    this.#special = new Uint8Array(256);
+    for (const first of [fieldTerminator, lineTerminator, enclosure, escapeCharacter]) {
+      if (first !== '') this.#special[first.charCodeAt(0)] = 1;
+    }
+  }
+
+  get unreadBytes(): number {
+    return this.#text.length - this.#at;
+  }
+
+  push(piece: string): void {
+    this.#text = this.#text.slice(this.#at) + piece;
+    this.#at = 0;
+    this.#nextEscape = -1;
+  }
+
+  end(): void {
+    this.#isLast = true;
+  }
+
+  next(): FileRow | undefined {
+    if (!this.#isLast && this.unreadBytes < this.#wantedBytes) return undefined;
+    for (; this.#ignoredLines > 0; this.#ignoredLines--) {
+      const end = this.#lineEnd(this.#at);
+      if (end === undefined) return this.#wait();
+      this.#at = end.next;
+    }
+    const row = (this.#cutsLines ? this.#cutLine() : undefined) ?? this.#readLine();
+    if (row === undefined) return this.#wait();
+    this.#wantedBytes = 0;
+    return row;
+  }
+
+  #wait(): undefined {
+    this.#wantedBytes = 2 * this.unreadBytes;
+    return undefined;
+  }
+
+  /** A line without escapes; undefined for others. */
+  #cutLine(): FileRow | undefined {
+    const { escape: escapeCharacter, fieldTerminator, lineTerminator } = this.#format;
+    const text = this.#text;
+    const end = text.indexOf(lineTerminator, this.#at);
+    if (end < 0) return undefined;
+    if (escapeCharacter !== '') {
+      if (this.#nextEscape < this.#at) {
+        const found = text.indexOf(escapeCharacter, this.#at);
+        this.#nextEscape = found < 0 ? text.length : found;
+      }
+      if (this.#nextEscape < end) return undefined;
+    }
+    const fields = text.slice(this.#at, end).split(fieldTerminator);
+    this.#at = end + lineTerminator.length;
+    const isTooLong = fields.length > this.#fieldCount;
+    if (isTooLong) fields.length = this.#fieldCount;
+    return { fields, isTooLong };
+  }
+
+  #readLine(): FileRow | undefined {
+    const { lineStart, lineTerminator } = this.#format;
+    let at = this.#at;
+    if (lineStart !== '') {
+      const found = this.#text.indexOf(lineStart, at);
+      if (found < 0) {
+        this.#at = Math.max(at, this.#text.length - lineStart.length + 1);
+        return undefined;
+      }
+      at = found + lineStart.length;
+    }
+    const fields: (string | null)[] = [];
+    let isLineEnd = false;
+    while (fields.length < this.#fieldCount && !isLineEnd) {
+      if (at >= this.#text.length && this.#isLast) {
+        if (fields.length === 0) return undefined;
+        break;
+      }
+      const end = this.#readField(at, fields);
+      if (end === undefined) return undefined;
+      at = end.next;
+      isLineEnd = end.isLineEnd;
+    }
+    const rest = isLineEnd || lineTerminator === '' ? { at, next: at } : this.#lineEnd(at);
+    if (rest === undefined) return undefined;
+    this.#at = rest.next;
+    return { fields, isTooLong: rest.at > at };
+  }
+
+  /** The end of a line that nobody reads: quotes mean nothing there, escapes do. */
+  #lineEnd(from: number): { readonly at: number; readonly next: number } | undefined {
+    const { escape: escapeCharacter, lineTerminator } = this.#format;
+    const text = this.#text;
+    for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
+      if (this.#isNear(at)) return undefined;
+      if (text.startsWith(lineTerminator, at)) return { at, next: at + lineTerminator.length };
+      at += text[at] === escapeCharacter ? 2 : 1;
+    }
+    return this.#isLast ? { at: text.length, next: text.length } : undefined;
+  }
+
+  /** What stands at `at` may depend on what is still to come. */
+  #isNear(at: number): boolean {
+    return !this.#isLast && at + this.#lookAhead > this.#text.length;
+  }
+
+  /** From `from` on, the first character that is more than text. */
+  #nextSpecial(from: number): number {
+    const text = this.#text;
+    const special = this.#special;
+    const { isWide } = this.#format;
+    let at = from;
+    while (at < text.length && special[text.charCodeAt(at)] === 0) {
+      at += isWide?.(text.charCodeAt(at), text.charCodeAt(at + 1)) === true ? 2 : 1;
+    }
+    return at;
+  }
+
+  /** Adds the field at `start` to `fields`; undefined when it is not all there. */
+  #readField(start: number, fields: (string | null)[]): End | undefined {
+    const { enclosure } = this.#format;
+    const text = this.#text;
+    const isEnclosed = enclosure !== '' && text[start] === enclosure;
+    let from = isEnclosed ? start + 1 : start;
+    let value = '';
+    let hasNullMark = false;
+    for (let at = this.#nextSpecial(from); at < text.length; at = this.#nextSpecial(at)) {
+      if (this.#isNear(at)) return undefined;
+      const escaped = this.#escaped(at, isEnclosed);
+      if (escaped !== undefined) {
+        value += text.slice(from, at) + escaped.text;
+        hasNullMark ||= escaped.text === 'N';
+        from = at = escaped.next;
+        continue;
+      }
+      const end = isEnclosed ? this.#closing(at) : this.#separator(at);
+      if (end !== undefined) {
+        fields.push(this.#valueOf(value + text.slice(from, at), hasNullMark, isEnclosed));
+        return end;
+      }
+      at++;
+    }
+    if (!this.#isLast) return undefined;
+    // A quote that is never closed belongs to the text.
+    const rest = (isEnclosed ? enclosure : '') + value + text.slice(from);
+    fields.push(this.#valueOf(rest, hasNullMark, false));
+    return { isLineEnd: true, next: text.length };
+  }
+
+  #valueOf(text: string, hasNullMark: boolean, isEnclosed: boolean): string | null {
+    if (hasNullMark && text === 'N') return null;
+    return this.#format.enclosure !== '' && !isEnclosed && text === 'NULL' ? null : text;
+  }
+
+  /** The text that an escape, or a doubled quote, stands for. */
+  #escaped(at: number, isEnclosed: boolean): { readonly text: string; readonly next: number } | undefined {
+    const { enclosure, escape: escapeCharacter, isWide } = this.#format;
+    const text = this.#text;
+    const character = text[at];
+    const following = text[at + 1];
+    if (following === undefined) return undefined;
+    if (character === escapeCharacter && (escapeCharacter !== enclosure || following === escapeCharacter)) {
+      // Of a wide character both bytes may have been escaped.
+      const tail = text[at + 2] === escapeCharacter ? at + 3 : at + 2;
+      if (isWide?.(following.charCodeAt(0), text.charCodeAt(tail)) !== true) {
+        return { text: ESCAPES[following] ?? following, next: at + 2 };
+      }
+      return { text: following + text[tail], next: tail + 1 };
+    }
+    return isEnclosed && character === enclosure && following === enclosure
+      ? { text: enclosure, next: at + 2 }
+      : undefined;
+  }
+
+  /** Where a quoted field ends with the quote at `at`; a quote with anything else behind it is text. */
+  #closing(at: number): End | undefined {
+    if (this.#text[at] !== this.#format.enclosure) return undefined;
+    return at + 1 < this.#text.length ? this.#separator(at + 1) : { isLineEnd: true, next: at + 1 };
+  }
+
+  #separator(at: number): End | undefined {
+    const { fieldTerminator, lineTerminator } = this.#format;
+    const text = this.#text;
+    if (lineTerminator !== '' && text.startsWith(lineTerminator, at)) {
+      return { isLineEnd: true, next: at + lineTerminator.length };
+    }
+    return text.startsWith(fieldTerminator, at) ? { isLineEnd: false, next: at + fieldTerminator.length } : undefined;
+  }
+}

@@ -1,0 +1,50 @@
+/** Rows on their way into a table, whatever file they come from. */
+
+import { sqlErrors } from '../../engine/index.ts';
+import { MAX_FILE_ROW_BYTES } from '../session/limits.ts';
+import type { RowReader } from './delimited-rows.ts';
+import type { FilePieces } from './input-file.ts';
+
+export interface SourceRow {
+  /** Binary strings, or bytes that are no text; null is SQL NULL. Fields that the row lacks are missing. */
+  readonly fields: readonly (string | Uint8Array | null)[];
+  /** The row went on behind the last field that was asked for. */
+  readonly isTooLong: boolean;
+}
+
+export interface RowSource {
+  isLongerThan(bytes: number): Promise<boolean>;
+  /** Waits for what `take` answers. */
+  eachRow(take: (row: SourceRow) => Promise<void> | undefined): Promise<void>;
+}
+
+export class TextSource implements RowSource {
+  readonly #file: FilePieces;
+  readonly #reader: RowReader;
+
+  constructor(file: FilePieces, reader: RowReader) {
+    this.#file = file;
+    this.#reader = reader;
+  }
+
+  isLongerThan(bytes: number): Promise<boolean> {
+    return this.#file.isLongerThan(bytes);
+  }
+
+  async eachRow(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
+    for (let piece = await this.#file.next(); piece !== undefined; piece = await this.#file.next()) {
+      this.#reader.push(Buffer.from(piece.buffer, piece.byteOffset, piece.byteLength).toString('latin1'));
+      if (this.#reader.unreadBytes > MAX_FILE_ROW_BYTES) throw sqlErrors.netPacketTooLarge();
+      await this.#takeWhole(take);
+    }
+    this.#reader.end();
+    await this.#takeWhole(take);
+  }
+
+  async #takeWhole(take: (row: SourceRow) => Promise<void> | undefined): Promise<void> {
+    for (let row = this.#reader.next(); row !== undefined; row = this.#reader.next()) {
+      const wait = take(row);
+      if (wait !== undefined) await wait;
+    }
+  }
+}

@@ -1,0 +1,93 @@
+/**
+ * What the connections of each account have done since the start, by kind of statement: performance_schema's summaries by
+ * account, user and host. Counting is a look-up and a few additions for each statement.
+ */
+
+import { MAX_KNOWN_ACCOUNTS } from '../session/limits.ts';
+
+export class StatementTotals {
+  count = 0;
+  errors = 0;
+  warnings = 0;
+  rowsAffected = 0;
+  rowsSent = 0;
+  /** Those that read a whole table without an index. */
+  scans = 0;
+  totalMs = 0;
+  leastMs = Number.POSITIVE_INFINITY;
+  mostMs = 0;
+
+  add(tookMs: number, rowsAffected: number, rowsSent: number, warnings: number): void {
+    this.count++;
+    this.totalMs += tookMs;
+    if (tookMs < this.leastMs) this.leastMs = tookMs;
+    if (tookMs > this.mostMs) this.mostMs = tookMs;
+    this.rowsAffected += rowsAffected;
+    this.rowsSent += rowsSent;
+    this.warnings += warnings;
+  }
+
+  /** What others have counted. */
+  join(other: StatementTotals): void {
+    this.count += other.count;
+    this.errors += other.errors;
+    this.warnings += other.warnings;
+    this.rowsAffected += other.rowsAffected;
+    this.rowsSent += other.rowsSent;
+    this.scans += other.scans;
+    this.totalMs += other.totalMs;
+    this.leastMs = Math.min(this.leastMs, other.leastMs);
+    this.mostMs = Math.max(this.mostMs, other.mostMs);
+  }
+}
+
+export class AccountActivity {
+  /** Null: of all accounts for which there was no place. */
+  readonly user: string | null;
+  readonly host: string | null;
+  connections = 0;
+  /** By the name of the event. */
+  readonly statements = new Map<string, StatementTotals>();
+
+  constructor(user: string | null, host: string | null) {
+    this.user = user;
+    this.host = host;
+  }
+
+  statementsOf(event: string): StatementTotals {
+    let totals = this.statements.get(event);
+    if (totals === undefined) {
+      totals = new StatementTotals();
+      this.statements.set(event, totals);
+    }
+    return totals;
+  }
+}
+
+export class AccountActivities {
+  readonly #byAccount = new Map<string, AccountActivity>();
+  readonly #others = new AccountActivity(null, null);
+
+  /** `host`: where the client is. */
+  of(user: string, host: string): AccountActivity {
+    const key = `${user}\0${host}`;
+    let activity = this.#byAccount.get(key);
+    if (activity === undefined) {
+      if (this.#byAccount.size >= MAX_KNOWN_ACCOUNTS) return this.#others;
+      activity = new AccountActivity(user, host);
+      this.#byAccount.set(key, activity);
+    }
+    return activity;
+  }
+
+  /** Those that have connected. */
+  all(): readonly AccountActivity[] {
+    return [...this.#byAccount.values(), this.#others].filter(({ connections }) => connections > 0);
+  }
+
+  /** TRUNCATE TABLE of one of the summaries. */
+  clearStatements(): void {
+    for (const { statements } of this.#byAccount.values()) statements.clear();
+    this.#others.statements.clear();
+  }
+}

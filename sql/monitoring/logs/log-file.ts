@@ -1,0 +1,190 @@
+/**
+ * A file that a server writes its log into: it grows at its end, and gives way to a new one when it is large. `PATH.1` is the
+ * newest of the former ones. Whoever writes never waits for the disk: what it cannot take is lost, and counted.
+ */
+
+import type { Disk, DiskFile } from '../../../base/index.ts';
+import { MAX_UNWRITTEN_LOG_BYTES } from '../../session/limits.ts';
+
+const LINE_FEED = 0x0a;
+
+export interface LogFileOptions {
+  /** Asked at each write, since SET GLOBAL may change it. */
+  path(): string;
+  maxBytes(): number;
+  /** How many former files stay. */
+  formerFiles(): number;
+  /** The first lines of a new file. */
+  readonly header?: string;
+}
+
+export class LogFile {
+  readonly #disk: Disk;
+  readonly #options: LogFileOptions;
+  #file: DiskFile | undefined;
+  #size = 0;
+  #unwritten: string[] = [];
+  #unwrittenBytes = 0;
+  #writing: Promise<void> | undefined;
+  /** Entries that were not written. */
+  lost = 0;
+
+  constructor(disk: Disk, options: LogFileOptions) {
+    this.#disk = disk;
+    this.#options = options;
+  }
+
+  append(entry: string): void {
+    if (this.#unwrittenBytes > MAX_UNWRITTEN_LOG_BYTES) {
+      this.lost++;
+      return;
+    }
+    this.#unwritten.push(entry);
+    this.#unwrittenBytes += entry.length;
+    this.#writing ??= this.#write();
+  }
+
+  /** All that was appended is in the file, or lost. */
+  async settle(): Promise<void> {
+    while (this.#writing !== undefined) await this.#writing;
+  }
+
+  async #write(): Promise<void> {
+    // What is appended in the same turn goes with the first.
+    await Promise.resolve();
+    while (this.#unwritten.length > 0) {
+      const entries = this.#unwritten;
+      this.#unwritten = [];
+      this.#unwrittenBytes = 0;
+      try {
+        await this.#put(entries);
+      } catch {
+        this.lost += entries.length;
+        await this.#close();
+      }
+    }
+    this.#writing = undefined;
+  }
+
+  async #put(entries: readonly string[]): Promise<void> {
+    const bytes = Buffer.from(entries.join(''));
+    const path = this.#options.path();
+    if (this.#file !== undefined && this.#file.path !== path) await this.#close();
+    let file = this.#file ?? (await this.#open(path));
+    if (this.#size > 0 && this.#size + bytes.length > this.#options.maxBytes()) {
+      await this.#rotate(path);
+      file = await this.#open(path);
+    }
+    await file.write(this.#size, [bytes]);
+    this.#size += bytes.length;
+  }
+
+  async #open(path: string): Promise<DiskFile> {
+    const slash = path.lastIndexOf('/');
+    if (slash > 0) await this.#disk.makeDirectory(path.slice(0, slash));
+    const file = await this.#disk.open(path, { create: true });
+    this.#file = file;
+    this.#size = await file.size();
+    const { header = '' } = this.#options;
+    if (this.#size === 0 && header !== '') {
+      await file.write(0, [Buffer.from(header)]);
+      this.#size = header.length;
+    }
+    const isTorn = this.#size > 0 && (await file.read(this.#size - 1, 1))[0] !== LINE_FEED;
+    if (isTorn) await file.write(this.#size++, [Uint8Array.of(LINE_FEED)]);
+    return file;
+  }
+
+  async #close(): Promise<void> {
+    const file = this.#file;
+    this.#file = undefined;
+    await file?.close().catch(() => undefined);
+  }
+
+  async #rotate(path: string): Promise<void> {
+    await this.#close();
+    const former = this.#options.formerFiles();
+    const files = await this.#files(path);
+    for (const number of files.filter((each) => each >= former)) await this.#disk.remove(`${path}.${number}`);
+    for (const number of files.filter((each) => each < former).toReversed()) {
+      await this.#disk.rename(`${path}.${number}`, `${path}.${number + 1}`);
+    }
+    if (former === 0) await this.#disk.remove(path);
+    else await this.#disk.rename(path, `${path}.1`);
+  }
+
+  /** Numbers of the former files, the newest first. */
+  async #files(path: string): Promise<number[]> {
+    const slash = path.lastIndexOf('/');
+    const names = await this.#disk.list(slash < 0 ? '.' : path.slice(0, slash));
+    const start = `${path.slice(slash + 1)}.`;
+    return names
+      .filter((name) => name.startsWith(start) && /^[1-9]\d*$/.test(name.slice(start.length)))
+      .map((name) => Number(name.slice(start.length)))
+      .sort((left, right) => left - right);
+  }
+
+  /** FLUSH LOGS: somebody may have moved the file away. */
+  async reopen(): Promise<void> {
+    await this.settle();
+    await this.#close();
+  }
+
+  async rotate(): Promise<void> {
+    await this.settle();
+    if (this.#file !== undefined) await this.#rotate(this.#file.path);
+  }
+
+  /** Forgets everything. */
+  async clear(): Promise<void> {
+    await this.settle();
+    await this.#close();
+    const path = this.#options.path();
+    for (const number of await this.#files(path).catch(() => [])) await this.#disk.remove(`${path}.${number}`);
+    if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
+  }
+
+  /** The newest lines, the oldest of them first: whole ones, of `maxBytes` in all at most. */
+  async lines(maxBytes: number): Promise<string[]> {
+    await this.settle();
+    const path = this.#options.path();
+    const paths = [path, ...(await this.#files(path).catch(() => [])).map((number) => `${path}.${number}`)];
+    const pieces: string[][] = [];
+    let left = maxBytes;
+    for (const each of paths) {
+      if (left <= 0) break;
+      const { text, isCut } = await this.#end(each, left);
+      left -= text.length;
+      const lines = text.split('\n');
+      pieces.unshift(lines.slice(isCut ? 1 : 0).filter((line) => line !== ''));
+    }
+    return pieces.flat();
+  }
+
+  /** Lines that are JSON. One that was being written when the server was killed is left out. */
+  async records<Entry>(maxBytes: number): Promise<Entry[]> {
+    return (await this.lines(maxBytes)).flatMap((line) => {
+      try {
+        return [JSON.parse(line) as Entry];
+      } catch {
+        return [];
+      }
+    });
+  }
+
+  async #end(path: string, maxBytes: number): Promise<{ readonly text: string; readonly isCut: boolean }> {
+    const file = await this.#disk.open(path, { create: false }).catch(() => undefined);
+    if (file === undefined) return { text: '', isCut: false };
+    try {
+      const size = await file.size();
+      const from = Math.max(0, size - maxBytes);
+      return { text: Buffer.from(await file.read(from, size - from)).toString('utf8'), isCut: from > 0 };
+    } finally {
+      await file.close();
+    }
+  }
+
+  async close(): Promise<void> {
+    await this.reopen();
+  }
+}

@@ -1,0 +1,166 @@
+/**
+ * What statements took since the start, one summary for all that differ in their values only: performance_schema's
+ * events_statements_summary_by_digest. Counting is a look-up and a few additions for each statement; the digest's text is
+ * made when a statement is seen for the first time.
+ */
+
+import type { Clock } from '../../base/index.ts';
+import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../parser/index.ts';
+import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from '../session/limits.ts';
+import { StatementTotals } from './account-activity.ts';
+import { statementEvent } from './statement-events.ts';
+
+/** Durations by classes that are 19 % apart, from a microsecond to half an hour. */
+const CLASSES_PER_OCTAVE = 4;
+const CLASSES = 32 * CLASSES_PER_OCTAVE;
+const MICROSECONDS = 1_000;
+
+/** Texts of statements that nothing else tells apart (SET, COMMIT …) with their summaries. */
+const MAX_KNOWN_TEXTS = 1_024;
+const MAX_KNOWN_TEXT_BYTES = 256;
+/** Skeletons with their summaries; many of them may have one digest. */
+const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
+
+export interface StatementFailure {
+  readonly errno: number;
+  readonly message: string;
+}
+
+export class StatementSummary extends StatementTotals {
+  /** The current database. */
+  readonly schema: string | null;
+  /** Null: all statements for which there was no place. */
+  readonly text: string | null;
+  readonly sample: string | null;
+  /** The kind of statement, as performance_schema names it. */
+  readonly event: string;
+  firstMs = 0;
+  lastMs = 0;
+  lastFailure: StatementFailure | undefined;
+  readonly #counts = new Uint32Array(CLASSES);
+
+  constructor(schema: string | null, text: string | null, sample: string | null) {
+    super();
+    this.schema = schema;
+    this.text = text;
+    this.sample = sample;
+    this.event = statementEvent(text);
+  }
+
+  /** `own`: what the account has counted of such statements; `endedMs` in monotonic milliseconds. */
+  addWith(
+    own: StatementTotals,
+    endedMs: number,
+    tookMs: number,
+    rowsAffected: number,
+    rowsSent: number,
+    warnings: number,
+  ): void {
+    if (this.count === 0) this.firstMs = endedMs;
+    this.lastMs = endedMs;
+    this.add(tookMs, rowsAffected, rowsSent, warnings);
+    own.add(tookMs, rowsAffected, rowsSent, warnings);
+    this.#counts[classOf(tookMs)]!++;
+  }
+
+  /** It read a whole table. */
+  scanWith(own: StatementTotals): void {
+    this.scans++;
+    own.scans++;
+  }
+
+  /** The message is dropped if `sent`, the statement's text, may hold a password: messages quote values. */
+  failWith(own: StatementTotals, failure: StatementFailure, sent: string): void {
+    this.errors++;
+    own.errors++;
+    const isSecret = this.text === null || namesPassword(sent);
+    // An error holds on to all that was on its stack, and its message to the texts that it was cut from.
+    this.lastFailure = { errno: failure.errno, message: isSecret ? '' : Buffer.from(failure.message).toString() };
+  }
+
+  /** What `share` of them took at most. */
+  quantileMs(share: number): number {
+    let missing = Math.ceil(this.count * share);
+    for (let at = 0; at < CLASSES; at++) {
+      missing -= this.#counts[at]!;
+      if (missing <= 0) return Math.min(this.mostMs, 2 ** ((at + 1) / CLASSES_PER_OCTAVE) / MICROSECONDS);
+    }
+    return this.mostMs;
+  }
+}
+
+function classOf(tookMs: number): number {
+  const at = Math.floor(Math.log2(tookMs * MICROSECONDS) * CLASSES_PER_OCTAVE);
+  return at < 0 ? 0 : Math.min(at, CLASSES - 1);
+}
+
+export class StatementSummaries {
+  readonly #clock: Clock;
+  readonly #byDigest = new Map<string, StatementSummary>();
+  /** By database, then by the hash of the normalised text. */
+  readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
+  #knownHashes = 0;
+  readonly #byText = new Map<string, StatementSummary>();
+  readonly #others = new StatementSummary(null, null, null);
+
+  constructor(clock: Clock) {
+    this.#clock = clock;
+  }
+
+  /** Of a statement whose text without its values has this hash. */
+  ofHash(schema: string | null, hash: number, text: Buffer, mode: ParserMode): StatementSummary {
+    const known = this.#byHash.get(schema)?.get(hash);
+    if (known !== undefined) return known;
+    const summary = this.#ofDigest(schema, text, mode);
+    if (++this.#knownHashes > MAX_KNOWN_HASHES) {
+      this.#byHash.clear();
+      this.#knownHashes = 1;
+    }
+    const hashes = this.#byHash.get(schema);
+    if (hashes === undefined) this.#byHash.set(schema, new Map([[hash, summary]]));
+    else hashes.set(hash, summary);
+    return summary;
+  }
+
+  ofText(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    if (text.length > MAX_KNOWN_TEXT_BYTES) return this.#ofDigest(schema, text, mode);
+    const key = `${schema ?? ''}\0${text.toString('latin1')}`;
+    const known = this.#byText.get(key);
+    if (known !== undefined) return known;
+    const summary = this.#ofDigest(schema, text, mode);
+    if (this.#byText.size >= MAX_KNOWN_TEXTS) this.#byText.clear();
+    this.#byText.set(key, summary);
+    return summary;
+  }
+
+  #ofDigest(schema: string | null, text: Buffer, mode: ParserMode): StatementSummary {
+    const digest = digestText(text, mode);
+    const key = `${schema ?? ''}\0${digest}`;
+    const known = this.#byDigest.get(key);
+    if (known !== undefined) return known;
+    if (this.#byDigest.size >= MAX_STATEMENT_SUMMARIES) return this.#others;
+    const sent = text.toString('utf8', 0, MAX_SUMMARY_SAMPLE_CHARACTERS);
+    const sample = namesPassword(sent) || namesPassword(digest) ? null : withoutSecrets(sent);
+    const summary = new StatementSummary(schema, digest, sample);
+    this.#byDigest.set(key, summary);
+    return summary;
+  }
+
+  /** Those that ran. */
+  all(): readonly StatementSummary[] {
+    return [...this.#byDigest.values(), this.#others].filter(({ count }) => count > 0);
+  }
+
+  /** Milliseconds since 1970 for a time of the summaries. */
+  dateOf(monotonicMs: number): number {
+    return this.#clock.nowMs() - (this.#clock.monotonicMs() - monotonicMs);
+  }
+
+  /** TRUNCATE TABLE performance_schema.events_statements_summary_by_digest. */
+  clear(): void {
+    this.#byDigest.clear();
+    this.#byHash.clear();
+    this.#byText.clear();
+    this.#knownHashes = 0;
+  }
+}

@@ -1,0 +1,167 @@
+/**
+ * Answers the reads of helpers, in the server. Reads of all queries queue here, and after a moment's work the event loop
+ * gets a turn, so that a large scan never holds other connections up for long.
+ */
+
+import {
+  type Clock,
+  chain,
+  defined,
+  isPromise,
+  type Key,
+  type KvPair,
+  type Timers,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { PackedRows } from '../../engine/index.ts';
+import { PACKED_PAIRS, type Reader, type Scanner } from '../../tikv-lite/index.ts';
+import { DagRows } from '../executor/dag-rows.ts';
+import { countPacked, countPairs } from '../executor/examined-rows.ts';
+import type { StatementContext } from '../statement/statement-context.ts';
+import { ANSWERING_MS } from './limits.ts';
+import { pack } from './packing.ts';
+import { encodePairs, encodeRows } from './pairs.ts';
+import { OpenParts, type PartSource } from './parts.ts';
+import type { ReadCall } from './task.ts';
+
+export class ReadDesk {
+  readonly #clock: Clock;
+  readonly #timers: Timers;
+  readonly #queue: (() => void)[] = [];
+  #isAnswering = false;
+
+  constructor({ clock, timers }: { readonly clock: Clock; readonly timers: Timers }) {
+    this.#clock = clock;
+    this.#timers = timers;
+  }
+
+  /** Calls `work` in this turn or a later one. Helpers wait for their answers, which bounds the queue. */
+  take(work: () => void): void {
+    this.#queue.push(work);
+    if (this.#isAnswering) return;
+    this.#isAnswering = true;
+    this.#answer();
+  }
+
+  #answer(): void {
+    const untilMs = this.#clock.monotonicMs() + ANSWERING_MS;
+    for (let work = this.#queue.shift(); work !== undefined; work = this.#queue.shift()) {
+      work();
+      if (this.#clock.monotonicMs() < untilMs) continue;
+      this.#timers.nextTurn(() => this.#answer());
+      return;
+    }
+    this.#isAnswering = false;
+  }
+}
+
+type ExaminingStatement = Pick<StatementContext, 'evaluation' | 'rowsExamined' | 'bytesExamined'>;
+
+/** What one query reads. */
+export class QueryReads {
+  readonly #reader: Reader | undefined;
+  readonly #statement: ExaminingStatement;
+  readonly #scans = new Map<number, Scanner>();
+  readonly #streams = new Map<number, DagRows>();
+  readonly #parts: OpenParts | undefined;
+
+  /** Without a reader for a query without tables; `nodes`: the columnar nodes, for one that asks them. */
+  constructor(reader: Reader | undefined, statement: ExaminingStatement, nodes?: PartSource) {
+    this.#reader = reader;
+    this.#statement = statement;
+    this.#parts = nodes && new OpenParts(nodes);
+  }
+
+  #tables(): Reader {
+    return defined(this.#reader, 'a query that reads tables has a reader');
+  }
+
+  answer(call: ReadCall): ValueOrPromise<Buffer> {
+    switch (call.kind) {
+      case 'page':
+        return this.#page(call);
+      case 'rows':
+        return this.#rows(call);
+      case 'end':
+        return chain(this.#end(call.scan), () => encodePairs([]));
+      case 'get':
+        return chain(this.#tables().batchGet(call.keys), (found) => encodePairs(pairsOf(call.keys, found)));
+      default:
+        return defined(this.#parts, 'a query over several nodes').answer(call);
+    }
+  }
+
+  /** Where the stores cannot compute it, as over writes of the transaction, it is computed here. */
+  #rows({ stream, first }: Extract<ReadCall, { kind: 'rows' }>): ValueOrPromise<Buffer> {
+    if (first !== undefined) {
+      const statement = this.#statement;
+      const context = { reader: this.#tables(), evaluation: statement.evaluation, statement };
+      this.#streams.set(stream, new DagRows(context, first.dag, first.ranges, first.parameters));
+    }
+    return chain(this.#streams.get(stream)?.next() ?? null, (batch) => {
+      if (batch !== null) return pack(batch);
+      return chain(this.#end(stream), () => pack(null));
+    });
+  }
+
+  #page({ scan, first, maxPairs }: Extract<ReadCall, { kind: 'page' }>): ValueOrPromise<Buffer> {
+    if (first !== undefined) {
+      const { start, end, reverse, limit } = first;
+      const options = limit === undefined ? { reverse } : { reverse, limit };
+      this.#scans.set(scan, this.#tables().scan({ start, end }, options));
+    }
+    const scanner = this.#scans.get(scan);
+    if (scanner === undefined) return encodePairs([]);
+    const packed = maxPairs < PACKED_PAIRS ? undefined : scanner.nextPacked?.(maxPairs);
+    return chain(packed, (rows) => {
+      if (rows === undefined) return this.#pairs(scan, scanner, maxPairs);
+      countPacked(this.#statement, rows);
+      return sent(rows);
+    });
+  }
+
+  #pairs(scan: number, scanner: Scanner, maxPairs: number): ValueOrPromise<Buffer> {
+    const pairs = scanner.next(maxPairs);
+    if (isPromise(pairs)) return pairs.then((late) => this.#encode(scan, late));
+    return this.#encode(scan, pairs);
+  }
+
+  #encode(scan: number, pairs: readonly KvPair[]): Buffer {
+    if (pairs.length === 0) this.#scans.delete(scan);
+    countPairs(this.#statement, pairs);
+    return encodePairs(pairs);
+  }
+
+  #end(number: number): ValueOrPromise<void> {
+    this.#scans.get(number)?.close();
+    this.#scans.delete(number);
+    const stream = this.#streams.get(number);
+    this.#streams.delete(number);
+    return stream?.close();
+  }
+
+  /** Ends what is open now; more may be opened meanwhile. */
+  async close(): Promise<void> {
+    this.#parts?.close();
+    for (const scanner of this.#scans.values()) scanner.close();
+    this.#scans.clear();
+    const streams = [...this.#streams.values()];
+    this.#streams.clear();
+    for (const stream of streams) await stream.close();
+  }
+}
+
+function sent(rows: PackedRows): Buffer {
+  const bytes = encodeRows(rows);
+  rows.release?.();
+  return bytes;
+}
+
+function pairsOf(keys: readonly Key[], found: ReadonlyMap<Key, Uint8Array>): readonly KvPair[] {
+  const pairs: KvPair[] = [];
+  for (const key of keys) {
+    const value = found.get(key);
+    if (value !== undefined) pairs.push({ key, value });
+  }
+  return pairs;
+}

@@ -1,0 +1,386 @@
+/**
+ * Access paths: which conditions of a table a key can answer. For each index the leading parts with an equality (or IN
+ * list) become points; what is known of the parts behind them becomes bounds, or a condition that each execution makes
+ * ranges of. Ranges may be wider than the conditions (other types, prefixes), so every condition that is not answered
+ * exactly stays a filter.
+ */
+
+import {
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  type IndexInfo,
+  isOrderedIndex,
+  isPure,
+  MATCH,
+  needsRestoredData,
+  operandsOf,
+  resolveCast,
+  type TableInfo,
+} from '../../engine/index.ts';
+import { columnUids, conjuncts as conjunctsIn } from '../plan/expressions.ts';
+import { isRestricted } from '../plan/key-ranges.ts';
+import { childrenOf, type DataSource, type LogicalPlan, type SortItem } from '../plan/logical-plan.ts';
+import {
+  type ArraySearch,
+  findsRecords,
+  type KeyAccess,
+  type KeyCondition,
+  type KeyPoint,
+  type KeyRanges,
+} from '../plan/physical-plan.ts';
+import { arrayPosition } from '../table/array-index.ts';
+import { type KeyFact, keyFacts } from './column-conditions.ts';
+import { MAX_RANGES, rangeCount, rangesBehind } from './index-conditions.ts';
+import { rowsInRanges } from './key-cardinality.ts';
+
+export interface AccessPath {
+  /** Undefined: the records in handle order. */
+  readonly index: IndexInfo | undefined;
+  readonly ranges: KeyRanges;
+  /** The records that a text search finds, whatever the ranges say. */
+  readonly search?: { readonly number: number; readonly match: Expression } | undefined;
+  readonly array?: ArraySearch | undefined;
+  readonly merged?: readonly KeyAccess[] | undefined;
+  /** All parts of a unique key are equal to one value each: at most one row. */
+  readonly isPoint: boolean;
+  readonly covering: boolean;
+  /** Conditions that the ranges do not answer exactly. */
+  readonly residual: readonly Expression[];
+  readonly estimatedRows: number;
+  readonly cost: number;
+}
+
+const LOOKUP_COST = 3;
+const SEEK_COST = 2;
+
+export function choosePath(source: DataSource, order: readonly SortItem[] | undefined): AccessPath {
+  const paths = accessPaths(source);
+  const best = paths.reduce((left, right) => (right.cost < left.cost ? right : left));
+  if (order === undefined || best.isPoint) return best;
+  const ordered = paths.filter((path) => providesOrder(source, path, order) !== undefined);
+  if (ordered.length === 0) return best;
+  return ordered.reduce((left, right) => (right.cost < left.cost ? right : left));
+}
+
+/** 'forward' or 'reverse' when rows of the path come in the wanted order. */
+export function providesOrder(
+  source: DataSource,
+  path: AccessPath,
+  order: readonly SortItem[],
+): 'forward' | 'reverse' | undefined {
+  if (readsColumns(source)) return undefined;
+  if (path.isPoint) return 'forward';
+  if (path.search !== undefined || findsRecords(path)) return undefined;
+  // Each partition has an order of its own.
+  if (source.table.partitioning !== undefined) return undefined;
+  const { parts, isUnique } = entryOrder(source.table, path.index);
+  // Rows come in the order of the whole key, whatever its ranges are; parts with one value can be left out.
+  const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
+  let at = 0;
+  let direction: 'forward' | 'reverse' | undefined;
+  for (const item of order) {
+    if (item.expression.kind !== 'column') return undefined;
+    const offset = offsetOf(source, item.expression.index);
+    if (offset === undefined) return undefined;
+    if (fixed.has(offset)) continue;
+    while (fixed.has(parts[at]?.offset)) at++;
+    // No two rows are equal so far.
+    if (at === parts.length && isUnique) break;
+    const part = parts[at];
+    if (part === undefined || part.offset !== offset || part.prefix) return undefined;
+    const wanted = item.descending === part.descending ? 'forward' : 'reverse';
+    if (direction !== undefined && direction !== wanted) return undefined;
+    direction = wanted;
+    at++;
+  }
+  return direction ?? 'forward';
+}
+
+interface KeyPart {
+  readonly offset: number;
+  readonly type: FieldType;
+  readonly prefix: boolean;
+  readonly descending: boolean;
+}
+
+/** Of tables without a key that could be the handle. */
+const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false };
+
+/** The columns of an index, or of the record key; none for hidden row ids. */
+export function keyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
+  const chosen = index ?? (hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined);
+  return (chosen?.columns ?? []).map((part) => ({
+    offset: part.columnOffset,
+    type: (table.columns[part.columnOffset] as { readonly type: FieldType }).type,
+    prefix: part.prefixLength >= 0,
+    // Records lie in ascending order, whatever their key says.
+    descending: index !== undefined && part.descending,
+  }));
+}
+
+/** How the entries of an index, or the records, lie: by the key, and equal ones by the handle behind it. */
+function entryOrder(
+  table: TableInfo,
+  index: IndexInfo | undefined,
+): { readonly parts: readonly KeyPart[]; readonly isUnique: boolean } {
+  const parts = keyParts(table, index);
+  const isWhole = parts.length > 0 && parts.every(({ prefix, type }) => !prefix && !type.nullable);
+  if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
+  const known = new Set(parts.map(({ offset }) => offset));
+  const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
+  // Behind an index, unsigned handles lie by their bits: those from 2^63 on come first.
+  const [first] = handle;
+  if (table.pkIsHandle && first?.type.name === 'bigint' && first.type.unsigned) return { parts, isUnique: false };
+  return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
+}
+
+function hasOwnHandle(table: TableInfo): boolean {
+  return table.pkIsHandle || table.isCommonHandle;
+}
+
+function offsetOf(source: DataSource, uid: number): number | undefined {
+  const at = source.columns.findIndex((column) => column.uid === uid);
+  return at < 0 ? undefined : source.offsets[at];
+}
+
+/* ------------------------------------------------------------------ paths */
+
+export function accessPaths(source: DataSource): readonly AccessPath[] {
+  if (readsColumns(source)) return [columnsOf(source)];
+  const facts = conjunctsOf(keyFacts(source));
+  const records = pathOver(source, undefined, facts);
+  const indexes = usableIndexes(source).flatMap((index) =>
+    index.kind === 'array' ? arrayPaths(source, index, facts) : pathOver(source, index, facts),
+  );
+  if (source.indexHints.force !== undefined && indexes.length > 0) return indexes;
+  const search = searchPath(source);
+  return search === undefined
+    ? [records, ...indexes, ...mergedPaths(source)]
+    : [search, ...[records, ...indexes].filter((path) => path.isPoint)];
+}
+
+/** Conditions with OR that are looked at, and sides of each. */
+const MAX_MERGED = 2;
+const MAX_SIDES = 16;
+
+/** Index merge: one for each OR whose sides all have a key, and not the same one. */
+function mergedPaths(source: DataSource): readonly AccessPath[] {
+  const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
+  if (alternatives.length === 0) return [];
+  const keys = [undefined, ...usableIndexes(source).filter(isOrderedIndex)];
+  return alternatives.slice(0, MAX_MERGED).flatMap((condition) => {
+    const sides = operandsOf('or', condition);
+    if (keys.length === 1 || sides.length > MAX_SIDES) return [];
+    const others = source.conditions.filter((other) => !alternatives.includes(other));
+    const merged: AccessPath[] = [];
+    for (const side of sides) {
+      const narrowed = { ...source, conditions: [...others, ...conjunctsIn(side)] };
+      const facts = conjunctsOf(keyFacts(narrowed));
+      const paths = keys.map((index) => pathOver(narrowed, index, facts)).filter(({ ranges }) => isRestricted(ranges));
+      if (paths.length === 0) return [];
+      merged.push(paths.reduce((left, right) => (right.estimatedRows < left.estimatedRows ? right : left)));
+    }
+    if (merged.every(({ index }) => index === merged[0]?.index)) return [];
+    const estimatedRows = merged.reduce((rows, path) => rows + path.estimatedRows, 0);
+    return {
+      index: undefined,
+      ranges: { points: [], low: undefined, high: undefined },
+      merged,
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST * (1 + merged.length) + estimatedRows * (2 + LOOKUP_COST),
+    };
+  });
+}
+
+/** MATCH as a condition of its own: its search has found all rows that can pass. */
+function searchPath(source: DataSource): AccessPath | undefined {
+  for (const match of source.conditions) {
+    const figures = match.kind === 'call' && match.name === MATCH ? match.args[0] : undefined;
+    if (figures?.kind !== 'parameter') continue;
+    const estimatedRows = Math.max(1, source.estimatedRows * MATCHING_SHARE);
+    return {
+      index: undefined,
+      ranges: { points: [], low: undefined, high: undefined },
+      search: { number: figures.index, match },
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: estimatedRows * (1 + LOOKUP_COST),
+    };
+  }
+  return undefined;
+}
+
+const MATCHING_SHARE = 0.05;
+/** Of the rows, those that have a given element. */
+const ELEMENT_SHARE = 0.01;
+
+/** One for each condition on the array of a multi-valued index, where the parts before it are given. */
+function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
+  const position = arrayPosition(source.table, index);
+  const offset = index.columns[position]?.columnOffset ?? -1;
+  const leading = pathOver(source, { ...index, columns: index.columns.slice(0, position), unique: false }, conjuncts);
+  const { points } = leading.ranges;
+  if (points.length < position) return [];
+  const estimatedRows = Math.max(1, leading.estimatedRows * ELEMENT_SHARE);
+  return source.conditions.flatMap((condition) => {
+    if (condition.kind !== 'call' || condition.indexed?.offsets.includes(offset) !== true) return [];
+    const { argument, uids } = condition.indexed;
+    const [array, wanted] = [condition.args[argument], condition.args[1 - argument]] as [Expression, Expression];
+    const isOwn = (uid: number): boolean => offsetOf(source, uid) !== undefined;
+    const isAsBound = [...columnUids(array)].join() === uids.join() && uids.every(isOwn);
+    if (!isAsBound || !isPure(wanted) || [...columnUids(wanted)].some(isOwn)) return [];
+    return {
+      index,
+      ranges: { points, low: undefined, high: undefined },
+      array: { wanted: asDocument(condition.name, wanted), needsAll: condition.name !== 'json_overlaps' },
+      isPoint: false,
+      covering: false,
+      residual: source.conditions,
+      estimatedRows,
+      cost: SEEK_COST + estimatedRows * (1 + LOOKUP_COST),
+    };
+  });
+}
+
+function asDocument(condition: string, wanted: Expression): Expression {
+  const type = { ...fieldTypes.json(), nullable: true };
+  if (condition === 'member of') return { kind: 'call', name: 'json_array', args: [wanted], type };
+  return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);
+}
+
+/** Locks are taken on rows. */
+export function readsColumns({ isColumnar, lock }: DataSource): boolean {
+  return isColumnar === true && lock === undefined;
+}
+
+export function readsAnyColumns(plan: LogicalPlan): boolean {
+  return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
+}
+
+/** All rows of a column cost less than a tenth of what they do one by one. */
+const COLUMNAR_ROW = 0.05;
+
+function columnsOf({ conditions, estimatedRows }: DataSource): AccessPath {
+  return {
+    index: undefined,
+    ranges: { points: [], low: undefined, high: undefined },
+    isPoint: false,
+    covering: false,
+    residual: conditions,
+    estimatedRows,
+    cost: estimatedRows * COLUMNAR_ROW,
+  };
+}
+
+function usableIndexes(source: DataSource): readonly IndexInfo[] {
+  const { use, force, ignore } = source.indexHints;
+  const wanted = force ?? use;
+  return source.table.indexes.filter((index) => {
+    const name = index.name.toLowerCase();
+    if (index.state !== 'public' || index.kind === 'fulltext' || index.kind === 'spatial') return false;
+    if (index.primary && hasOwnHandle(source.table)) return false;
+    if (index.invisible && wanted === undefined) return false;
+    if (ignore.includes(name)) return false;
+    return wanted === undefined || wanted.includes(name);
+  });
+}
+
+/** One of the things that a condition says: all of them together are the condition. */
+interface Conjunct {
+  readonly condition: KeyCondition;
+  readonly fact: KeyFact;
+}
+
+function conjunctsOf(facts: readonly KeyFact[]): readonly Conjunct[] {
+  return facts.flatMap((fact) => {
+    const { condition } = fact;
+    const parts = condition.kind === 'and' ? condition.conditions : [condition];
+    return parts.map((part) => ({ condition: part, fact }));
+  });
+}
+
+function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: readonly Conjunct[]): AccessPath {
+  const parts = keyParts(source.table, index);
+  const points: KeyPoint[] = [];
+  const answered = new Set<Conjunct>();
+  let alternatives = 1;
+  for (const part of parts) {
+    const equal = pickEquality(conjuncts, part, alternatives);
+    if (equal === undefined) break;
+    const { values, nullSafe } = equal.condition;
+    points.push({ values, nullSafe });
+    alternatives *= values.length;
+    if (!part.prefix) answered.add(equal.conjunct);
+  }
+  const rest = rangesBehind(parts, points.length, conjuncts, alternatives);
+  for (const conjunct of rest.answered) answered.add(conjunct);
+  const ranges: KeyRanges = { points, low: rest.low, high: rest.high, condition: rest.condition };
+  const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;
+  const full = isUnique && parts.length > 0 && points.length === parts.length;
+  const isPoint = full && points.every((point) => point.values.length === 1 && !point.nullSafe) && noPrefix(parts);
+  const open = new Set(conjuncts.filter((conjunct) => !answered.has(conjunct)).map(({ fact }) => fact.source));
+  const exact = new Set([...answered].filter(({ fact }) => fact.exact && !open.has(fact.source)).map(sourceOf));
+  const residual = source.conditions.filter((condition) => !exact.has(condition));
+  const covering = index !== undefined && covers(source, index);
+  const offsets = parts.map(({ offset }) => offset);
+  const found = rowsInRanges(source, offsets, ranges);
+  const rows = full ? Math.min(alternatives, found) : found;
+  const perRow = index === undefined || covering ? 1 : 1 + LOOKUP_COST;
+  const seeks = alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition));
+  // Rows that are locked are read themselves in any case.
+  const saved = covering && source.lock === undefined ? 0.1 : 0;
+  const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
+  return { index, ranges, isPoint, covering, residual, estimatedRows: rows, cost };
+}
+
+function sourceOf({ fact }: Conjunct): Expression {
+  return fact.source;
+}
+
+function noPrefix(parts: readonly KeyPart[]): boolean {
+  return parts.every((part) => !part.prefix);
+}
+
+interface Equality {
+  readonly conjunct: Conjunct;
+  readonly condition: Extract<KeyCondition, { kind: 'points' }>;
+}
+
+function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternatives: number): Equality | undefined {
+  let best: Equality | undefined;
+  for (const conjunct of conjuncts) {
+    const { condition } = conjunct;
+    if (condition.kind !== 'points' || condition.part !== part.offset) continue;
+    if (condition.values.length * alternatives > MAX_RANGES) continue;
+    if (best === undefined || condition.values.length < best.condition.values.length) best = { conjunct, condition };
+  }
+  return best;
+}
+
+/** An index holds its columns and the handle; text in the handle comes back only where the key keeps it. */
+function covers(source: DataSource, index: IndexInfo): boolean {
+  const held = heldColumns(source.table, index);
+  return source.offsets.every((offset) => held.has(offset));
+}
+
+/** Offsets of the columns whose values an entry of the index gives back; −1 is the hidden row id. */
+export function heldColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
+  const held = new Set<number>();
+  for (const part of index.columns) {
+    const type = table.columns[part.columnOffset]?.type;
+    if (part.prefixLength < 0 && type !== undefined) held.add(part.columnOffset);
+  }
+  if (!hasOwnHandle(table)) held.add(-1);
+  const primary = hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined;
+  for (const part of primary?.columns ?? []) {
+    const type = table.columns[part.columnOffset]?.type;
+    if (part.prefixLength < 0 && type !== undefined && !needsRestoredData(type)) held.add(part.columnOffset);
+  }
+  return held;
+}

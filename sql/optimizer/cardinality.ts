@@ -1,0 +1,251 @@
+/** How many rows plans answer: from the statistics of their tables, through conditions, joins and groups. */
+
+import type { Expression } from '../../engine/index.ts';
+import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
+import { columnUids } from '../plan/expressions.ts';
+import { uniqueKeys } from '../plan/functional-dependency.ts';
+import type { CteDefinition, DataSource, Join, LogicalPlan } from '../plan/logical-plan.ts';
+import { originOf, shareOf, shareOfAll } from './selectivity.ts';
+
+const GROUPS = 0.3;
+const MATCHING = 0.5;
+const UNKNOWN_ROWS = 100;
+const JSON_TABLE_ROWS = 2;
+/** Products of estimates are capped here, so that the costs derived from them stay finite. */
+const MAX_ROWS = 1e100;
+
+const known = new WeakMap<LogicalPlan, number>();
+
+/** Returns a finite number that is not negative, whatever the statistics say. Plans are immutable, so the result is cached. */
+export function estimateRows(plan: LogicalPlan): number {
+  const before = known.get(plan);
+  if (before !== undefined) return before;
+  const estimated = estimate(plan);
+  const rows = estimated >= 0 ? Math.min(estimated, MAX_ROWS) : UNKNOWN_ROWS;
+  known.set(plan, rows);
+  return rows;
+}
+
+function estimate(plan: LogicalPlan): number {
+  switch (plan.kind) {
+    case 'data-source':
+      return estimateSource(plan);
+    case 'virtual-source':
+      return UNKNOWN_ROWS;
+    case 'values':
+      return plan.rows.length;
+    case 'json-table':
+      return JSON_TABLE_ROWS;
+    case 'stored-call':
+    case 'text-search':
+      return 1;
+    case 'selection':
+      return Math.max(1, estimateRows(plan.child) * shareOfAll(plan.conditions, columnOrigins(plan.child)));
+    case 'join':
+      return estimateJoin(plan);
+    case 'apply':
+      return estimateRows(plan.left) * (plan.mode.kind === 'join' ? 10 : 1);
+    case 'aggregation':
+      return plan.groupBy.length === 0 ? 1 : groups(plan.child, plan.groupBy);
+    case 'distinct':
+      return groups(
+        plan.child,
+        plan.columns.map(({ uid, type, name }) => ({ kind: 'column', index: uid, type, name })),
+      );
+    case 'expand':
+      return estimateRows(plan.child) * (plan.groups.length + 1);
+    case 'limit': {
+      const rows = estimateRows(plan.child);
+      return plan.count.kind === 'constant' ? Math.min(rows, Number(plan.count.value)) : Math.min(rows, 100);
+    }
+    case 'set-operation':
+      return plan.children.reduce((rows, child) => rows + estimateRows(child), 0);
+    case 'cte-reference':
+      return estimateDefinition(plan.definition);
+    case 'recursive-cte':
+      return estimateRows(plan.seed) * 10;
+    case 'max-one-row':
+      return 1;
+    default:
+      return estimateRows(plan.child);
+  }
+}
+
+function estimateDefinition({ plan }: CteDefinition): number {
+  return plan === undefined ? UNKNOWN_ROWS : estimateRows(plan);
+}
+
+/* ------------------------------------------------------------------ tables */
+
+function estimateSource(source: DataSource): number {
+  const { conditions, figures } = source;
+  const fixed = new Set<number>();
+  for (const condition of conditions) {
+    if (condition.kind !== 'call' || condition.name !== '=') continue;
+    for (const uid of columnUids(condition)) {
+      const at = source.columns.findIndex((column) => column.uid === uid);
+      if (at >= 0) fixed.add(source.offsets[at] as number);
+    }
+  }
+  if (uniqueKeys(source.table).some((key) => key.every((offset) => fixed.has(offset)))) return 1;
+  return Math.max(1, figures.rows * shareOfAll(conditions, columnOrigins(source)));
+}
+
+/* ------------------------------------------------------------------ joins */
+
+/** One side of a join: its rows may be fewer than the plan's where more is known. */
+export interface JoinSide {
+  readonly plan: LogicalPlan;
+  readonly rows: number;
+}
+
+function estimateJoin(plan: Join): number {
+  const left = { plan: plan.left, rows: estimateRows(plan.left) };
+  const right = { plan: plan.right, rows: estimateRows(plan.right) };
+  if (plan.type === 'inner') return joinRows(left, right, plan.conditions);
+  if (plan.type === 'left') return Math.max(left.rows, joinRows(left, right, plan.conditions));
+  const matching = left.rows * matchingShare(left, right, plan.conditions);
+  return Math.max(1, plan.type === 'semi' ? matching : left.rows - matching);
+}
+
+/** Rows of left ⋈ right. */
+export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const origins = joinedOrigins(left.plan, right.plan);
+  const others: Expression[] = [];
+  const pairs = new Map<DataSource, Map<DataSource, ColumnPair[]>>();
+  for (const condition of conditions) {
+    const pair = columnPair(condition, left.plan, right.plan);
+    if (pair === undefined) others.push(condition);
+    else pairsOf(pairs, pair).push(pair);
+  }
+  let rows = left.rows * right.rows;
+  for (const [one, byOther] of pairs) {
+    for (const [other, equal] of byOther) {
+      rows /= Math.max(
+        1,
+        combinations(
+          one,
+          equal.map((pair) => pair.left.offset),
+          left.rows,
+        ),
+        combinations(
+          other,
+          equal.map((pair) => pair.right.offset),
+          right.rows,
+        ),
+      );
+    }
+  }
+  for (const condition of others) rows *= otherShare(condition, origins, left, right);
+  return Math.max(1, rows);
+}
+
+/** An equality of expressions finds about one row of the smaller side for each of the larger one. */
+function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
+  const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
+  if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
+  return 1 / Math.max(2, Math.min(left.rows, right.rows) / 2);
+}
+
+interface ColumnPair {
+  readonly left: ColumnOrigin;
+  readonly right: ColumnOrigin;
+}
+
+function pairsOf(pairs: Map<DataSource, Map<DataSource, ColumnPair[]>>, { left, right }: ColumnPair): ColumnPair[] {
+  const byOther = pairs.get(left.source) ?? new Map<DataSource, ColumnPair[]>();
+  const found = byOther.get(right.source) ?? [];
+  pairs.set(left.source, byOther.set(right.source, found));
+  return found;
+}
+
+function columnPair(condition: Expression, left: LogicalPlan, right: LogicalPlan): ColumnPair | undefined {
+  if (condition.kind !== 'call' || (condition.name !== '=' && condition.name !== '<=>')) return undefined;
+  const [first, second] = condition.args;
+  if (first === undefined || second === undefined) return undefined;
+  const [inLeft, inRight] = [columnOrigins(left), columnOrigins(right)];
+  const straight = [originOf(first, inLeft), originOf(second, inRight)];
+  const [one, other] = straight.includes(undefined) ? [originOf(second, inLeft), originOf(first, inRight)] : straight;
+  return one === undefined || other === undefined ? undefined : { left: one, right: other };
+}
+
+function joinedOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
+  return new Map([...columnOrigins(left), ...columnOrigins(right)]);
+}
+
+/** Different values that the columns have in the whole table: those that conditions leave out find nobody either. */
+function combinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
+  if (figures.isCollected) return figures.distinct(offsets);
+  const isKey = uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
+  return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
+}
+
+/** Share of the left rows that have a partner. */
+function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
+  const pair = conditions.map((condition) => columnPair(condition, left.plan, right.plan)).find((found) => found);
+  if (pair === undefined || !pair.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
+    return MATCHING;
+  }
+  const wanted = pair.left.source.figures.column(pair.left.offset).distinct;
+  const { figures } = pair.right.source;
+  const there = seen(figures.column(pair.right.offset).distinct, right.rows, figures.rows);
+  return Math.min(1, there / Math.max(1, wanted));
+}
+
+/* ------------------------------------------------------------------ groups */
+
+/** How many different values are left of `distinct` in so many of the table's rows. */
+function seen(distinct: number, rows: number, total: number): number {
+  if (rows >= total || distinct <= 0) return distinct;
+  return distinct * (1 - (1 - rows / total) ** (total / distinct));
+}
+
+/** Parts of dates and truth values: there are no more of them, however many rows there are. */
+const MOST_VALUES: Readonly<Record<string, number>> = {
+  year: 20,
+  quarter: 4,
+  month: 12,
+  monthname: 12,
+  week: 53,
+  weekofyear: 53,
+  day: 31,
+  dayofmonth: 31,
+  dayofyear: 366,
+  weekday: 7,
+  dayofweek: 7,
+  dayname: 7,
+  date: 1_000,
+  hour: 24,
+  minute: 60,
+  second: 60,
+  '=': 2,
+  '<>': 2,
+  '<': 2,
+  '>': 2,
+  'is null': 2,
+};
+
+function groups(child: LogicalPlan, groupBy: readonly Expression[]): number {
+  const rows = estimateRows(child);
+  const origins = columnOrigins(child);
+  const bySource = new Map<DataSource, Set<number>>();
+  let combinations = 1;
+  for (const expression of groupBy) {
+    const most = expression.kind === 'call' ? MOST_VALUES[expression.name] : undefined;
+    const columns = [...columnUids(expression)].map((uid) => origins.get(uid));
+    if (most !== undefined) {
+      combinations *= most;
+      continue;
+    }
+    if (columns.some((origin) => origin?.source.figures.isCollected !== true)) return Math.max(1, rows * GROUPS);
+    for (const origin of columns) {
+      if (origin === undefined) continue;
+      const offsets = bySource.get(origin.source) ?? new Set();
+      bySource.set(origin.source, offsets.add(origin.offset));
+    }
+  }
+  for (const [{ figures }, offsets] of bySource) {
+    combinations *= Math.max(1, seen(figures.distinct([...offsets]), rows, figures.rows));
+  }
+  return Math.max(1, Math.min(rows, combinations));
+}

@@ -1,0 +1,320 @@
+/**
+ * What the conditions of a table say of single columns, in the words of key ranges: comparisons of a bare column with values
+ * that are fixed while the table is read, joined by AND and OR. NOT is resolved on the way. Here `part` is a column's offset
+ * in its table; `access-path.ts` looks for them in the keys of each index.
+ */
+
+import {
+  type CallExpression,
+  type Collation,
+  type Expression,
+  type FieldType,
+  fieldTypes,
+  operandsOf,
+} from '../../engine/index.ts';
+import { columnUids, isVolatile, touches, uidsOf } from '../plan/expressions.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
+
+export interface KeyFact {
+  /** The condition that it was read from. */
+  readonly source: Expression;
+  readonly condition: KeyCondition;
+  /** It says all that the condition says, so that rows of its ranges need no second look. */
+  readonly exact: boolean;
+}
+
+export function keyFacts(source: DataSource): readonly KeyFact[] {
+  const reader = new FactReader(source);
+  return source.conditions.flatMap((condition) => {
+    const found = reader.read(condition, false);
+    return found === undefined ? [] : [{ source: condition, ...found }];
+  });
+}
+
+type Fact = Omit<KeyFact, 'source'>;
+
+const NEGATED: Readonly<Record<string, string>> = {
+  '=': '<>',
+  '<>': '=',
+  '<': '>=',
+  '<=': '>',
+  '>': '<=',
+  '>=': '<',
+};
+const SWAPPED: Readonly<Record<string, string>> = {
+  '=': '=',
+  '<=>': '<=>',
+  '<>': '<>',
+  '<': '>',
+  '<=': '>=',
+  '>': '<',
+  '>=': '<=',
+};
+
+const ZERO: Expression = { kind: 'constant', value: 0, type: fieldTypes.bigint() };
+
+class FactReader {
+  readonly #own: ReadonlySet<number>;
+  readonly #offsets: ReadonlyMap<number, number>;
+  readonly #figures: DataSource['figures'];
+
+  constructor(source: DataSource) {
+    this.#own = uidsOf(source.columns);
+    this.#figures = source.figures;
+    this.#offsets = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
+  }
+
+  /** Undefined where nothing is known of single columns. A condition that is NULL lets no row through, negated or not. */
+  read(node: Expression, negated: boolean): Fact | undefined {
+    if (node.kind === 'column' && node.type.class === 'int') return this.#comparison(node, negated ? '=' : '<>', ZERO);
+    if (node.kind !== 'call') return undefined;
+    const [first, second] = node.args;
+    if (first === undefined) return undefined;
+    switch (node.name) {
+      case 'not':
+        return this.read(first, !negated);
+      case 'and':
+      case 'or':
+        return (node.name === 'and') === negated ? this.#either(node, negated) : this.#both(node, negated);
+      case 'is null':
+        if (negated)
+          return this.#fact(first, [], (part) => ({ kind: 'bounds', part, low: undefined, high: undefined }));
+        return this.#points(first, [{ kind: 'constant', value: null, type: fieldTypes.null() }], true);
+      case 'in': {
+        const values = node.args.slice(1);
+        return negated
+          ? this.#fact(first, values, (part) => ({ kind: 'others', part, values }))
+          : this.#points(first, values, false);
+      }
+      case 'like':
+        return negated ? undefined : this.#like(node);
+      default: {
+        const operator = negated ? NEGATED[node.name] : node.name;
+        const swapped = operator === undefined ? undefined : SWAPPED[operator];
+        if (operator === undefined || swapped === undefined || second === undefined) return undefined;
+        return this.#comparison(first, operator, second) ?? this.#comparison(second, swapped, first);
+      }
+    }
+  }
+
+  #both(node: CallExpression, negated: boolean): Fact | undefined {
+    const facts = node.args.map((arg) => this.read(arg, negated));
+    const known = facts.filter((fact) => fact !== undefined);
+    if (known.length === 0) return undefined;
+    const exact = known.length === facts.length && known.every((fact) => fact.exact);
+    return { condition: allOf(known.map((fact) => fact.condition)), exact };
+  }
+
+  #either(node: CallExpression, negated: boolean): Fact | undefined {
+    const facts: Fact[] = [];
+    const switches: Expression[] = [];
+    for (const arg of operandsOf(node.name, node)) {
+      const fact = this.read(arg, negated);
+      if (fact !== undefined) facts.push(fact);
+      else if (!negated && isSwitch(arg) && this.#figures.isFalse(arg)) switches.push(arg);
+      else return undefined;
+    }
+    if (facts.length === 0) return undefined;
+    const condition = anyOf(facts.map((fact) => fact.condition));
+    if (switches.length > 0) return { condition: switched(condition, switches), exact: false };
+    return { condition, exact: facts.every((fact) => fact.exact) };
+  }
+
+  #comparison(column: Expression, operator: string, value: Expression): Fact | undefined {
+    const bound = { value, open: operator === '<' || operator === '>' };
+    switch (operator) {
+      case '=':
+      case '<=>':
+        return this.#points(column, [value], operator === '<=>');
+      case '<>':
+        return this.#fact(column, [value], (part) => ({ kind: 'others', part, values: [value] }));
+      case '<':
+      case '<=':
+        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: undefined, high: bound }), true);
+      default:
+        return this.#fact(column, [value], (part) => ({ kind: 'bounds', part, low: bound, high: undefined }), true);
+    }
+  }
+
+  #points(column: Expression, values: readonly Expression[], nullSafe: boolean): Fact | undefined {
+    const make = (part: number): KeyPartCondition => ({ kind: 'points', part, values, nullSafe });
+    return this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
+  }
+
+  /** Of a column that is compared as something else, where equal values have one key all the same: see `keyBound`. */
+  #narrowerFact(
+    compared: Expression,
+    values: readonly Expression[],
+    make: (part: number) => KeyPartCondition,
+  ): Fact | undefined {
+    const column = withoutCasts(compared);
+    const offset = column.kind === 'column' ? this.#offsets.get(column.index) : undefined;
+    const isAlike = ({ type }: Expression): boolean =>
+      type.class === 'null' || (type.class === compared.type.class && type.collation === compared.type.collation);
+    if (offset === undefined || !hasOneKeyPerValue(column.type, compared)) return undefined;
+    const isKnown = values.every((value) => this.#isFixed(value) && isAlike(value));
+    return isKnown ? { condition: make(offset), exact: false } : undefined;
+  }
+
+  #isFixed(value: Expression): boolean {
+    return !touches(value, this.#own) && !isVolatile(value);
+  }
+
+  #like({ args }: CallExpression): Fact | undefined {
+    const [text, pattern, escaping] = args;
+    if (text === undefined || pattern === undefined) return undefined;
+    const { class: kind, collation } = withoutCasts(text).type;
+    if (kind !== 'bytes' && !(kind === 'string' && PREFIX_ORDER.test(collation.name))) return undefined;
+    if (escaping !== undefined && (escaping.kind !== 'constant' || typeof escaping.value !== 'string'))
+      return undefined;
+    const mark = escaping === undefined ? '\\' : (escaping.value as string);
+    // The text's collation decides, whichever the pattern has.
+    const compared = { ...pattern, type: { ...pattern.type, collation: text.type.collation } };
+    const make = (part: number): KeyPartCondition => ({ kind: 'like', part, pattern, mark });
+    const fact = this.#fact(text, [compared], make) ?? this.#narrowerFact(text, [compared], make);
+    return fact && { ...fact, exact: false };
+  }
+
+  /** `isOrder`: the order of the column's keys matters, not only which are equal. */
+  #fact(
+    column: Expression,
+    values: readonly Expression[],
+    make: (part: number) => KeyPartCondition,
+    isOrder = false,
+  ): Fact | undefined {
+    const bare = bareColumn(column);
+    const offset = bare === undefined ? undefined : this.#offsets.get(bare.column.index);
+    if (bare === undefined || offset === undefined || offset < 0) return undefined;
+    const { type } = bare.column;
+    if (!values.every((value) => this.#isFixed(value) && isComparable(type, value.type))) return undefined;
+    const exact = !bare.wrapped && !(isOrder && isPadded(type)) && values.every((value) => isExact(type, value.type));
+    return { condition: make(offset), exact };
+  }
+}
+
+/** A truth that the statement's values decide alone. */
+function isSwitch(node: Expression): boolean {
+  return (node.type.class === 'int' || node.type.class === 'null') && columnUids(node).size === 0 && !isVolatile(node);
+}
+
+/** The plan may serve other values, for which the switches are on. Each part has them: a key may use any without the rest. */
+function switched(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
+  if (condition.kind === 'and' || condition.kind === 'or')
+    return { ...condition, conditions: condition.conditions.map((part) => switched(part, values)) };
+  return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
+}
+
+/** Collations in which the key of a text starts with the key of each start of it: no letters that sort as one. */
+const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
+
+/** The column itself, or a numeric cast of it that keeps its order. */
+function bareColumn(
+  node: Expression,
+): { readonly column: Extract<Expression, { kind: 'column' }>; readonly wrapped: boolean } | undefined {
+  if (node.kind === 'column') return { column: node, wrapped: false };
+  if (node.kind !== 'call' || (node.name !== 'cast' && node.name !== 'to decimal')) return undefined;
+  const [inner] = node.args;
+  if (inner?.kind !== 'column') return undefined;
+  const isAsDouble =
+    inner.type.class === 'decimal' && inner.type.length <= DOUBLE_DIGITS && node.type.name === 'double';
+  if (inner.type.class !== 'int' && !isAsDouble) return undefined;
+  return node.type.class === 'real' || node.type.class === 'decimal' ? { column: inner, wrapped: true } : undefined;
+}
+
+/** Decimals of no more digits are all different doubles. */
+const DOUBLE_DIGITS = 15;
+
+/** Below the casts that comparisons put around it; those that users write may cut, and have other names. */
+function withoutCasts(node: Expression): Expression {
+  const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
+  const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
+  return inner !== undefined && isSameText ? withoutCasts(inner) : node;
+}
+
+/** Each text is one sequence of bytes, and the other way round. */
+const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
+
+/** An ENUM as the text of its member, and a text as its bytes or in the order of these. */
+function hasOneKeyPerValue(column: FieldType, { type }: Expression): boolean {
+  if (column.class === 'enum') return type.class === 'string' && areDistinct(['', ...column.elements], type.collation);
+  if (column.class !== 'string' || !PLAIN_CHARSETS.test(column.collation.charset)) return false;
+  if (type.class === 'bytes') return true;
+  return type.class === 'string' && type.collation.name.endsWith('_bin') && (isPadded(column) || !isPadded(type));
+}
+
+function areDistinct(texts: readonly string[], collation: Collation): boolean {
+  return new Set(texts.map((text) => collation.groupKey(text))).size === texts.length;
+}
+
+const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
+
+/** Can a value of this type be turned into bounds in the column's key order? */
+function isComparable(column: FieldType, value: FieldType): boolean {
+  if (value.class === 'null') return true;
+  if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : NUMERIC.has(value.class);
+  if (column.class === 'decimal' || column.class === 'real') return NUMERIC.has(value.class) && column.name !== 'float';
+  if (column.class === 'string') return value.class === 'string' && value.collation === column.collation;
+  if (column.class === 'bytes') return value.class === 'bytes';
+  if (column.class === 'datetime') return value.class === 'datetime';
+  return column.class === 'time' && value.class === 'time';
+}
+
+/** Keys have no trailing spaces: beside control characters their order is not that of the texts. */
+export function isPadded(column: FieldType): boolean {
+  return column.class === 'string' && column.collation.padSpace;
+}
+
+function isExact(column: FieldType, value: FieldType): boolean {
+  if (column.class !== value.class) return value.class === 'null';
+  return column.class === 'int' || column.class === 'string' || column.class === 'bytes' || column.class === 'real';
+}
+
+/* ------------------------------------------------------------------ joining */
+
+function flat(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
+  return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
+}
+
+/** How far back a bound looks for the one at the other end: long chains of conditions stay linear. */
+const MAX_DISTANCE = 8;
+
+/** A lower and an upper bound of one column become one range. */
+export function allOf(conditions: readonly KeyCondition[]): KeyCondition {
+  const merged: KeyCondition[] = [];
+  for (const next of flat('and', conditions)) {
+    const nearby = merged.slice(-MAX_DISTANCE);
+    const distance = nearby.findIndex((known) => complement(known, next) !== undefined);
+    const both = distance < 0 ? undefined : complement(nearby[distance] as KeyCondition, next);
+    if (both === undefined) merged.push(next);
+    else merged[merged.length - nearby.length + distance] = both;
+  }
+  return merged.length === 1 ? (merged[0] as KeyCondition) : { kind: 'and', conditions: merged };
+}
+
+function complement(left: KeyCondition, right: KeyCondition): KeyCondition | undefined {
+  if (left.kind !== 'bounds' || right.kind !== 'bounds' || left.part !== right.part) return undefined;
+  const overlaps = (left.low && right.low) !== undefined || (left.high && right.high) !== undefined;
+  return overlaps ? undefined : { ...left, low: left.low ?? right.low, high: left.high ?? right.high };
+}
+
+/** a = 1 OR a IN (2, 3) is a IN (1, 2, 3). */
+function anyOf(conditions: readonly KeyCondition[]): KeyCondition {
+  const merged: KeyCondition[] = [];
+  const values = new Map<number, Expression[]>();
+  for (const next of flat('or', conditions)) {
+    if (next.kind !== 'points' || next.nullSafe) {
+      merged.push(next);
+      continue;
+    }
+    const known = values.get(next.part);
+    if (known !== undefined) {
+      known.push(...next.values);
+      continue;
+    }
+    const all = [...next.values];
+    values.set(next.part, all);
+    merged.push({ ...next, values: all });
+  }
+  return merged.length === 1 ? (merged[0] as KeyCondition) : { kind: 'or', conditions: merged };
+}

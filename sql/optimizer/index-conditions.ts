@@ -1,0 +1,146 @@
+/**
+ * What a key can use of the conditions behind its points: bounds of the next part, or a condition over several parts. It
+ * must say something of the next part, or there is nothing to start from. The number of ranges that it can become is
+ * bounded; what goes beyond stays a filter.
+ */
+
+import type { KeyCondition, RangeBound } from '../plan/physical-plan.ts';
+import { allOf } from './column-conditions.ts';
+
+/** Ranges of one scan at most. */
+export const MAX_RANGES = 32_768;
+
+export interface KeyTail<C> {
+  readonly low: RangeBound | undefined;
+  readonly high: RangeBound | undefined;
+  readonly condition: KeyCondition | undefined;
+  /** What the ranges say completely, provided that values can be compared exactly. */
+  readonly answered: readonly C[];
+}
+
+const NOTHING = { low: undefined, high: undefined, condition: undefined, answered: [] };
+
+interface Part {
+  readonly offset: number;
+  readonly prefix: boolean;
+}
+
+/** `alternatives`: ranges that the points before make of each of these. */
+export function rangesBehind<C extends { readonly condition: KeyCondition }>(
+  parts: readonly Part[],
+  first: number,
+  conjuncts: readonly C[],
+  alternatives: number,
+): KeyTail<C> {
+  const part = parts[first];
+  if (part === undefined) return NOTHING;
+  const positions = new Map(parts.slice(first).map(({ offset }, i) => [offset, first + i]));
+  const placed = conjuncts.flatMap((conjunct) => {
+    const condition = place(conjunct.condition, positions);
+    return condition === undefined ? [] : [{ conjunct, condition, leads: leads(condition, first) }];
+  });
+  const used = placed.filter((item) => item.leads);
+  let product = alternatives;
+  let sum = 0;
+  const isAffordable = (condition: KeyCondition): boolean => {
+    const count = rangeCount(condition);
+    const isSplit = isOnly(condition, first);
+    const more = isSplit ? product * (sum + count) : product * count * Math.max(1, sum);
+    if (more > MAX_RANGES) return false;
+    if (isSplit) sum += count;
+    else product *= count;
+    return true;
+  };
+  const leading = used.filter(({ condition }) => isAffordable(condition));
+  if (leading.length === 0) return NOTHING;
+  const answered = part.prefix
+    ? []
+    : leading.map(({ conjunct }) => conjunct).filter(({ condition }) => isOnly(condition, part.offset));
+  const whole = allOf(leading.map(({ condition }) => condition));
+  if (whole.kind === 'bounds') return { low: whole.low, high: whole.high, condition: notNull(whole), answered };
+  if (!hasPoints(whole, first)) return { ...NOTHING, condition: whole, answered };
+  const further = placed.filter((item) => !item.leads && isAffordable(item.condition));
+  return { ...NOTHING, condition: allOf([whole, ...further.map(({ condition }) => condition)]), answered };
+}
+
+/** What the conditions say of these columns together; undefined for nothing, or for more ranges than are worth it. */
+export function conditionOver(
+  offsets: readonly number[],
+  conditions: readonly KeyCondition[],
+): KeyCondition | undefined {
+  const positions = new Map(offsets.map((offset, i) => [offset, i]));
+  const placed = conditions.map((condition) => place(condition, positions)).filter((part) => part !== undefined);
+  const whole = placed.length === 0 ? undefined : allOf(placed);
+  return whole !== undefined && rangeCount(whole) <= MAX_RANGES ? whole : undefined;
+}
+
+/** IS NOT NULL has neither bound. */
+function notNull(bounds: Extract<KeyCondition, { kind: 'bounds' }>): KeyCondition | undefined {
+  return bounds.low === undefined && bounds.high === undefined ? bounds : undefined;
+}
+
+/** The condition over positions in the key; undefined when it says nothing of these parts alone. */
+function place(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
+  switch (condition.kind) {
+    case 'and': {
+      const known = condition.conditions.map((part) => place(part, positions)).filter((part) => part !== undefined);
+      return known.length === 0 ? undefined : allOf(known);
+    }
+    case 'or': {
+      const conditions: KeyCondition[] = [];
+      for (const part of condition.conditions) {
+        const placed = place(part, positions);
+        if (placed === undefined) return undefined;
+        conditions.push(placed);
+      }
+      return { kind: 'or', conditions };
+    }
+    default: {
+      const part = positions.get(condition.part);
+      return part === undefined ? undefined : { ...condition, part };
+    }
+  }
+}
+
+/** Does it bound this part whatever else holds? */
+function leads(condition: KeyCondition, part: number): boolean {
+  if (condition.kind === 'and') return condition.conditions.some((other) => leads(other, part));
+  if (condition.kind === 'or') return condition.conditions.every((other) => leads(other, part));
+  return condition.part === part;
+}
+
+function isOnly(condition: KeyCondition, part: number): boolean {
+  if (condition.kind !== 'and' && condition.kind !== 'or') return condition.part === part;
+  return condition.conditions.every((other) => isOnly(other, part));
+}
+
+function hasPoints(condition: KeyCondition, part: number): boolean {
+  if (condition.kind !== 'and' && condition.kind !== 'or')
+    return condition.kind === 'points' && condition.part === part;
+  return condition.conditions.some((other) => hasPoints(other, part));
+}
+
+function partOf(condition: KeyCondition): number {
+  return condition.kind === 'and' || condition.kind === 'or'
+    ? partOf(condition.conditions[0] as KeyCondition)
+    : condition.part;
+}
+
+/** The ranges that the condition becomes at most. Sets of ranges over one part cut each other at their ends only. */
+export function rangeCount(condition: KeyCondition): number {
+  switch (condition.kind) {
+    case 'or':
+      return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
+    case 'and':
+      if (isOnly(condition, partOf(condition))) {
+        return condition.conditions.reduce((sum, part) => sum + rangeCount(part), 0);
+      }
+      return condition.conditions.reduce((product, part) => product * rangeCount(part), 1);
+    case 'points':
+      return condition.values.length;
+    case 'others':
+      return condition.values.length + 1;
+    default:
+      return 1;
+  }
+}

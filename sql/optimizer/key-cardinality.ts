@@ -1,0 +1,34 @@
+/** How many rows lie in the ranges of a key, by the statistics of its columns. */
+
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical-plan.ts';
+
+/** `offsets`: the key's columns in the table. At least 1. */
+export function rowsInRanges({ figures }: DataSource, offsets: readonly number[], ranges: KeyRanges): number {
+  if (figures.rows === 0) return 1;
+  const { condition } = ranges;
+  const share = condition === undefined ? 1 : shareOf(condition);
+  return Math.max(1, figures.rowsInKey(offsets, ranges) * share);
+
+  function shareOf(node: KeyCondition): number {
+    if (node.kind === 'and') return node.conditions.reduce((all, part) => all * shareOf(part), 1);
+    if (node.kind === 'or') return 1 - node.conditions.reduce((none, part) => none * (1 - shareOf(part)), 1);
+    return Math.min(1, rowsOfPart(node) / figures.rows);
+  }
+
+  function rowsOfPart(node: KeyPartCondition): number {
+    const column = figures.column(offsets[node.part] ?? -1);
+    switch (node.kind) {
+      case 'points':
+        return column.rowsIn(node.values) + (node.nullSafe ? column.nullRows : 0);
+      case 'bounds':
+        return column.rowsBetween(node.low, node.high);
+      case 'others':
+        return figures.rows - column.nullRows - column.rowsIn(node.values);
+      case 'switch':
+        return 0;
+      case 'like':
+        return column.rowsLike(node.pattern);
+    }
+  }
+}

@@ -1,0 +1,86 @@
+/** Is the order of a key worth its price? Orders and groups that a table can give, against a scan and a sort. */
+
+import { type Expression, fieldTypes } from '../../engine/index.ts';
+import { columnOf } from '../plan/expressions.ts';
+import type { Aggregation, DataSource, LogicalPlan, SortItem } from '../plan/logical-plan.ts';
+import { findsRecords } from '../plan/physical-plan.ts';
+import { type AccessPath, accessPaths, choosePath, keyParts, providesOrder, readsColumns } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { HASHED_ROW, readCost, sortCost } from './cost.ts';
+
+/** The table whose rows `plan` passes on. */
+function sourceBelow(plan: LogicalPlan): DataSource | undefined {
+  if (plan.kind === 'data-source') return plan;
+  return plan.kind === 'selection' || plan.kind === 'projection' ? sourceBelow(plan.child) : undefined;
+}
+
+/** `wanted`: how many rows are taken; all of them where undefined. */
+export function isOrderWorth(plan: LogicalPlan, order: readonly SortItem[], wanted: number | undefined): boolean {
+  const source = sourceBelow(plan);
+  // Locks are taken on what is read: in order, that is no more than is wanted.
+  if (source === undefined || source.lock !== undefined) return true;
+  const path = choosePath(source, order);
+  if (providesOrder(source, path, order) === undefined) return true;
+  const rows = estimateRows(plan);
+  const share = wanted === undefined ? 1 : Math.min(1, wanted / Math.max(1, rows));
+  return path.cost * share <= readCost(source) + sortCost(rows, wanted);
+}
+
+/** A path whose rows come group by group, where it costs less than to hash the groups. */
+export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
+  const offsets = groupBy.map((expression) => {
+    const at = expression.kind === 'column' ? source.columns.findIndex(({ uid }) => uid === expression.index) : -1;
+    return source.offsets[at];
+  });
+  if (groupBy.length === 0 || offsets.includes(undefined)) return undefined;
+  const paths = accessPaths(source).filter((path) => comesInGroups(source, path, new Set(offsets as number[])));
+  if (paths.length === 0) return undefined;
+  const best = paths.reduce((one, other) => (other.cost < one.cost ? other : one));
+  return best.cost <= readCost(source) + estimateRows(source) * HASHED_ROW ? best : undefined;
+}
+
+function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>): boolean {
+  const { index, ranges, isPoint } = path;
+  if (isPoint || findsRecords(path) || readsColumns(source) || source.table.partitioning !== undefined) return false;
+  const parts = keyParts(source.table, index);
+  const fixed = new Set(ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
+  for (const offset of fixed) if (offset !== undefined) groups.delete(offset);
+  for (const { offset, prefix } of parts) {
+    if (groups.size === 0) return true;
+    if (fixed.has(offset)) continue;
+    if (prefix || !groups.delete(offset)) return false;
+  }
+  return groups.size === 0;
+}
+
+/** MIN and MAX of columns alone: for each the first row of a key in its order; undefined where no key leads to one at once. */
+export function firstRowsOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
+  if (groupBy.length > 0 || child.kind !== 'data-source' || child.lock !== undefined) return undefined;
+  const children: LogicalPlan[] = [];
+  for (const { descriptor } of aggregates) {
+    const first = firstRowOf(child, descriptor.name, descriptor.args[0]);
+    if (first === undefined) return undefined;
+    children.push(first);
+  }
+  if (children.length <= 1) return children[0];
+  return { kind: 'set-operation', operator: 'union', all: true, children, columns: child.columns };
+}
+
+function firstRowOf(child: DataSource, name: string, column: Expression | undefined): LogicalPlan | undefined {
+  if ((name !== 'min' && name !== 'max') || column?.kind !== 'column') return undefined;
+  const own = child.columns.find(({ uid }) => uid === column.index);
+  // The least ENUM is the first text, not the first member.
+  if (own === undefined || own.type.class === 'enum' || own.type.class === 'set') return undefined;
+  const type = fieldTypes.boolean();
+  const isNull: Expression = { kind: 'call', name: 'is null', args: [columnOf(own)], type };
+  const notNull: Expression = { kind: 'call', name: 'not', args: [isNull], type };
+  const conditions = own.type.nullable ? [...child.conditions, notNull] : child.conditions;
+  const source: DataSource = { ...child, conditions };
+  const items = [{ expression: columnOf(own), descending: name === 'max' }];
+  const path = choosePath(source, items);
+  if (providesOrder(source, path, items) === undefined || path.residual.length > 0 || path.isPoint) return undefined;
+  const { columns } = child;
+  const sorted: LogicalPlan = { kind: 'sort', child: source, columns, items };
+  const one: Expression = { kind: 'constant', value: 1, type };
+  return { kind: 'limit', child: sorted, columns, offset: undefined, count: one };
+}

@@ -1,0 +1,49 @@
+/**
+ * Joins below ORDER BY … LIMIT: one table is read in the order of a key, and the others are asked row by row until there are
+ * enough. A join of batches would be faster for each row, but leaves that order when it runs out of memory.
+ */
+
+import { coveredBy, uidsOf } from '../plan/expressions.ts';
+import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
+import { choosePath, providesOrder } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { sortCost } from './cost.ts';
+import { APPLIED_ROW } from './nested-loop-join.ts';
+import { findLookup } from './physical-index-join.ts';
+import { joinCost, turned } from './physical-join.ts';
+
+interface InOrder {
+  /** The table with the order stands leftmost. */
+  readonly plan: LogicalPlan;
+  /** For all rows. */
+  readonly cost: number;
+  readonly hasJoin: boolean;
+}
+
+/** `plan` with its joins turned for that; undefined where it has none, or where to sort all rows costs less than to find `wanted`. */
+export function joinedInOrder(plan: LogicalPlan, order: readonly SortItem[], wanted: number): LogicalPlan | undefined {
+  const found = inOrder(plan, order);
+  if (found?.hasJoin !== true) return undefined;
+  const rows = estimateRows(plan);
+  return found.cost * Math.min(1, wanted / rows) < joinCost(plan) + sortCost(rows, wanted) ? found.plan : undefined;
+}
+
+function inOrder(plan: LogicalPlan, order: readonly SortItem[]): InOrder | undefined {
+  if (plan.kind === 'data-source') {
+    const path = plan.lock === undefined ? choosePath(plan, order) : undefined;
+    return path && providesOrder(plan, path, order) && { plan, cost: path.cost, hasJoin: false };
+  }
+  if (plan.kind === 'selection' || plan.kind === 'projection') {
+    const found = inOrder(plan.child, order);
+    return found && { ...found, plan: { ...plan, child: found.plan } };
+  }
+  if (plan.kind !== 'join') return undefined;
+  const isLeft = order.every(({ expression }) => coveredBy(expression, uidsOf(plan.left.columns)));
+  if (!isLeft && (plan.type !== 'inner' || plan.straight)) return undefined;
+  const join = isLeft ? plan : turned(plan);
+  const left = inOrder(join.left, order);
+  const lookup = left && findLookup(join);
+  if (left === undefined || lookup === undefined || lookup.source.lock !== undefined) return undefined;
+  const cost = left.cost + lookup.cost + estimateRows(join.left) * APPLIED_ROW;
+  return { plan: { ...join, left: left.plan }, cost, hasJoin: true };
+}

@@ -1,0 +1,114 @@
+/**
+ * Aggregation in two halves: one where the rows are, whose groups are few, and one that merges the groups of all places. The
+ * merged groups are those of the whole aggregation, with the same values and types.
+ */
+
+import {
+  type AggregateDescriptor,
+  type ColumnExpression,
+  type Expression,
+  type ResolveOptions,
+  splitAggregate,
+} from '../../engine/index.ts';
+import type { PlanColumn } from '../plan/logical-plan.ts';
+import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
+
+export interface AggregateHalves {
+  /** Computed where the rows are: the groups, and what is known of each. */
+  readonly groupBy: readonly Expression[];
+  readonly aggregates: readonly AggregateDescriptor[];
+  readonly columns: readonly PlanColumn[];
+  /** Merges them. */
+  final(partials: PhysicalPlan): PhysicalAggregate;
+}
+
+/** What the place of the rows can do. */
+export interface FarSide {
+  readonly resolve: ResolveOptions;
+  /** The expressions as they are computed there; undefined where one of them cannot be. */
+  all(expressions: readonly Expression[]): Expression[] | undefined;
+  computes(aggregate: AggregateDescriptor): boolean;
+}
+
+/** Undefined for aggregates that need all rows in one place. */
+export function aggregateHalves(plan: PhysicalAggregate, far: FarSide): AggregateHalves | undefined {
+  const groupBy = far.all(plan.groupBy);
+  if (groupBy === undefined) return undefined;
+  if (plan.aggregates.some(({ descriptor }) => descriptor.distinct)) return distinctValues(plan, groupBy, far);
+  const partials: AggregateDescriptor[] = [];
+  const finals: ((columns: readonly Expression[]) => AggregateDescriptor)[] = [];
+  const starts: number[] = [];
+  for (const { descriptor } of plan.aggregates) {
+    const split = splitAggregate(descriptor, far.resolve);
+    if (split === undefined) return undefined;
+    starts.push(groupBy.length + partials.length);
+    finals.push(split.final);
+    for (const partial of split.partial) {
+      const args = far.all(partial.args);
+      if (args === undefined || !far.computes({ ...partial, args })) return undefined;
+      partials.push({ ...partial, args });
+    }
+  }
+  const columns = columnsOf([...groupBy, ...partials]);
+  return {
+    groupBy,
+    aggregates: partials,
+    columns,
+    final: (child) => ({
+      ...plan,
+      child,
+      groupBy: groupColumns(plan, groupBy),
+      aggregates: plan.aggregates.map(({ uid, descriptor }, i) => {
+        const start = starts[i] as number;
+        const end = starts[i + 1] ?? columns.length;
+        const inputs = columns
+          .slice(start, end)
+          .map(({ type }, k) => columnAt(start + k, type, `partial ${descriptor.name}`));
+        return { uid, descriptor: (finals[i] as (typeof finals)[number])(inputs) };
+      }),
+    }),
+  };
+}
+
+/** Aggregates whose value is that over distinct arguments. */
+const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit_and', 'bit_or']);
+
+/**
+ * DISTINCT aggregates, all of them over values that may come once as well as often: each place answers each combination of
+ * group and arguments once, in the order in which it finds them, and the aggregates themselves are computed here.
+ */
+function distinctValues(
+  plan: PhysicalAggregate,
+  groupBy: readonly Expression[],
+  far: FarSide,
+): AggregateHalves | undefined {
+  const keys = [...groupBy];
+  const calls: PhysicalAggregate['aggregates'][number][] = [];
+  for (const call of plan.aggregates) {
+    const { name, distinct: isDistinct, orderBy } = call.descriptor;
+    if ((!isDistinct && !IDEMPOTENT.has(name)) || orderBy.length > 0) return undefined;
+    const args = far.all(call.descriptor.args);
+    if (args === undefined || args.some(({ type }) => type.class === 'json')) return undefined;
+    const inputs = args.map(({ type }, i) => columnAt(keys.length + i, type, `argument of ${name}`));
+    keys.push(...args);
+    calls.push({ ...call, descriptor: { ...call.descriptor, args: inputs } });
+  }
+  return {
+    groupBy: keys,
+    aggregates: [],
+    columns: columnsOf(keys),
+    final: (child) => ({ ...plan, child, groupBy: groupColumns(plan, groupBy), aggregates: calls }),
+  };
+}
+
+function groupColumns(plan: PhysicalAggregate, groupBy: readonly Expression[]): ColumnExpression[] {
+  return groupBy.map(({ type }, index) => columnAt(index, type, plan.columns[index]?.name ?? ''));
+}
+
+function columnAt(index: number, type: Expression['type'], name: string): ColumnExpression {
+  return { kind: 'column', index, type, name };
+}
+
+function columnsOf(parts: readonly Pick<Expression, 'type'>[]): readonly PlanColumn[] {
+  return parts.map(({ type }) => ({ uid: -1, type, name: '' }));
+}

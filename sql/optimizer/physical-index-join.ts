@@ -1,0 +1,152 @@
+/**
+ * Joins that ask one table for the keys of the other side's rows. The join conditions are looked at as if the left row was
+ * fixed: what a key can answer of them becomes ranges with parameters for the left columns.
+ */
+
+import type { Expression } from '../../engine/index.ts';
+import { touches, uidsOf } from '../plan/expressions.ts';
+import { rangeExpressions } from '../plan/key-ranges.ts';
+import type { Aggregation, DataSource, Join, LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { select } from '../plan/plan-builders.ts';
+import { type AccessPath, accessPaths } from './access-path.ts';
+import { estimateRows } from './cardinality.ts';
+import { ASKING_ROW } from './cost.ts';
+import { equiKeys } from './equi-keys.ts';
+import { type BuildContext, buildInner } from './physical-inner.ts';
+import { positionsOf, Resolver } from './resolve.ts';
+import { pushDownPredicates } from './rules/predicate-pushdown.ts';
+
+export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
+
+export interface KeyLookup {
+  /** The table that is asked, as it stands in the plan. */
+  readonly source: DataSource;
+  readonly path: AccessPath;
+  readonly costPerRow: number;
+  /** For all left rows. */
+  readonly cost: number;
+}
+
+export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPlan): readonly PlanColumn[] {
+  if (plan.type !== 'inner' && plan.type !== 'left') return left.columns;
+  const types = new Map(plan.columns.map((column) => [column.uid, column]));
+  return [...left.columns, ...right.columns].map((column) => types.get(column.uid) ?? column);
+}
+
+/** The cheapest key of the right side that the left rows name; undefined where there is none. */
+export function findLookup(plan: Join): KeyLookup | undefined {
+  const source = sourceOf(plan.right);
+  const asked = askedSource(plan);
+  if (source === undefined || asked === undefined) return undefined;
+  const left = uidsOf(plan.left.columns);
+  const named = accessPaths(asked).filter(
+    ({ ranges, array }) => array === undefined && rangeExpressions(ranges).some((value) => touches(value, left)),
+  );
+  if (named.length === 0) return undefined;
+  const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
+  const costPerRow = ASKING_ROW + path.cost + diskCost(source, path);
+  return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
+}
+
+/** The one table of the right side, with the join's conditions as its own. */
+export function askedSource({ type, right, conditions }: Join): DataSource | undefined {
+  if (sourceOf(right) === undefined || type === 'null-aware-anti' || conditions.length === 0) return undefined;
+  return sourceOf(pushDownPredicates(select(right, conditions)));
+}
+
+/** Rows of a table that a server's cache has room for. */
+const ROWS_AT_HAND = 300_000;
+/** A key that is looked for on disk, where neighbours come with it that nobody wants. */
+const DISK_SEEK = 20;
+
+/** Beyond what the path costs in memory: the larger the table, the less of it is at hand. */
+function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: AccessPath): number {
+  const missing = Math.max(0, 1 - ROWS_AT_HAND / Math.max(1, figures.rows));
+  const lookedUp = index === undefined || covering ? 0 : estimatedRows;
+  return missing * (DISK_SEEK + lookedUp);
+}
+
+/**
+ * The one table of a side. Groups are whole, too, when only some keys are asked for: conditions reach the table below them
+ * only where they are over what is grouped by.
+ */
+function sourceOf(plan: LogicalPlan): DataSource | undefined {
+  if (plan.kind === 'data-source') return plan;
+  const isPassed = plan.kind === 'selection' || plan.kind === 'projection' || isGrouping(plan);
+  return isPassed ? sourceOf(plan.child) : undefined;
+}
+
+function isGrouping(plan: LogicalPlan): plan is Aggregation {
+  return plan.kind === 'aggregation' && plan.groupBy.length > 0;
+}
+
+export function buildIndexJoin(
+  plan: Join,
+  { source, path }: KeyLookup,
+  context: BuildContext,
+  build: BuildStep,
+): PhysicalPlan {
+  const left = build(plan.left, context);
+  const positions = positionsOf(left.columns);
+  const outer = new Map(context.outer);
+  const bindings: { column: number; slot: number }[] = [];
+  for (const value of rangeExpressions(path.ranges)) {
+    forEachFree(value, (uid) => {
+      const column = positions.get(uid);
+      if (column === undefined || bindings.some((known) => known.column === column)) return;
+      const slot = context.nextSlot();
+      outer.set(uid, slot);
+      bindings.push({ column, slot });
+    });
+  }
+  const number = context.nextSlot();
+  const asking = uidsOf(plan.left.columns);
+  const residual = path.residual.filter((condition) => !touches(condition, asking));
+  const given = new Map(context.given).set(source, { number, path: { ...path, residual }, outer });
+  const right = build(plan.right, { ...context, given });
+  const keys = equiKeys(plan);
+  const pairs = new Resolver([...left.columns, ...right.columns], context.outer);
+  return {
+    kind: 'index-join',
+    type: plan.type as Exclude<Join['type'], 'null-aware-anti'>,
+    number,
+    columns: outputColumns(plan, left, right),
+    estimatedRows: Math.round(estimateRows(plan)),
+    left,
+    right,
+    bindings,
+    leftKeys: new Resolver(left.columns, context.outer).all(keys.left),
+    rightKeys: new Resolver(right.columns, context.outer).all(keys.right),
+    nullSafe: keys.nullSafe,
+    conditions: pairs.all(keys.others),
+  };
+}
+
+function forEachFree(expression: Expression, visit: (uid: number) => void): void {
+  if (expression.kind === 'column') visit(expression.index);
+  else if (expression.kind === 'call') for (const arg of expression.args) forEachFree(arg, visit);
+}
+
+/** Rows that are locked are looked up one by one, so that none is locked that the join leaves out. */
+export function buildLockedLookup(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
+  if (plan.type !== 'inner' && plan.type !== 'left') return undefined;
+  if (sourceOf(plan.right)?.lock === undefined) return undefined;
+  const lookup = findLookup(plan);
+  if (lookup === undefined || lookup.cost >= estimateRows(plan.right) * 1.5) return undefined;
+  return joinRowByRow(plan, build(plan.left, context), context, build);
+}
+
+/** An inner or left join as an Apply: the rows keep the order of `left`. */
+export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
+  const inner = pushDownPredicates(select(plan.right, plan.conditions));
+  const built = buildInner(inner, left, context, build);
+  return {
+    kind: 'apply',
+    mode: { kind: 'join', outer: plan.type === 'left', conditions: [] },
+    columns: outputColumns(plan, left, built.right),
+    estimatedRows: Math.round(estimateRows(plan)),
+    left,
+    ...built,
+  };
+}

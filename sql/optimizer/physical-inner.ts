@@ -1,0 +1,60 @@
+/** Building the inner side of an Apply: the left columns it refers to become parameters. */
+
+import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
+import type { PhysicalPlan } from '../plan/physical-plan.ts';
+import { ctesOf, freeUids, hasSideEffects, isSteady } from '../plan/plan-walk.ts';
+import type { AccessPath } from './access-path.ts';
+import { type OuterSlots, positionsOf } from './resolve.ts';
+
+/** State of building one statement's physical plan. */
+export interface BuildContext {
+  nextSlot(): number;
+  /** Each common table expression is planned once. */
+  readonly ctes: Map<CteDefinition, PhysicalPlan>;
+  readonly outer: OuterSlots;
+  /** Tables whose ranges come from an index join, and how they are read. */
+  readonly given?: ReadonlyMap<DataSource, GivenScan> | undefined;
+}
+
+export interface GivenScan {
+  readonly number: number;
+  readonly path: AccessPath;
+  /** With the parameters of its ranges. */
+  readonly outer: OuterSlots;
+}
+
+/** The inner part of a PhysicalApply. */
+export interface InnerPlan {
+  readonly right: PhysicalPlan;
+  readonly bindings: readonly { readonly column: number; readonly slot: number }[];
+  readonly correlatedCtes: readonly CteDefinition[];
+  readonly isRepeated: boolean;
+  readonly isSteady: boolean;
+}
+
+/** Builds the inner side with a parameter for each left column that it refers to. */
+export function buildInner(
+  inner: LogicalPlan,
+  left: PhysicalPlan,
+  context: BuildContext,
+  build: (plan: LogicalPlan, context: BuildContext) => PhysicalPlan,
+): InnerPlan {
+  const positions = positionsOf(left.columns);
+  const outer = new Map(context.outer);
+  const bindings: { column: number; slot: number }[] = [];
+  const bound = new Set<number>();
+  for (const uid of freeUids(inner)) {
+    const column = positions.get(uid);
+    if (column === undefined) continue;
+    const slot = context.nextSlot();
+    outer.set(uid, slot);
+    bindings.push({ column, slot });
+    bound.add(uid);
+  }
+  const correlatedCtes = [...ctesOf(inner)].filter(
+    ({ plan }) => plan !== undefined && [...freeUids(plan)].some((uid) => bound.has(uid)),
+  );
+  const isRepeated = bindings.length > 0 || hasSideEffects(inner);
+  const right = build(inner, { ...context, outer });
+  return { right, bindings, correlatedCtes, isRepeated, isSteady: isSteady(inner) };
+}

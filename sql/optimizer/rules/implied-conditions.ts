@@ -1,0 +1,45 @@
+/**
+ * What an OR over two tables says of one of them: (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) implies
+ * a.x = 1 OR a.x = 3. The implied condition goes to its table beside the whole one, which stays where it is.
+ */
+
+import type { CallExpression, Expression } from '../../../engine/index.ts';
+import { conjuncts, isVolatile, sameExpression, touches } from '../../plan/expressions.ts';
+
+/** Undefined when some branch says nothing of the columns in `own` alone; `others` are those of the other side. */
+export function impliedBy(
+  condition: Expression,
+  own: ReadonlySet<number>,
+  others: ReadonlySet<number>,
+): Expression | undefined {
+  if (condition.kind !== 'call' || condition.name !== 'or') return undefined;
+  const branches = condition.args.map(
+    (branch) => impliedBy(branch, own, others) ?? partOf(branch, condition, own, others),
+  );
+  return branches.some((branch) => branch === undefined) ? undefined : { ...condition, args: branches as Expression[] };
+}
+
+function partOf(
+  branch: Expression,
+  like: CallExpression,
+  own: ReadonlySet<number>,
+  others: ReadonlySet<number>,
+): Expression | undefined {
+  const parts = conjuncts(branch).flatMap((part) => {
+    if (touches(part, own) && !touches(part, others) && !isVolatile(part)) return [part];
+    const implied = impliedBy(part, own, others);
+    return implied === undefined ? [] : [implied];
+  });
+  if (parts.length === 0) return undefined;
+  return parts.reduce((all, part) => ({ ...like, name: 'and', args: [all, part] }));
+}
+
+/** Rules run more than once: what they find again is there already. */
+export function withoutTwins(conditions: readonly Expression[]): readonly Expression[] {
+  const kept: Expression[] = [];
+  for (const condition of conditions) {
+    const isOr = condition.kind === 'call' && condition.name === 'or';
+    if (!isOr || !kept.some((known) => sameExpression(known, condition))) kept.push(condition);
+  }
+  return kept;
+}

@@ -1,0 +1,36 @@
+/** Subqueries of a select list run for the rows that LIMIT leaves, where the order does not depend on them. */
+
+import { isVolatile, uidsOf } from '../../plan/expressions.ts';
+import type { Apply, Limit, LogicalPlan, SortItem } from '../../plan/logical-plan.ts';
+import { sort } from '../../plan/plan-builders.ts';
+import { hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
+
+export function delaySubqueries(plan: LogicalPlan): LogicalPlan {
+  const rebuilt = mapChildren(plan, delaySubqueries);
+  return (rebuilt.kind === 'limit' ? limitedFirst(rebuilt) : undefined) ?? rebuilt;
+}
+
+function isValue(plan: LogicalPlan): plan is Apply {
+  return plan.kind === 'apply' && plan.mode.kind !== 'join' && !hasSideEffects(plan.right);
+}
+
+function limitedFirst(limit: Limit): LogicalPlan | undefined {
+  const { child } = limit;
+  const [projection, order] = child.kind === 'sort' ? [child.child, child.items] : [child, []];
+  if (projection.kind !== 'projection' || !isValue(projection.child)) return undefined;
+  if (projection.expressions.some(isVolatile)) return undefined;
+  let rows: LogicalPlan = projection.child;
+  while (isValue(rows)) rows = rows.left;
+  const known = uidsOf(rows.columns);
+  const items: SortItem[] = [];
+  for (const { expression: key, descending } of order) {
+    const at = projection.columns.findIndex(({ uid }) => key.kind === 'column' && uid === key.index);
+    const expression = projection.expressions[at];
+    if (expression?.kind !== 'column' || !known.has(expression.index)) return undefined;
+    items.push({ expression, descending });
+  }
+  const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
+  const over = (plan: LogicalPlan): LogicalPlan => (isValue(plan) ? { ...plan, left: over(plan.left) } : few);
+  // They are sorted again: a subquery that becomes a join need not keep their order.
+  return sort({ ...projection, child: over(projection.child) }, order);
+}

@@ -1,0 +1,220 @@
+/** Shares of rows that pass conditions, by what the statistics say of the columns in them. */
+
+import type { CallExpression, Expression } from '../../engine/index.ts';
+import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
+import { conjuncts, isExecutionConstant } from '../plan/expressions.ts';
+import type { DataSource } from '../plan/logical-plan.ts';
+import type { ColumnFigures, TableFigures, ValueBound } from '../statistics/table-figures.ts';
+
+const EQUALITY = 0.05;
+const RANGE = 0.33;
+const OTHER = 0.5;
+const LIKE = 0.1;
+
+/** Share of rows that pass all conditions. */
+export function shareOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
+  const facts = new Facts();
+  let share = 1;
+  for (const condition of conditions) {
+    for (const part of conjuncts(condition)) if (!facts.take(part, origins)) share *= shareOf(part, origins);
+  }
+  return share * facts.share();
+}
+
+/** What conditions that must all hold say of single columns: bounds belong together, and so do the columns of a key. */
+class Facts {
+  readonly #bounds = new Map<ColumnFigures, { rows: number; low?: ValueBound; high?: ValueBound }>();
+  readonly #equal = new Map<DataSource, Map<number, readonly Expression[]>>();
+
+  /** False where the condition is of another kind. */
+  take(condition: Expression, origins: ColumnOrigins): boolean {
+    const comparison = comparisonOf(condition, origins);
+    if (comparison === undefined) return false;
+    const { origin, operator, values } = comparison;
+    const { figures } = origin.source;
+    if (operator === '=' || operator === 'in') {
+      const columns = this.#equal.get(origin.source) ?? new Map<number, readonly Expression[]>();
+      this.#equal.set(origin.source, columns);
+      const before = columns.get(origin.offset);
+      if (before === undefined || values.length < before.length) columns.set(origin.offset, values);
+      return true;
+    }
+    const value = values[0];
+    if (value === undefined || !isRange(operator)) return false;
+    const column = figures.column(origin.offset);
+    const bounds = this.#bounds.get(column) ?? { rows: figures.rows };
+    const side = operator[0] === '>' ? 'low' : 'high';
+    if (bounds[side] !== undefined) return false;
+    bounds[side] = { value, open: operator.length === 1 };
+    this.#bounds.set(column, bounds);
+    return true;
+  }
+
+  share(): number {
+    let share = 1;
+    for (const [column, { rows, low, high }] of this.#bounds) {
+      share *= rows === 0 ? 0 : column.rowsBetween(low, high) / rows;
+    }
+    for (const [{ figures }, columns] of this.#equal) share *= shareOfEqual(figures, columns);
+    return share;
+  }
+}
+
+function shareOfEqual(figures: TableFigures, columns: ReadonlyMap<number, readonly Expression[]>): number {
+  if (figures.rows === 0) return 0;
+  if (!figures.isCollected || columns.size === 1) {
+    let share = 1;
+    for (const [offset, values] of columns) share *= figures.column(offset).rowsIn(values) / figures.rows;
+    return share;
+  }
+  const points = [...columns.values()].map((values) => ({ values, nullSafe: false }));
+  return figures.rowsInKey([...columns.keys()], { points, low: undefined, high: undefined }) / figures.rows;
+}
+
+/* ------------------------------------------------------------------ single conditions */
+
+/** A column of a table beside values that are fixed while its rows are read, or are columns of other tables. */
+interface Comparison {
+  readonly origin: ColumnOrigin;
+  readonly operator: string;
+  readonly values: readonly Expression[];
+}
+
+const SWAPPED: Readonly<Record<string, string>> = { '=': '=', '<': '>', '<=': '>=', '>': '<', '>=': '<=' };
+
+function isRange(operator: string): boolean {
+  return operator[0] === '<' || operator[0] === '>';
+}
+
+function comparisonOf(condition: Expression, origins: ColumnOrigins): Comparison | undefined {
+  if (condition.kind !== 'call') return undefined;
+  const [first, ...rest] = condition.args;
+  if (first === undefined || rest.length === 0) return undefined;
+  if (condition.name === 'in') return compared(first, 'in', rest, origins);
+  const swapped = SWAPPED[condition.name];
+  if (swapped === undefined || rest.length !== 1) return undefined;
+  return compared(first, condition.name, rest, origins) ?? compared(rest[0] as Expression, swapped, [first], origins);
+}
+
+function compared(
+  column: Expression,
+  operator: string,
+  values: readonly Expression[],
+  origins: ColumnOrigins,
+): Comparison | undefined {
+  const origin = originOf(column, origins);
+  return origin === undefined || !values.every((value) => isFixed(value, origins))
+    ? undefined
+    : { origin, operator, values };
+}
+
+/** Free columns are values that come from outside. */
+function isFixed(value: Expression, origins: ColumnOrigins): boolean {
+  if (value.kind === 'column') return !origins.has(value.index);
+  if (value.kind !== 'call') return true;
+  return isExecutionConstant(value) || value.args.every((arg) => isFixed(arg, origins));
+}
+
+/** Also through the conversions that comparisons with other types put around a number or an ENUM. */
+export function originOf(expression: Expression, origins: ColumnOrigins): ColumnOrigin | undefined {
+  if (expression.kind === 'column') return origins.get(expression.index);
+  if (expression.kind !== 'call' || (expression.name !== 'cast' && expression.name !== 'to decimal')) return undefined;
+  const [inner] = expression.args;
+  const isKept = inner?.type.class === 'int' || inner?.type.class === 'enum';
+  return inner?.kind === 'column' && isKept ? origins.get(inner.index) : undefined;
+}
+
+export function shareOf(condition: Expression, origins: ColumnOrigins): number {
+  if (condition.kind !== 'call') return OTHER;
+  const { args } = condition;
+  switch (condition.name) {
+    case 'and':
+      return shareOfAll(args, origins);
+    case 'or':
+      return 1 - args.reduce((none, arg) => none * (1 - shareOf(arg, origins)), 1);
+    case 'not':
+      return args[0] === undefined ? OTHER : shareOfNot(args[0], origins);
+    case 'is null':
+    case 'is unknown':
+      return shareOfNull(args[0], origins);
+    case 'is not null':
+      return 1 - shareOfNull(args[0], origins);
+    case '<>':
+      return Math.max(0, notNull(args, origins) - shareOf({ ...condition, name: '=' }, origins));
+    case '<=>':
+    case '=':
+    case 'in':
+    case '<':
+    case '<=':
+    case '>':
+    case '>=':
+      return shareOfComparison(condition, origins);
+    case 'between':
+      return shareOfBetween(condition, origins);
+    case 'like':
+      return shareOfLike(condition, origins);
+    default:
+      return OTHER;
+  }
+}
+
+/** What is NULL passes neither the condition nor its opposite. */
+function shareOfNot(condition: Expression, origins: ColumnOrigins): number {
+  const passing = shareOf(condition, origins);
+  if (condition.kind !== 'call' || condition.name === 'is null') return 1 - passing;
+  return Math.max(0, notNull(condition.args, origins) - passing);
+}
+
+function notNull(args: readonly Expression[], origins: ColumnOrigins): number {
+  return args.reduce((share, arg) => (arg.kind === 'column' ? share * (1 - shareOfNull(arg, origins)) : share), 1);
+}
+
+function shareOfNull(column: Expression | undefined, origins: ColumnOrigins): number {
+  const origin = column === undefined ? undefined : originOf(column, origins);
+  if (origin === undefined) return EQUALITY;
+  const { figures } = origin.source;
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).nullRows / figures.rows;
+}
+
+function shareOfComparison(condition: CallExpression, origins: ColumnOrigins): number {
+  const name = condition.name === '<=>' ? '=' : condition.name;
+  const comparison = comparisonOf({ ...condition, name }, origins);
+  if (comparison === undefined) return isRange(name) ? RANGE : shareOfEqualColumns(condition.args, origins);
+  const { origin, operator, values } = comparison;
+  const { figures } = origin.source;
+  if (figures.rows === 0) return 0;
+  const column = figures.column(origin.offset);
+  if (!isRange(operator)) return column.rowsIn(values) / figures.rows;
+  const bound = { value: values[0] as Expression, open: operator.length === 1 };
+  const rows = operator[0] === '>' ? column.rowsBetween(bound, undefined) : column.rowsBetween(undefined, bound);
+  return rows / figures.rows;
+}
+
+/** The side with more different values finds a partner for each of the other's. */
+function shareOfEqualColumns(sides: readonly Expression[], origins: ColumnOrigins): number {
+  let most = 0;
+  for (const side of sides) {
+    const origin = originOf(side, origins);
+    if (origin?.source.figures.isCollected !== true) continue;
+    most = Math.max(most, origin.source.figures.column(origin.offset).distinct);
+  }
+  return most === 0 ? EQUALITY : 1 / most;
+}
+
+function shareOfBetween({ args }: CallExpression, origins: ColumnOrigins): number {
+  const [value, low, high] = args;
+  const origin = value === undefined ? undefined : originOf(value, origins);
+  if (origin === undefined || low === undefined || high === undefined) return RANGE * RANGE;
+  if (!isFixed(low, origins) || !isFixed(high, origins)) return RANGE * RANGE;
+  const { figures } = origin.source;
+  const bounds = [low, high].map((bound) => ({ value: bound, open: false }));
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsBetween(bounds[0], bounds[1]) / figures.rows;
+}
+
+function shareOfLike({ args }: CallExpression, origins: ColumnOrigins): number {
+  const [text, pattern] = args;
+  const origin = text === undefined ? undefined : originOf(text, origins);
+  if (origin === undefined || pattern === undefined) return LIKE;
+  const { figures } = origin.source;
+  return figures.rows === 0 ? 0 : figures.column(origin.offset).rowsLike(pattern) / figures.rows;
+}

@@ -1,0 +1,229 @@
+/**
+ * Plans by normalised text: the hot path of COM_QUERY never parses. A key is the skeleton of the text (literals taken
+ * out), the session's `PlanSettings`, the schema version and the types of the literals; where literals shaped a plan
+ * (`fixedSlots`), their values too.
+ *
+ * A plan is kept when its text comes the second time, so that texts that come once cost no memory. Two generations bound
+ * the size, in plans and in bytes: what was not used while the younger one filled up is dropped.
+ */
+
+import { askWhenHeapIsFull } from '../../base/index.ts';
+import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
+import { type Normalized, type Normalizer, SLOT } from '../../parser/index.ts';
+import type { StatementKind } from '../session/statement-run.ts';
+import type { ExecutablePlan } from '../statement/statement-context.ts';
+import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
+import { SharedPlansPool } from './shared-plans.ts';
+
+/** Hashes in one generation, and variants (types, settings, fixed values) of one hash. */
+const GENERATION_SIZE = 4096;
+const MAX_VARIANTS = 16;
+/** Plans of one text that differ in the values they are good for; then the newest one serves all others, too. */
+const MAX_FOR_VALUES = 8;
+
+export interface CachedStatement {
+  readonly plan: ExecutablePlan;
+  readonly kind: StatementKind;
+  readonly ignore: boolean;
+  /** What the plan takes, roughly. */
+  readonly memoryBytes: number;
+}
+
+interface Entry extends CachedStatement {
+  readonly skeleton: Uint8Array;
+  readonly settings: PlanSettings;
+  readonly schemaVersion: number;
+  readonly types: readonly FieldType[];
+  /** Of the plan: here it is found without a look at which kind of plan it is. */
+  readonly fits: ExecutablePlan['fits'];
+  /** Values of the literals at the plan's fixed slots. */
+  readonly fixed: readonly Datum[];
+}
+
+/** The literals of one text, decoded. */
+export interface LiteralValues {
+  readonly types: readonly FieldType[];
+  readonly values: readonly Datum[];
+}
+
+export class PlanCache {
+  readonly settings = new PlanSettingsPool();
+  readonly prepared = new SharedPlansPool();
+  #young = new Map<number, Entry[]>();
+  #old = new Map<number, Entry[]>();
+  /** Hashes of texts without a plan that came once. */
+  readonly #seenOnce = new Set<number>();
+  readonly #generationBytes: number;
+  #youngBytes = 0;
+  hits = 0;
+  misses = 0;
+
+  constructor(limitBytes: number) {
+    this.#generationBytes = limitBytes / 2;
+    askWhenHeapIsFull(this);
+  }
+
+  /** Plans remember patterns and values of their last execution, which no estimate knows of. */
+  giveUp(): boolean {
+    const hadAny = this.#young.size + this.#old.size > 0;
+    this.#young = new Map();
+    this.#old = new Map();
+    this.#youngBytes = 0;
+    return hadAny;
+  }
+
+  find(
+    normalized: Normalized,
+    { types, values }: LiteralValues,
+    settings: PlanSettings,
+    schemaVersion: number,
+  ): CachedStatement | undefined {
+    const entries = this.#entries(normalized.hash);
+    if (entries !== undefined) {
+      let others = 0;
+      let other: Entry | undefined;
+      for (const entry of entries) {
+        if (
+          entry.schemaVersion === schemaVersion &&
+          entry.settings === settings &&
+          sameTypes(entry.types, types) &&
+          sameFixed(entry, values) &&
+          normalized.matches(entry.skeleton)
+        ) {
+          if (entry.fits === undefined || entry.fits(values)) {
+            this.hits++;
+            return entry;
+          }
+          if (entry.plan.isOutdated?.() === true) continue;
+          others++;
+          other ??= entry;
+        }
+      }
+      if (others >= MAX_FOR_VALUES) {
+        this.hits++;
+        return other;
+      }
+    }
+    this.misses++;
+    return undefined;
+  }
+
+  #entries(hash: number): Entry[] | undefined {
+    const young = this.#young.get(hash);
+    if (young !== undefined) return young;
+    const old = this.#old.get(hash);
+    if (old !== undefined) this.#put(hash, old);
+    return old;
+  }
+
+  #put(hash: number, entries: Entry[]): void {
+    const bytes = memoryOf(entries);
+    this.#youngBytes += bytes - memoryOf(this.#young.get(hash) ?? []);
+    if (this.#young.size >= GENERATION_SIZE || this.#youngBytes > this.#generationBytes) {
+      this.#old = this.#young;
+      this.#young = new Map();
+      this.#youngBytes = bytes;
+    }
+    this.#young.set(hash, entries);
+  }
+
+  /** Whether the text of that hash is worth keeping a plan for: it came before. */
+  isWorthKeeping(hash: number): boolean {
+    if (this.#entries(hash) !== undefined || this.#seenOnce.delete(hash)) return true;
+    if (this.#seenOnce.size >= GENERATION_SIZE) this.#seenOnce.clear();
+    this.#seenOnce.add(hash);
+    return false;
+  }
+
+  /** `normalized` must still be the one of the statement. */
+  keep(
+    key: { readonly hash: number; readonly skeleton: Uint8Array },
+    { types, values }: LiteralValues,
+    settings: PlanSettings,
+    schemaVersion: number,
+    statement: CachedStatement,
+  ): void {
+    if (statement.memoryBytes > this.#generationBytes / 2) return;
+    const entry: Entry = {
+      ...statement,
+      skeleton: key.skeleton,
+      settings,
+      schemaVersion,
+      types,
+      fits: statement.plan.fits,
+      fixed: statement.plan.fixedSlots.map((slot) => values[slot] ?? null),
+    };
+    const known = this.#entries(key.hash)?.filter((other) => other.schemaVersion === schemaVersion) ?? [];
+    const variants = Math.min(MAX_VARIANTS, this.#generationBytes / statement.memoryBytes);
+    this.#put(key.hash, [entry, ...known].slice(0, variants));
+  }
+}
+
+function memoryOf(entries: readonly Entry[]): number {
+  return entries.reduce((sum, { memoryBytes }) => sum + memoryBytes, 0);
+}
+
+function sameTypes(left: readonly FieldType[], right: readonly FieldType[]): boolean {
+  if (left.length !== right.length) return false;
+  for (let i = 0; i < left.length; i++) if (left[i] !== right[i]) return false;
+  return true;
+}
+
+function sameFixed(entry: Entry, values: readonly Datum[]): boolean {
+  const slots = entry.plan.fixedSlots;
+  for (let i = 0; i < slots.length; i++) {
+    const value = values[slots[i] as number] ?? null;
+    const fixed = entry.fixed[i] ?? null;
+    if (value !== fixed && !(value instanceof Decimal && fixed instanceof Decimal && value.equals(fixed))) return false;
+  }
+  return true;
+}
+
+const BIGINT = fieldTypes.bigint();
+const UNSIGNED = fieldTypes.bigint({ unsigned: true });
+const DOUBLE = fieldTypes.double();
+
+/** One type object per shape, so that types compare by identity. */
+const textTypes: FieldType[] = [];
+const decimalTypes = new Map<number, FieldType>();
+
+function textType(length: number): FieldType {
+  const size = length <= 1 ? length : 33 - Math.clz32(length - 1);
+  return (textTypes[size] ??= fieldTypes.varchar(size === 0 ? 0 : 2 ** (size - 1)));
+}
+
+function decimalType(value: Decimal): FieldType {
+  const precision = Math.max(value.integerDigits + value.scale, 1);
+  const key = precision * 64 + value.scale;
+  let type = decimalTypes.get(key);
+  if (type === undefined) {
+    type = fieldTypes.decimal(precision, value.scale);
+    decimalTypes.set(key, type);
+  }
+  return type;
+}
+
+/** Undefined when a literal cannot be decoded: the statement then goes the uncached way. */
+export function literalValues(normalizer: Normalizer): LiteralValues | undefined {
+  const { count, kinds } = normalizer;
+  const types = new Array<FieldType>(count);
+  const values = new Array<Datum>(count);
+  for (let slot = 0; slot < count; slot++) {
+    const value = normalizer.value(slot);
+    if (value === undefined) return undefined;
+    const kind = kinds[slot];
+    if (kind === SLOT.integer) types[slot] = BIGINT;
+    else if (kind === SLOT.bigInteger) types[slot] = UNSIGNED;
+    else if (kind === SLOT.float) types[slot] = DOUBLE;
+    else if (kind === SLOT.string) types[slot] = textType((value as string).length);
+    if (kind === SLOT.decimal) {
+      const decimal = Decimal.parse(value as string);
+      if (decimal === undefined) return undefined;
+      types[slot] = decimalType(decimal);
+      values[slot] = decimal;
+    } else {
+      values[slot] = value;
+    }
+  }
+  return { types, values };
+}

@@ -1,0 +1,186 @@
+/** Prepared statements of a session: those of the protocol by number, those of PREPARE by name. */
+
+import { type Datum, type FieldType, sqlErrors } from '../../engine/index.ts';
+import type { ParserMode, Statement } from '../../parser/index.ts';
+import type { StatementSummaries, StatementSummary } from '../monitoring/statement-summaries.ts';
+import type { BoundParameter } from '../server/session-port.ts';
+import { MAX_PREPARED_STATEMENTS } from '../session/limits.ts';
+import type { ExecutablePlan } from '../statement/statement-context.ts';
+import type { PlanSettings } from './plan-settings.ts';
+import type { KeptStatement } from './prepared-statement-memory.ts';
+import type { SharedPlans } from './shared-plans.ts';
+
+export interface PreparedStatement {
+  readonly statement: Statement;
+  /** UTF-8, its own copy. */
+  readonly source: Buffer;
+  readonly parameterCount: number;
+  /** The last plan and what it was made for. */
+  plan: PlanFor | undefined;
+  /** Of all sessions whose clients have prepared this text. */
+  shared?: SharedPlans | undefined;
+  /** By EXECUTE: a procedure that it calls must not do so again. */
+  isRunning?: boolean;
+  /** Of a query whose value a variable of a program takes: data errors are those of a column. */
+  readonly isStrict?: boolean | undefined;
+  summary?: StatementSummary;
+  /** The database for which that was looked up. */
+  summarizedIn?: string | null;
+}
+
+export function summaryOf(
+  prepared: PreparedStatement,
+  summaries: StatementSummaries,
+  { database, sqlMode }: { readonly database: string | null; readonly sqlMode: ParserMode },
+): StatementSummary {
+  if (prepared.summary === undefined || prepared.summarizedIn !== database) {
+    prepared.summary = summaries.ofText(database, prepared.source, sqlMode);
+    prepared.summarizedIn = database;
+  }
+  return prepared.summary;
+}
+
+export interface PlanFor {
+  readonly plan: ExecutablePlan;
+  readonly schemaVersion: number;
+  readonly settings: PlanSettings;
+  readonly types: readonly FieldType[];
+  /** Made before, for other values of the same types. */
+  readonly others: readonly ExecutablePlan[];
+}
+
+/** Of one statement; then the newest plan serves all values. */
+const MAX_OTHERS = 7;
+
+/** What a plan has to be good for. */
+interface Execution extends Pick<PlanFor, 'schemaVersion' | 'settings'> {
+  readonly parameters: readonly BoundParameter[];
+  readonly values: readonly Datum[];
+}
+
+/** The session's own plan, else one that another session has made since. */
+export function knownPlan(
+  prepared: PreparedStatement,
+  shared: SharedPlans | undefined,
+  execution: Execution,
+): ExecutablePlan | undefined {
+  const own = goodPlan(prepared.plan, execution);
+  if (own !== undefined || shared === undefined || shared.plans === prepared.plan) return own;
+  const other = goodPlan(shared.plans, execution);
+  if (other !== undefined) prepared.plan = shared.plans;
+  return other;
+}
+
+function goodPlan(
+  known: PlanFor | undefined,
+  { schemaVersion, settings, parameters, values }: Execution,
+): ExecutablePlan | undefined {
+  if (known?.schemaVersion !== schemaVersion || known.settings !== settings) return undefined;
+  for (let i = 0; i < parameters.length; i++) if (known.types[i] !== parameters[i]?.type) return undefined;
+  return fittingPlan(known, values);
+}
+
+function fittingPlan({ plan, others }: PlanFor, values: readonly Datum[]): ExecutablePlan | undefined {
+  if (plan.fits === undefined || plan.fits(values)) return plan;
+  if (plan.isOutdated?.() === true) return undefined;
+  return others.find((other) => other.fits?.(values) !== false) ?? (others.length >= MAX_OTHERS ? plan : undefined);
+}
+
+export function keepPlan(
+  prepared: PreparedStatement,
+  shared: SharedPlans | undefined,
+  made: Omit<PlanFor, 'others'>,
+): void {
+  prepared.plan = { ...made, others: otherPlans(prepared.plan, made) };
+  if (shared !== undefined) shared.plans = prepared.plan;
+}
+
+/** What of the plans that there were stays beside a new one. */
+function otherPlans(
+  before: PlanFor | undefined,
+  { schemaVersion, settings, types }: Omit<PlanFor, 'others'>,
+): readonly ExecutablePlan[] {
+  if (before?.schemaVersion !== schemaVersion || before.settings !== settings) return [];
+  if (before.types.some((type, i) => type !== types[i])) return [];
+  return [before.plan, ...before.others].filter((plan) => plan.isOutdated?.() !== true).slice(0, MAX_OTHERS);
+}
+
+export class PreparedStatements {
+  readonly #byId = new Map<number, KeptStatement>();
+  readonly #byName = new Map<string, KeptStatement>();
+  #nextId = 1;
+
+  #checkCount(): void {
+    if (this.#byId.size + this.#byName.size >= MAX_PREPARED_STATEMENTS) {
+      throw sqlErrors.maxPreparedStmtCountReached(MAX_PREPARED_STATEMENTS);
+    }
+  }
+
+  /** `shared`: what other sessions know of the same text. */
+  add(prepared: KeptStatement, shared?: SharedPlans): number {
+    this.#checkCount();
+    const id = this.#nextId++;
+    this.#byId.set(id, prepared);
+    prepared.keep(shared);
+    return id;
+  }
+
+  /** Throws 1243. */
+  get(id: number): KeptStatement {
+    const prepared = this.#byId.get(id);
+    if (prepared === undefined) throw sqlErrors.unknownStatementHandler(String(id), 'mysqld_stmt_execute');
+    return prepared;
+  }
+
+  delete(id: number): void {
+    this.#byId.get(id)?.release();
+    this.#byId.delete(id);
+  }
+
+  /** PREPARE, which has forgotten the former statement of that name. */
+  addNamed(name: string, prepared: KeptStatement): void {
+    this.#checkCount();
+    this.#byName.set(name.toLowerCase(), prepared);
+    prepared.keep(undefined);
+  }
+
+  /** Throws 1243. */
+  named(name: string, command: 'EXECUTE' | 'DEALLOCATE PREPARE'): KeptStatement {
+    const prepared = this.#byName.get(name.toLowerCase());
+    if (prepared === undefined) throw sqlErrors.unknownStatementHandler(name, command);
+    return prepared;
+  }
+
+  /** Throws 1243 and 1444. */
+  deleteNamed(name: string): void {
+    this.named(name, 'DEALLOCATE PREPARE');
+    this.forgetNamed(name);
+  }
+
+  /** Whether there is one or not. Throws 1444 for a statement that has called the procedure which asks. */
+  forgetNamed(name: string): void {
+    const prepared = this.#byName.get(name.toLowerCase());
+    if (prepared?.isRunning === true) throw sqlErrors.psNoRecursion();
+    prepared?.release();
+    this.#byName.delete(name.toLowerCase());
+  }
+
+  clear(): void {
+    for (const prepared of [...this.#byId.values(), ...this.#byName.values()]) prepared.release();
+    this.#byId.clear();
+    this.#byName.clear();
+  }
+}
+
+/** The number of `?` in a statement: one more than the largest index. */
+export function countParameters(statement: Statement): number {
+  let count = 0;
+  const pending: unknown[] = [statement];
+  while (pending.length > 0) {
+    const node = pending.pop();
+    if (typeof node !== 'object' || node === null || node instanceof Uint8Array) continue;
+    if ('kind' in node && node.kind === 'parameter' && 'index' in node) count = Math.max(count, Number(node.index) + 1);
+    else for (const child of Object.values(node)) if (typeof child === 'object') pending.push(child);
+  }
+  return count;
+}

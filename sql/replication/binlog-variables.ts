@@ -1,0 +1,231 @@
+/**
+ * What system variables say of the binary log. Its sets of GTIDs are read from it, its settings are one record for all who
+ * write it: they change there first.
+ */
+
+import type { Ts } from '../../base/index.ts';
+import { type Datum, GtidSet, sqlErrors } from '../../engine/index.ts';
+import type { Storage, Transaction } from '../../tikv-lite/index.ts';
+import {
+  type BinlogSettings,
+  binlogSettingsKey,
+  DEFAULT_EXPIRY_SECONDS,
+  DEFAULT_SLOT_BYTES,
+  decodeBinlogSettings,
+  encodeBinlogRecord,
+  MARIADB_LOG,
+} from '../catalog/binlog-records.ts';
+import { encodeSlot, newSlot, slotKey, slotNames } from '../catalog/binlog-slots.ts';
+import { inTransaction } from '../catalog/change-keys.ts';
+import { SessionKinds } from '../catalog/interned-settings.ts';
+import { streamsOf, withMariaDbLog, withStreams } from '../catalog/side-logs.ts';
+import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
+
+/** Somebody wants to know what the log holds, and has to wait until that is everything committed before. */
+export class LogBehind extends Error {
+  override readonly name = 'LogBehind';
+  readonly ready: Promise<unknown>;
+
+  constructor(ready: Promise<unknown>) {
+    super('the binary log is not read yet');
+    this.ready = ready;
+  }
+}
+
+/** Variables whose value waits for the log. */
+export const LOG_SETS: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
+
+/** Values that hold as long as the server runs. `directory` ends in a slash. */
+export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
+  if (binlog === undefined) return [['log_bin', 0]];
+  return [
+    ['log_bin', 1],
+    ['log_bin_basename', `${directory ?? ''}binlog/binlog`],
+    ['log_bin_index', `${directory ?? ''}binlog/binlog.index`],
+  ];
+}
+
+export function computedLogVariables(binlog: BinaryLog | undefined): ReadonlyMap<string, ComputedVariable> {
+  if (binlog === undefined) return new Map();
+  return new Map([
+    ['gtid_executed', () => binlog.written.executed.toString()],
+    ['gtid_purged', () => binlog.written.purged.toString()],
+  ]);
+}
+
+/** How the log is written whatever somebody sets. Readers ask for these and go by the answer. */
+const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
+  ['binlog_format', 'ROW'],
+  ['binlog_row_value_options', ''],
+  ['binlog_transaction_compression', 0],
+  ['enforce_gtid_consistency', 'ON'],
+  ['gtid_mode', 'ON'],
+]);
+
+/** SET has no effect then. */
+export function contradictsLog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
+  const fact = binlog === undefined ? undefined : FACTS.get(name);
+  return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
+}
+
+/** How the record's fields are variables. */
+const SETTINGS: Readonly<
+  Record<
+    string,
+    {
+      readonly of: (settings: BinlogSettings) => Datum;
+      readonly as: (value: Datum) => Partial<BinlogSettings>;
+    }
+  >
+> = {
+  server_id: { of: ({ serverId }) => serverId, as: (value) => ({ serverId: Number(value) }) },
+  max_binlog_size: { of: ({ maxFileBytes }) => maxFileBytes, as: (value) => ({ maxFileBytes: Number(value) }) },
+  binlog_row_metadata: {
+    of: ({ rowMetadata }) => rowMetadata.toUpperCase(),
+    as: (value) => ({ rowMetadata: value === 'MINIMAL' ? 'minimal' : 'full' }),
+  },
+  binlog_expire_logs_seconds: {
+    of: ({ expireSeconds }) => expireSeconds ?? DEFAULT_EXPIRY_SECONDS,
+    as: (value) => ({ expireSeconds: Number(value) }),
+  },
+  binlog_expire_logs_auto_purge: {
+    of: ({ keepsExpired }) => (keepsExpired === true ? 0 : 1),
+    as: (value) => ({ keepsExpired: Number(value) === 0 }),
+  },
+  binlog_slots: {
+    of: ({ slots }) => slots ?? '',
+    as: (value) => ({ slots: requireSlots(value).join() }),
+  },
+  binlog_streams: {
+    of: (settings) => streamsOf(settings).length,
+    as: () => ({}),
+  },
+  binlog_mariadb: {
+    of: ({ sides = [] }) => (sides.some(({ name }) => name === MARIADB_LOG) ? 1 : 0),
+    as: () => ({}),
+  },
+  binlog_slot_max_bytes: {
+    of: ({ slotMaxBytes }) => slotMaxBytes ?? DEFAULT_SLOT_BYTES,
+    as: (value) => ({ slotMaxBytes: Number(value) }),
+  },
+};
+
+function changeSlots(
+  transaction: Transaction,
+  before: readonly string[],
+  after: readonly string[],
+  end: LogPosition,
+): void {
+  for (const name of before) if (!after.includes(name)) transaction.delete(slotKey(name));
+  for (const name of after) if (!before.includes(name)) transaction.put(slotKey(name), encodeSlot(newSlot(end)));
+}
+
+function requireSlots(value: Datum | undefined): readonly string[] {
+  const names = slotNames(String(value ?? ''));
+  if (names === undefined) throw sqlErrors.wrongValueForVariable('binlog_slots', String(value));
+  return names;
+}
+
+export class LogSettings {
+  readonly #storage: Storage;
+  readonly #globals: GlobalVariables;
+  readonly #binlog: BinaryLog;
+  /** How the log's readers are told of sessions. */
+  readonly kinds: SessionKinds;
+  /** Names of the logs beside the cluster's. */
+  sides: readonly string[] = [];
+
+  private constructor(storage: Storage, globals: GlobalVariables, binlog: BinaryLog) {
+    this.#storage = storage;
+    this.#globals = globals;
+    this.#binlog = binlog;
+    this.kinds = new SessionKinds(storage);
+  }
+
+  static async open(storage: Storage, globals: GlobalVariables, binlog: BinaryLog): Promise<LogSettings> {
+    const settings = new LogSettings(storage, globals, binlog);
+    await settings.refresh();
+    return settings;
+  }
+
+  /** Takes over what others have set. */
+  async refresh(): Promise<void> {
+    const record = await this.#storage.getLatest(binlogSettingsKey);
+    if (record !== undefined) this.#apply(decodeBinlogSettings(record));
+  }
+
+  #apply(settings: BinlogSettings): void {
+    this.kinds.eventFormat = settings.eventFormat ?? 1;
+    this.sides = (settings.sides ?? []).map(({ name }) => name);
+    for (const [name, { of }] of Object.entries(SETTINGS)) this.#globals.set(requireVariable(name), of(settings));
+  }
+
+  /** SET GLOBAL; false for a variable that is none of the log's. Throws 1231 for GTIDs that are none. */
+  async set(name: string, value: Datum): Promise<boolean> {
+    if (name === 'gtid_purged') {
+      await this.#adopt(String(value ?? ''));
+      return true;
+    }
+    if (name === 'binlog_streams' || name === 'binlog_mariadb') return this.#changeSides(name, Number(value));
+    const setting = SETTINGS[name];
+    if (setting === undefined) return false;
+    const end = name === 'binlog_slots' ? await this.#binlog.status() : undefined;
+    return this.#change((settings) => ({ ...settings, ...setting.as(value) }), end);
+  }
+
+  /**
+   * The transactions that a dump says it holds. Those that the log has already stay what they are, so that a dump can be
+   * loaded where it was made.
+   */
+  async #adopt(text: string): Promise<void> {
+    const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
+    if (gtids === undefined) throw sqlErrors.wrongValueForVariable('gtid_purged', text);
+    const added = gtids.minus((await this.#binlog.status()).executed);
+    if (added.isEmpty) return;
+    await this.#change((settings) => {
+      const before = GtidSet.parse(settings.adopted ?? '') ?? GtidSet.empty;
+      return { ...settings, adopted: before.union(added).toString() };
+    });
+  }
+
+  /** New ones begin where the transaction does. */
+  async #changeSides(name: string, value: number): Promise<boolean> {
+    const { serverUuid: uuid } = this.#binlog;
+    let executed = GtidSet.empty;
+    return this.#change(
+      (settings, after) => {
+        const place = { uuid, after, executed };
+        return name === 'binlog_streams'
+          ? withStreams(settings, place, value)
+          : withMariaDbLog(settings, place, value === 1);
+      },
+      undefined,
+      async (after) => {
+        ({ executed } = await this.#binlog.status(after));
+      },
+    );
+  }
+
+  /** False where no log has begun. With the log's end slots are made, which begin there, and dropped. */
+  async #change(
+    change: (settings: BinlogSettings, after: Ts) => BinlogSettings,
+    end?: LogPosition,
+    prepare?: (after: Ts) => Promise<void>,
+  ): Promise<boolean> {
+    let hasBegun = false;
+    await inTransaction(this.#storage, async (transaction) => {
+      const record = await transaction.get(binlogSettingsKey);
+      if (record === undefined) return;
+      hasBegun = true;
+      const before = decodeBinlogSettings(record);
+      await prepare?.(transaction.startTs);
+      const settings = change(before, transaction.startTs);
+      transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
+      if (end !== undefined) changeSlots(transaction, requireSlots(before.slots), requireSlots(settings.slots), end);
+      this.#apply(settings);
+    });
+    return hasBegun;
+  }
+}

@@ -1,0 +1,98 @@
+/** Writes down how far those consumers are that read the binary log through this gateway and have a slot. */
+
+import { Rounds } from '../../base/index.ts';
+import type { Storage } from '../../tikv-lite/index.ts';
+import {
+  type BinlogSlot,
+  bytesBehind,
+  decodeSlot,
+  encodeSlot,
+  fileNumber,
+  moveSlot,
+  readSlots,
+  type SlotReader,
+  slotKey,
+} from '../catalog/binlog-slots.ts';
+import { inTransaction } from '../catalog/change-keys.ts';
+import type { ServerContext } from '../session/server-context.ts';
+import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+
+const INTERVAL_MS = 10_000;
+
+type KeeperContext = Pick<ServerContext, 'env' | 'globals' | 'processes' | 'replicas'>;
+
+export class SlotKeeper {
+  readonly #server: KeeperContext;
+  readonly #storage: Storage;
+  readonly #binlog: BinaryLog;
+  readonly #rounds: Rounds;
+  /** Bytes that each consumer has not read, as of the last round. */
+  behindBytes: ReadonlyMap<string, number> = new Map();
+
+  constructor(server: KeeperContext, storage: Storage, binlog: BinaryLog) {
+    this.#server = server;
+    this.#storage = storage;
+    this.#binlog = binlog;
+    const { timers } = server.env;
+    // The store is busy, or there is no binlog node: the next round will do.
+    this.#rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
+  }
+
+  start(): void {
+    this.#rounds.start();
+  }
+
+  async close(): Promise<void> {
+    this.#rounds.close();
+    await this.#rounds.untilIdle();
+  }
+
+  async look(): Promise<void> {
+    const hasSlots = this.#server.globals.get(requireVariable('binlog_slots')) !== '';
+    const slots = new Map(hasSlots ? await readSlots(this.#storage) : []);
+    if (slots.size === 0) {
+      this.behindBytes = new Map();
+      return;
+    }
+    for (const [name, reader] of this.#readers()) {
+      const slot = slots.get(name);
+      if (slot !== undefined) slots.set(name, await this.#move(name, slot, reader));
+    }
+    const files = await this.#binlog.files();
+    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesBehind(slot, files)]));
+  }
+
+  /** By account the one that is least far. */
+  #readers(): ReadonlyMap<string, SlotReader> {
+    const { processes, replicas } = this.#server;
+    const readers = new Map<string, SlotReader>();
+    for (const [id, { reader }] of replicas.reading) {
+      const user = processes.find(id)?.user;
+      const { place } = reader;
+      if (user === undefined || place.file === '') continue;
+      const other = readers.get(user);
+      if (other === undefined || isInFront(place, other)) readers.set(user, { ...place, seconds: reader.seconds });
+    }
+    return readers;
+  }
+
+  async #move(name: string, slot: BinlogSlot, reader: SlotReader): Promise<BinlogSlot> {
+    const nowMs = this.#server.env.clock.nowMs();
+    if (moveSlot(slot, reader, nowMs) === slot) return slot;
+    let moved = slot;
+    await inTransaction(this.#storage, async (transaction) => {
+      const record = await transaction.get(slotKey(name));
+      // Dropped meanwhile.
+      if (record === undefined) return;
+      moved = moveSlot(decodeSlot(record), reader, nowMs);
+      transaction.put(slotKey(name), encodeSlot(moved));
+    });
+    return moved;
+  }
+}
+
+function isInFront(left: LogPosition, right: LogPosition): boolean {
+  const [one, other] = [fileNumber(left.file), fileNumber(right.file)];
+  return one < other || (one === other && left.position < right.position);
+}

@@ -1,0 +1,31 @@
+/** WAIT_FOR_EXECUTED_GTID_SET on the server that writes the log itself. */
+
+import { type GtidSet, sqlErrors } from '../../engine/index.ts';
+import { MAX_WAIT_MS } from '../session/limits.ts';
+import type { ServerContext } from '../session/server-context.ts';
+
+/** How often it looks; those who wait for a transaction of this server rarely look twice. */
+const LOOK_MS = 20;
+
+/** 0, or 1 when the time is up; no time at all for 0 seconds. Ends early when the statement is killed. */
+export async function waitForGtids(
+  { binlog, env }: Pick<ServerContext, 'binlog' | 'env'>,
+  gtids: GtidSet,
+  timeoutSeconds: number,
+  signal: AbortSignal,
+): Promise<number> {
+  if (binlog === undefined) throw sqlErrors.noBinaryLogging();
+  const { clock, timers } = env;
+  const endMs =
+    clock.monotonicMs() + (timeoutSeconds === 0 ? MAX_WAIT_MS : Math.min(timeoutSeconds * 1000, MAX_WAIT_MS));
+  let { executed } = binlog.written;
+  if (!executed.contains(gtids)) executed = (await binlog.status()).executed;
+  while (!executed.contains(gtids)) {
+    if (signal.aborted || clock.monotonicMs() >= endMs) return 1;
+    await new Promise<void>((resolve) => {
+      timers.after(LOOK_MS, resolve);
+    });
+    executed = binlog.written.executed;
+  }
+  return 0;
+}

@@ -1,0 +1,118 @@
+/** A running statement where there are resource groups: which group it counts for, and what it takes of it. */
+
+import { createHash } from 'node:crypto';
+import type { ValueOrPromise } from '../../base/index.ts';
+import { digestText } from '../../parser/index.ts';
+import { loggedText } from '../monitoring/logs/statement-end.ts';
+import { trimmedText } from '../session/binlog-metadata.ts';
+import type { SessionState } from '../session/session-state.ts';
+import type { Share } from './fair-turns.ts';
+import { unitsOfCommit, unitsOfRead } from './request-units.ts';
+import type { LimitedProcess, ResourceControl } from './resource-control.ts';
+
+/** Where the hint stands, if there is one. */
+const HINTED_BYTES = 1024;
+const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
+
+export interface TurnSession {
+  readonly groupName: string;
+  readonly state: SessionState;
+  readonly env: { readonly clock: { monotonicMs(): number } };
+  readonly transaction: { readonly inTransaction: boolean; readonly writtenBytes: number };
+  readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
+  checkKilled(): void;
+  kill(target: 'query'): void;
+}
+
+export class StatementTurn implements LimitedProcess {
+  readonly #session: TurnSession;
+  readonly #resources: ResourceControl;
+  readonly #text: Buffer;
+  readonly groupName: string;
+  share: Share;
+  /** It was ended for taking too long. */
+  isRunaway = false;
+  isWaiting = false;
+  #startedMs = 0;
+  readonly #writtenBefore: number;
+  #leaveGate: (() => void) | undefined;
+
+  constructor(session: TurnSession, resources: ResourceControl, text: Buffer) {
+    this.#session = session;
+    this.#resources = resources;
+    this.#text = text;
+    this.#writtenBefore = session.transaction.writtenBytes;
+    const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
+    this.groupName = hint !== undefined && resources.groups.find(hint) !== undefined ? hint : session.groupName;
+    this.share = resources.shareOf(this.groupName);
+  }
+
+  run(work: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    this.#resources.begin(this.groupName, this);
+    this.isWaiting = true;
+    const begin = (): ValueOrPromise<void> => {
+      this.isWaiting = false;
+      this.#startedMs = this.#session.env.clock.monotonicMs();
+      this.#session.checkKilled();
+      return work();
+    };
+    const { gate, turns } = this.#resources;
+    const inTurn = (): ValueOrPromise<void> => turns.run(this.share, this.#isOver, begin);
+    if (gate.limit === 0) return inTurn();
+    const { transaction, access } = this.#session;
+    const passes = transaction.inTransaction || access.holdsGlobally('CONNECTION_ADMIN', 'SUPER');
+    return gate.enter(passes, inTurn, (leave) => {
+      this.#leaveGate = leave;
+    });
+  }
+
+  /** KILL, while it waits. */
+  interrupt(): void {
+    if (this.isWaiting) this.#leaveGate?.();
+  }
+
+  next(): Promise<void> {
+    return this.#resources.turns.pause(this.share, this.#isOver);
+  }
+
+  readonly #isOver = (): boolean => {
+    try {
+      this.#session.checkKilled();
+      return false;
+    } catch {
+      return true;
+    }
+  };
+
+  end({ bytesExamined }: { readonly bytesExamined: number }): void {
+    this.#resources.turns.charge(this.share);
+    const writtenBytes = this.#session.transaction.writtenBytes - this.#writtenBefore;
+    this.share.take(unitsOfRead(bytesExamined) + unitsOfCommit(writtenBytes));
+    this.#resources.end(this);
+  }
+
+  // ---- LimitedProcess -------------------------------------------------------------------------------------------------
+
+  /** Without its wait for its turn. */
+  get runningMs(): number {
+    return this.isWaiting ? 0 : this.#session.env.clock.monotonicMs() - this.#startedMs;
+  }
+
+  statementText(): string {
+    return loggedText(trimmedText(this.#text), this.#session.state);
+  }
+
+  statementDigest(): string {
+    const { sqlMode } = this.#session.state;
+    return createHash('sha256').update(digestText(this.#text, sqlMode)).digest('hex');
+  }
+
+  moveTo(share: Share): void {
+    this.share = share;
+  }
+
+  stopRunaway(): void {
+    this.isRunaway = true;
+    this.#session.kill('query');
+  }
+}

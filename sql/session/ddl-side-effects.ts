@@ -1,0 +1,28 @@
+/** What a DDL statement does to the session and to accounts, besides changing the schema. */
+
+import { chain, type ValueOrPromise } from '../../base/index.ts';
+import type { Statement } from '../../parser/index.ts';
+import { noteMissingDefiner } from '../commands/accounts/definer-accounts.ts';
+import { revokeRoutineGrants, withCreatorGrants } from './routine-grants.ts';
+import type { Session } from './session.ts';
+
+/** `run` executes the statement's plan. */
+export function aroundDefinition(
+  session: Session,
+  statement: Statement,
+  run: () => ValueOrPromise<void>,
+): ValueOrPromise<void> {
+  if ('definer' in statement) noteMissingDefiner(session, statement);
+  switch (statement.kind) {
+    case 'create-program':
+      return withCreatorGrants(session, statement, run);
+    case 'drop-program':
+      return chain(run(), () => revokeRoutineGrants(session, statement));
+    case 'drop-database':
+      return chain(run(), () => {
+        if (session.state.database === statement.name.name) session.state.useDatabase(null);
+      });
+    default:
+      return run();
+  }
+}
