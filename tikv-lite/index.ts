@@ -1,4 +1,6 @@
 /** The public face of `tikv-lite`. */
+
+export { CachedEngine, type CachedEngineOptions } from './cache/cached-engine.ts';
 export { ClusterStorage, type ClusterStorageOptions, openClusterStorage } from './client/cluster-storage.ts';
 export {
   type ClusterView,
@@ -35,7 +37,7 @@ export {
   type TransactionErrorKind,
   type TransactionOptions,
 } from './client/storage.ts';
-export { hasTikvStores } from './client/store-maker.ts';
+export { hasTikvStores } from './client/store-vendor.ts';
 export { overlayScanner } from './client/union-reader.ts';
 export { untilServed } from './client/until-served.ts';
 export type { BlockView } from './columnar/block.ts';
@@ -70,13 +72,11 @@ export {
   type FeedSubscription,
 } from './feed/change-feed.ts';
 export { MAX_SESSION_KIND, nextStatement, sessionKindOf, statementOf } from './feed/statement-order.ts';
-export { CachedEngine, type CachedEngineOptions } from './kv/cached-engine.ts';
 export { crc32c } from './kv/crc32c.ts';
-export { FaultEngine } from './kv/fault-engine.ts';
 export { endOf, type KeyTree, newKeyTree } from './kv/key-tree.ts';
 export type { KvEngine, KvEngineState, KvReader, KvSnapshot, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
-export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './kv/level-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
+export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,

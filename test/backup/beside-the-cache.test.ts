@@ -2,8 +2,8 @@ import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { MemoryDisk, realEnv } from '../../base/index.ts';
+import { CachedEngine } from '../../tikv-lite/cache/cached-engine.ts';
 import { clusterViewOf, openLoneStore, openStorage } from '../../tikv-lite/index.ts';
-import { CachedEngine } from '../../tikv-lite/kv/cached-engine.ts';
 import { temporaryDirectory } from '../tikv-lite/kv/temporary-directory.ts';
 import { openBackedServer } from './backed-server.ts';
 

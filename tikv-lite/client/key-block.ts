@@ -4,7 +4,7 @@
  */
 
 import { bufferOver, type Key, readBinary, writeBinary } from '../../base/index.ts';
-import { newMemory, wordsFor } from '../kv/cache/words.ts';
+import { newMemory, wordsFor } from '../kv/word-copy.ts';
 import { compareKeys, type KeyWords, sortKeys } from './key-order.ts';
 
 /** Putting a block in order takes a millisecond or two. */

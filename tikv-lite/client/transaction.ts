@@ -23,7 +23,7 @@ import { type ClientContext, contextForReads, newBackOff } from './client-contex
 import { commitTransaction } from './committer.ts';
 import { isRetryable, keyFailure, keyOf, mayHaveRun, regionFailure, waitAfter } from './failures.ts';
 import { ageMsOf, type HeartBeats, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
-import { lockRunAt } from './lock-run.ts';
+import { lockBatchAt } from './lock-batch.ts';
 import { Membuffer } from './membuffer.ts';
 import { forEachRegion } from './region-groups.ts';
 import { SnapshotReader } from './snapshot.ts';
@@ -256,7 +256,7 @@ export class ClientTransaction implements Transaction {
       for (let i = 0; i < keys.length; ) {
         const key = keys[i]!;
         const region = await this.#until(this.#context.router.locate(key));
-        const run = lockRunAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
+        const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockRun(region, run, locking, mayHold);
           if (!this.#context.router.isRemote) await this.#giveWay();

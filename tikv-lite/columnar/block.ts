@@ -5,9 +5,9 @@
 
 import type { ColumnId } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
+import { roomFor } from './array-growth.ts';
 import type { Column, ColumnPart } from './column.ts';
 import { BLOCK_ROWS } from './limits.ts';
-import { roomFor } from './room.ts';
 import type { SavedBlock } from './saved-table.ts';
 
 /** Later than any time. */

@@ -1,8 +1,8 @@
 /** Handles that are not one integer: their bytes, one behind the other. */
 
 import { type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
+import { largerBytes, roomFor } from './array-growth.ts';
 import { BLOCK_BITS, BLOCK_ROWS } from './limits.ts';
-import { largerBytes, roomFor } from './room.ts';
 import { mixed, RowKeys } from './row-keys.ts';
 import type { SavedKeys } from './saved-table.ts';
 

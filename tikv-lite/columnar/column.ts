@@ -4,10 +4,10 @@
  */
 
 import type { Datum, FieldType } from '../../engine/index.ts';
+import { largerBytes, roomFor } from './array-growth.ts';
 import type { Dictionary } from './dictionary.ts';
 import { BLOCK_ROWS, PACK_ROWS } from './limits.ts';
 import { fromNumber, type NumberForm, numberFormOf, toNumber } from './number-form.ts';
-import { largerBytes, roomFor } from './room.ts';
 
 /** The values of a column, by place in the block. */
 export type ColumnPart = NumbersPart | CodesPart | TextsPart | ValuesPart;

@@ -1,8 +1,8 @@
 /** Handles that are one integer, as two halves. */
 
 import { canonicalInt, type Datum, HANDLE_START, type PackedRows } from '../../engine/index.ts';
+import { roomFor } from './array-growth.ts';
 import { BLOCK_BITS, BLOCK_ROWS } from './limits.ts';
-import { roomFor } from './room.ts';
 import { mixed, RowKeys } from './row-keys.ts';
 import type { SavedKeys } from './saved-table.ts';
 

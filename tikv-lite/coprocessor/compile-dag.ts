@@ -27,7 +27,7 @@ import {
   recordAppender,
   TopN,
 } from '../../engine/index.ts';
-import { PackedPairs } from '../kv/files/packed-pairs.ts';
+import { PackedPairs } from '../kv/packed-pairs.ts';
 import type { DagAggregation, DagExecutor, DagRequest } from './dag.ts';
 import { FIRST_BATCH_ROWS, MAX_BATCH_ROWS } from './limits.ts';
 

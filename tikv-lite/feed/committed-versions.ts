@@ -5,9 +5,10 @@
  */
 
 import type { Key, Ts } from '../../base/index.ts';
-import { PLACES } from '../kv/files/entries.ts';
+import { PLACES } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
+import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
+import { isBehindNewest } from '../mvcc/cached-versions.ts';
 import {
   DATA_FAMILY,
   HISTORY_FAMILY,
@@ -16,7 +17,6 @@ import {
   STATUS_FAMILY,
   versionedUserKey,
 } from '../mvcc/keys.ts';
-import { isBehindNewest } from '../mvcc/remembered-versions.ts';
 import {
   commitHighOf,
   commitLowOf,
@@ -94,7 +94,7 @@ export function committedVersions(
 }
 
 /** Of `Changes.putFirstVersions`. */
-function addFirstVersions(found: FoundChange[], run: PairRun, withoutIndexes: boolean): void {
+function addFirstVersions(found: FoundChange[], run: SortedBatch, withoutIndexes: boolean): void {
   const first = newRecordOf(run);
   if (first === undefined) return;
   const [startTs, commitTs] = [startTsOf(first), commitTsOf(first)];

@@ -5,7 +5,7 @@
 
 import type { Key, Ts } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
-import { keyCountOf, type PairRun } from '../kv/pair-run.ts';
+import { keyCountOf, type SortedBatch } from '../kv/sorted-batch.ts';
 import { historyRange, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, decodeLockedChange, forUpdateTsOf, hasManyKeys } from '../mvcc/lock.ts';
 import { fetchNewest } from '../mvcc/read.ts';
@@ -92,7 +92,7 @@ class WantedLocks {
     this.#wants = wants;
   }
 
-  addRun(run: PairRun): void {
+  addRun(run: SortedBatch): void {
     for (let pair = 0; pair < run.count; pair++) this.add(run.keyAt(pair, LOCK_FAMILY.length), run.valueAt(pair));
   }
 

@@ -9,13 +9,13 @@
 
 import { type KeyRange, MAX_TS, NO_TS, type RegionId, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { lastKeyOf } from '../kv/rising-writes.ts';
+import { lastKeyOf } from '../leveldb/ascending-writes.ts';
 import { tsFromHalves, tsHigh, tsLow } from '../mvcc/timestamp.ts';
 import { commitHighOf, commitLowOf, isCommittedAfter } from '../mvcc/version.ts';
 import { decodeCommand } from '../raftstore/command-codec.ts';
 import { newRecordOf } from './committed-versions.ts';
-import type { KeptWrites } from './kept-writes.ts';
 import { MAX_RECENT_BYTES } from './limits.ts';
+import type { KeptWrites } from './persisted-writes.ts';
 import type { FeedRegistration } from './region-feed.ts';
 import { WrittenSpans } from './written-spans.ts';
 

@@ -26,10 +26,10 @@ import {
   type FeedSubscription,
 } from './change-feed.ts';
 import { DecidedTransactions } from './decided-transactions.ts';
-import { FollowedPart, Registered } from './followed-part.ts';
 import { GATHER_MS, MAX_RETRY_MS, SETTLE_MS } from './limits.ts';
 import type { PrewrittenChanges } from './prewritten-changes.ts';
 import type { DecidedTransaction, FeedEvent, FeedFollower, FeedStream, OpenTransaction } from './region-feed.ts';
+import { Registered, SubscribedRange } from './subscribed-range.ts';
 
 /** A region with the store that is believed to lead it. */
 export interface LedRegion {
@@ -79,8 +79,8 @@ export class Subscription implements FeedSubscription {
   /** As stores were told. */
   readonly #decided = new DecidedTransactions();
   /** To be registered when their time comes. */
-  readonly #unregistered = new Set<FollowedPart>();
-  #ready: FollowedPart[] = [];
+  readonly #unregistered = new Set<SubscribedRange>();
+  #ready: SubscribedRange[] = [];
   #isPlacing = false;
   #requests = 0;
   #resolvedTs: Ts;
@@ -100,7 +100,7 @@ export class Subscription implements FeedSubscription {
     this.#resolvedTs = request.after;
     this.#toldTs = request.after;
     for (const range of request.ranges) {
-      const part = new FollowedPart(range, NO_REGION, request.after);
+      const part = new SubscribedRange(range, NO_REGION, request.after);
       this.#unregistered.add(part);
       this.#ready.push(part);
     }
@@ -194,8 +194,8 @@ export class Subscription implements FeedSubscription {
   }
 
   /** Neighbours; what has no leader is tried again later. */
-  async #placeTogether(parts: readonly FollowedPart[]): Promise<void> {
-    const whole = { start: (parts[0] as FollowedPart).range.start, end: parts.at(-1)?.range.end };
+  async #placeTogether(parts: readonly SubscribedRange[]): Promise<void> {
+    const whole = { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end };
     const found = this.#stores.regionsIn(whole);
     const regions = isPromise(found) ? await found.catch(() => []) : found;
     if (this.#end !== undefined) return;
@@ -211,7 +211,7 @@ export class Subscription implements FeedSubscription {
     this.#postpone(parts, { start, end: whole.end });
   }
 
-  #postpone(parts: readonly FollowedPart[], range: KeyRange): void {
+  #postpone(parts: readonly SubscribedRange[], range: KeyRange): void {
     if (range.end !== undefined && range.start >= range.end) return;
     for (const part of parts) {
       const rest = part.within(range);
@@ -219,7 +219,7 @@ export class Subscription implements FeedSubscription {
     }
   }
 
-  #retry(part: FollowedPart): void {
+  #retry(part: SubscribedRange): void {
     this.#unregistered.add(part);
     const delayMs = part.failures === 0 ? 0 : Math.min(MAX_RETRY_MS, GATHER_MS * 2 ** (part.failures - 1));
     part.failures++;
@@ -230,7 +230,7 @@ export class Subscription implements FeedSubscription {
     });
   }
 
-  #register({ region, range: regionRange, storeId }: LedRegion, parts: readonly FollowedPart[]): void {
+  #register({ region, range: regionRange, storeId }: LedRegion, parts: readonly SubscribedRange[]): void {
     const stream = this.#streams.get(storeId) ?? this.#connect(storeId);
     const requestId = ++this.#requests;
     const { regionId, epoch } = region;
@@ -240,7 +240,7 @@ export class Subscription implements FeedSubscription {
       requestId,
       regionId,
       epochVersion: epoch.version,
-      range: { start: (parts[0] as FollowedPart).range.start, end: parts.at(-1)?.range.end },
+      range: { start: (parts[0] as SubscribedRange).range.start, end: parts.at(-1)?.range.end },
       after: parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS),
       withoutIndexes: this.#request.withoutIndexes === true,
       aheadOfCommit: this.#request.temporaryFiles !== undefined,
@@ -439,7 +439,7 @@ export class Subscription implements FeedSubscription {
 }
 
 /** Throws ChangesGone if the safe point has passed changes that one of the parts has not delivered. */
-function requireHistory(parts: readonly FollowedPart[], safePoint: Ts): void {
+function requireHistory(parts: readonly SubscribedRange[], safePoint: Ts): void {
   const oldest = parts.reduce((least, { resolvedTs }) => (resolvedTs < least ? resolvedTs : least), MAX_TS);
   if (oldest < safePoint)
     throw new ChangesGone(`changes after ${oldest} are gone: garbage was collected up to ${safePoint}`);

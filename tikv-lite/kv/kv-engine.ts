@@ -10,15 +10,15 @@
  */
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
-import type { PackedPage } from './files/read-page.ts';
-import type { PairRun } from './pair-run.ts';
-import type { Stretches } from './stretches.ts';
+import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
+import type { SortedBatch } from './sorted-batch.ts';
+import type { TombstoneRanges } from './tombstone-ranges.ts';
 
 export type KeyOperation =
   | { readonly kind: 'put'; readonly key: Key; readonly value: Uint8Array }
   | { readonly kind: 'delete'; readonly key: Key };
 
-export type WriteOperation = KeyOperation | PairRun;
+export type WriteOperation = KeyOperation | SortedBatch;
 
 export interface WriteOptions {
   /** The promise waits for the platter, not for the operating system. */
@@ -68,7 +68,7 @@ export interface KvReader {
    */
   past?(key: Key): Iterable<Uint8Array | null>;
   /** For readers to note where they need not look again. Absent in snapshots, and on a disk without a cache. */
-  readonly stretches?: Pick<Stretches, 'beyond' | 'survey'>;
+  readonly stretches?: Pick<TombstoneRanges, 'beyond' | 'survey'>;
 }
 
 export interface KvSnapshot extends KvReader {

@@ -9,8 +9,8 @@
 import { DiskError, type Key, type KeyRange, type KvPair, type Random } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
-import { keyByKey } from './pair-run.ts';
-import { Stretches } from './stretches.ts';
+import { keyByKey } from './sorted-batch.ts';
+import { TombstoneRanges } from './tombstone-ranges.ts';
 
 type JournalEntry =
   | { readonly kind: 'batch'; readonly operations: readonly WriteOperation[] }
@@ -57,7 +57,7 @@ export class MemoryEngine implements KvEngine {
   #journal: JournalEntry[] = [];
   #state: KvEngineState = 'open';
   readonly pendingBytes = 0;
-  stretches = new Stretches();
+  stretches = new TombstoneRanges();
 
   static lasting(pairs: Iterable<KvPair> = []): MemoryEngine {
     const engine = new MemoryEngine();
@@ -152,7 +152,7 @@ export class MemoryEngine implements KvEngine {
     const kept = random.below(this.#journal.length + 1);
     for (const entry of this.#journal.slice(0, kept)) applyEntry(this.#durable, entry);
     this.#tree = this.#durable.clone();
-    this.stretches = new Stretches();
+    this.stretches = new TombstoneRanges();
     this.#journal = [];
     this.#state = 'closed';
   }

@@ -8,11 +8,11 @@
 import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
 import { type EvenPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import type { PairRun } from '../kv/pair-run.ts';
-import { RecordSpace } from '../kv/record-space.ts';
+import { RecordAllocator } from '../kv/record-allocator.ts';
+import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { dataKey, escapeKey, lockKey, movedCopyKey, STATUS_FAMILY } from './keys.ts';
 import { encodeLock, hasRecord, type Lock } from './lock.ts';
-import { type AlikeLocks, entryRun, type KeyedValue, lockRun, versionRun } from './runs.ts';
+import { type AlikeLocks, entryBatch, type KeyedValue, lockBatch, versionBatch } from './sorted-batches.ts';
 import { descendingTs } from './timestamp.ts';
 import {
   commitTsOf,
@@ -70,7 +70,7 @@ export class Changes {
   sizeBytes = 0;
   /** Of the versions and statuses among them. */
   newestTs = NO_TS;
-  readonly #space: RecordSpace | undefined;
+  readonly #space: RecordAllocator | undefined;
   /** Operations that only copy what `d` holds into the history. */
   #copies: WriteOperation[] | undefined;
   /** The last version without an order. */
@@ -78,7 +78,7 @@ export class Changes {
 
   /** `keys`: how many it is about, as far as is known. */
   constructor(keys = 1) {
-    this.#space = keys >= MANY_KEYS ? new RecordSpace() : undefined;
+    this.#space = keys >= MANY_KEYS ? new RecordAllocator() : undefined;
   }
 
   putLock(key: Key, lock: Lock, replaced?: Lock): void {
@@ -89,7 +89,7 @@ export class Changes {
   /** Once, of rising keys. */
   putStoredLocks(groups: readonly AlikeLocks[]): void {
     this.storedLocks = groups;
-    this.#putRun(lockRun(groups));
+    this.#putRun(lockBatch(groups));
   }
 
   removeLock(key: Key, lock: Lock): void {
@@ -135,7 +135,7 @@ export class Changes {
   putFirstVersions(puts: readonly KeyedValue[], startTs: Ts, commitTs: Ts): void {
     if (commitTs > this.newestTs) this.newestTs = commitTs;
     for (let from = 0; from < puts.length; from += RUN_PAIRS)
-      this.#putRun(versionRun(puts.slice(from, from + RUN_PAIRS), startTs, commitTs));
+      this.#putRun(versionBatch(puts.slice(from, from + RUN_PAIRS), startTs, commitTs));
     // Keys rise: where the first and the last begin alike, all do.
     const first = puts[0]?.key;
     if (first !== undefined && puts.at(-1)!.key.startsWith(first.slice(0, HANDLE_START)) && first.length > HANDLE_START)
@@ -146,7 +146,7 @@ export class Changes {
   /** Entries of an index that are older than all transactions, and have no `d` record. */
   putOldEntries(entries: EvenPairs): void {
     assert(entries.count <= RUN_PAIRS && !isRecordKey(entries.first), 'they are one run, and no rows');
-    this.#putRun(entryRun(entries));
+    this.#putRun(entryBatch(entries));
   }
 
   #grow(key: Key, commitTs: Ts, records: number | undefined): void {
@@ -236,7 +236,7 @@ export class Changes {
     return operation;
   }
 
-  #putRun(run: PairRun): void {
+  #putRun(run: SortedBatch): void {
     this.operations.push(run);
     this.sizeBytes += run.sizeBytes + run.count * OPERATION_OVERHEAD;
   }

@@ -14,10 +14,10 @@ import {
   nextKey,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import { PLACES } from '../kv/files/entries.ts';
-import type { PackedPage } from '../kv/files/read-page.ts';
+import { PLACES } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import type { Passed } from '../kv/stretches.ts';
+import type { Passed } from '../kv/tombstone-ranges.ts';
+import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
 import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';

@@ -9,7 +9,7 @@
  */
 
 import { assert, defined, type Key, NO_TS, partOf, type Ts, writeBinary } from '../../base/index.ts';
-import { strangersSpace } from '../kv/record-space.ts';
+import { sharedAllocator } from '../kv/record-allocator.ts';
 import { readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 import { readOrder } from './version.ts';
 
@@ -83,7 +83,7 @@ export function hasRecord(lock: Lock): boolean {
 }
 
 /** `space`: of records that are written together. */
-export function encodeLock(lock: Lock, space = strangersSpace): Uint8Array {
+export function encodeLock(lock: Lock, space = sharedAllocator): Uint8Array {
   assert(hasRecord(lock), 'a pessimistic lock in memory has no record');
   const { value, secondaries, order } = lock;
   const bytes = space.take(encodedSize(lock));

@@ -1,15 +1,15 @@
 /** Pages of scans, as bytes: `read.ts` for many rows at once. */
 
 import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
-import { PLACES } from '../kv/files/entries.ts';
-import type { PackedPairs } from '../kv/files/packed-pairs.ts';
-import type { PackedPage } from '../kv/files/read-page.ts';
+import { PLACES } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { PackedPairs } from '../kv/packed-pairs.ts';
+import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
+import { cachedRecord } from './cached-versions.ts';
 import { beyondKnown, deletedInFront } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
 import { readOlderVersions } from './older-versions.ts';
 import type { ReadTs } from './read.ts';
-import { rememberedRecord } from './remembered-versions.ts';
 import { readUint32 } from './timestamp.ts';
 import { COMMIT_AT, isPut, isPutFlags, valueBytesOf, valueOffset } from './version.ts';
 
@@ -75,7 +75,7 @@ function committedRows(
 function valuesAt(kv: KvReader, keys: readonly Key[], at: ReadTs): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
   const forgotten: number[] = [];
   const values = keys.map((key, i): Uint8Array | undefined => {
-    const record = rememberedRecord(kv, key, at.high, at.low);
+    const record = cachedRecord(kv, key, at.high, at.low);
     if (record === undefined) forgotten.push(i);
     return record && isPut(record) ? valueBytesOf(record) : undefined;
   });

@@ -7,11 +7,11 @@
 
 import { chain, type Key, type KeyRange, type KvPair, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import { cachedRecord } from './cached-versions.ts';
 import { beyondDeleted, beyondKnown, isDeleted } from './deleted-keys.ts';
 import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
 import { type Lock, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
-import { rememberedRecord } from './remembered-versions.ts';
 import { tsHigh, tsLow } from './timestamp.ts';
 import { isCommittedAfter, isPut, valueBytesOf } from './version.ts';
 
@@ -67,7 +67,7 @@ function valueIn(record: Uint8Array | undefined): Uint8Array | undefined {
 }
 
 function readHistory(kv: KvReader, key: Key, at: ReadTs): ValueOrPromise<Uint8Array | undefined> {
-  const earlier = rememberedRecord(kv, key, at.high, at.low);
+  const earlier = cachedRecord(kv, key, at.high, at.low);
   if (earlier !== undefined) return valueIn(earlier ?? undefined);
   return chain(kv.scan(historyRange(key, at.ts), 1, false), (page) => valueIn(page[0]?.value));
 }
@@ -169,7 +169,7 @@ function pageOf(
 /** The pair as of `at`, given the newest record: null when there was none, undefined when only the engine knows. */
 function pairAt(kv: KvReader, newest: KvPair, { high, low }: ReadTs): KvPair | null | undefined {
   const key = newest.key.slice(1) as Key;
-  const record = isCommittedAfter(newest.value, high, low) ? rememberedRecord(kv, key, high, low) : newest.value;
+  const record = isCommittedAfter(newest.value, high, low) ? cachedRecord(kv, key, high, low) : newest.value;
   return record && (isPut(record) ? { key, value: valueBytesOf(record) } : null);
 }
 

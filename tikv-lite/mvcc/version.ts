@@ -9,7 +9,7 @@
  */
 
 import { assert, type Key, NO_TS, partOf, type Ts } from '../../base/index.ts';
-import { strangersSpace } from '../kv/record-space.ts';
+import { sharedAllocator } from '../kv/record-allocator.ts';
 import { HISTORY_FAMILY } from './keys.ts';
 import { descendingTsAt, isTsAbove, readTs, readUint32, writeTs, writeUint32 } from './timestamp.ts';
 
@@ -50,7 +50,7 @@ export interface Version {
 }
 
 /** `space`: of records that are written together. */
-export function encodeVersion(version: Version, space = strangersSpace): Uint8Array {
+export function encodeVersion(version: Version, space = sharedAllocator): Uint8Array {
   const { status, order, value = NO_VALUE } = version;
   let flags = version.kind === 'put' ? KIND_PUT : VERSION_KINDS.indexOf(version.kind);
   let at = HEADER;
@@ -184,7 +184,7 @@ export interface TransactionStatus {
 }
 
 export function encodeStatus(status: TransactionStatus): Uint8Array {
-  const bytes = strangersSpace.take(9);
+  const bytes = sharedAllocator.take(9);
   bytes[0] = STATUS_KINDS.indexOf(status.kind);
   writeTs(bytes, 1, status.commitTs);
   return bytes;

@@ -2,12 +2,12 @@
 
 import { crc32 } from 'node:zlib';
 import type { RegionId } from '../../base/index.ts';
-import type { Tombstone } from './arrivals.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import { MAX_RETAINED_SEGMENTS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import type { Peer } from './peer.ts';
+import type { Tombstone } from './message-routing.ts';
+import type { Peer } from './peer/peer.ts';
 import type { PeerDirectory } from './peer-directory.ts';
 import { INITIAL_INDEX } from './region.ts';
 

@@ -9,8 +9,8 @@
 import type { Key, KeyRange } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
+import { rawRange } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, HISTORY_FAMILY, LOCK_FAMILY, STATUS_FAMILY } from '../mvcc/keys.ts';
-import { rawRange } from '../raw/raw-keys.ts';
 import { userRangeOf } from './region-keys.ts';
 
 /** The ranges of engine keys in which the data of a range of region keys lies. */

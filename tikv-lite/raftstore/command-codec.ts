@@ -9,7 +9,7 @@
 import { type Key, type KeyRange, writeBinary } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
-import { keyCountOf, OPERATION_PUT } from '../kv/pair-run.ts';
+import { keyCountOf, OPERATION_PUT } from '../kv/sorted-batch.ts';
 import { putVarint, varintLength } from '../kv/varint.ts';
 import {
   type AdminCommand,

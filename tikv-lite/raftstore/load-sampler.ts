@@ -4,8 +4,8 @@
  */
 
 import type { Key } from '../../base/index.ts';
+import { RAW_FAMILY, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, LOCK_FAMILY, plainUserKey } from '../mvcc/keys.ts';
-import { RAW_FAMILY, userKeyOfRaw } from '../raw/raw-keys.ts';
 import { regionKeyOf } from './region-keys.ts';
 
 /** Every so many requests one key is remembered. */

@@ -16,10 +16,10 @@ import {
   type StoreId,
 } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import { CachedEngine } from '../kv/cached-engine.ts';
+import { CachedEngine } from '../cache/cached-engine.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { openLevelEngine } from '../kv/level-engine.ts';
-import { rewrittenBy } from '../mvcc/remembered-versions.ts';
+import { openLevelEngine } from '../leveldb/level-engine.ts';
+import { rewrittenBy } from '../mvcc/cached-versions.ts';
 import { checkpointItems, type RegionCheckpoint } from './checkpoint.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { DEFAULT_CACHE_BYTES, DEFAULT_SEGMENT_BYTES, MIN_SEGMENT_BYTES, WARM_PAIRS } from './limits.ts';

@@ -1,12 +1,12 @@
 /** The ticks of a store's replicas: who needs them, who sleeps, and what replicas tell each other about that. */
 
 import type { StoreId } from '../../base/index.ts';
-import { AttentiveClock } from './attentive-clock.ts';
 import { Hibernation } from './hibernation.ts';
 import { ELECTION_TICKS, HEARTBEAT_TICKS, LOG_TRIM_TICKS, NEIGHBOUR_TICKS, STALE_CHECK_MS, TICK_MS } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
-import type { Peer } from './peer.ts';
+import type { Peer } from './peer/peer.ts';
 import type { PeerDirectory } from './peer-directory.ts';
+import { StallTolerantClock } from './stall-tolerant-clock.ts';
 import { type PeerSignal, type RegionMessage, signalOf } from './transport.ts';
 
 export interface ReplicaClockHost {
@@ -31,11 +31,11 @@ export class ReplicaClock {
   #isRunning = false;
   #ticks = 0;
   #staleCheck: Iterator<Peer> | undefined;
-  readonly #attention: AttentiveClock;
+  readonly #attention: StallTolerantClock;
 
   constructor(host: ReplicaClockHost) {
     this.#host = host;
-    this.#attention = new AttentiveClock(() => host.monotonicMs());
+    this.#attention = new StallTolerantClock(() => host.monotonicMs());
   }
 
   get attentiveMs(): number {

@@ -9,8 +9,8 @@ import { type Key, type Logger, type RegionId, Rounds, type Timers } from '../..
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { LoadSampler } from './load-sampler.ts';
+import type { FlowMeter } from './peer/region-report.ts';
 import type { RegionKv } from './region-kv.ts';
-import type { FlowMeter } from './region-report.ts';
 import { estimateBytes, estimateKeys, findSplitKeys } from './split-keys.ts';
 
 /** Who gets ids from the placement driver and splits. May reject; the checker asks again after more writes. */

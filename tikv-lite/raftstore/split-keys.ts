@@ -7,8 +7,8 @@
 
 import type { Key, KeyRange, KvPair } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
+import { rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from '../mvcc/keys.ts';
-import { rawRange, userKeyOfRaw } from '../raw/raw-keys.ts';
 import { engineRangesOf } from './clear-data.ts';
 import { regionKeyOf, userRangeOf } from './region-keys.ts';
 

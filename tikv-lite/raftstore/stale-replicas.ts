@@ -19,8 +19,8 @@
 
 import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { PeerDescriptor, Region, RegionEpoch } from '../../pd/index.ts';
-import type { Tombstone } from './arrivals.ts';
 import { ASK_STALE_AGAIN_MS } from './limits.ts';
+import type { Tombstone } from './message-routing.ts';
 import { type RegionMessage, signalOf } from './transport.ts';
 
 /** Merges of merges that are followed. */

@@ -12,21 +12,21 @@
 import type { Env, Logger } from '../../base/index.ts';
 import type { Entry, Message, Ready, Snapshot } from '../../raft/index.ts';
 import type { KvEngine, WriteOperation } from '../kv/kv-engine.ts';
-import { ApplyBatch } from './apply-batch.ts';
 import type { GroupPart } from './checkpointer.ts';
-import { CommitNews } from './commit-news.ts';
+import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
-import { EngineRoom } from './engine-room.ts';
 import type { FlowControl } from './flow-control.ts';
-import { afterBusyTurns } from './group-delay.ts';
+import { afterBusyTurns } from './group-commit.ts';
 import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_TURN } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
-import type { Peer } from './peer.ts';
+import { ApplyBatch } from './peer/apply-batch.ts';
+import type { Peer } from './peer/peer.ts';
 import { PendingItems, withNewest } from './pending-items.ts';
 import type { SnapshotReceiver } from './snapshot/receiving.ts';
 import type { SnapshotSender } from './snapshot/sending.ts';
 import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
+import { WriteBackpressure } from './write-backpressure.ts';
 
 /** What the loop needs of its store. */
 export interface LoopHost {
@@ -59,10 +59,10 @@ interface Round {
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
 export class StoreLoop {
-  readonly room: EngineRoom;
+  readonly room: WriteBackpressure;
   readonly #host: LoopHost;
   readonly #space: DiskSpace;
-  readonly #commitNews: CommitNews<Peer>;
+  readonly #commitNews: CommitBroadcast<Peer>;
   readonly #awake = new Set<Peer>();
   /** Those that wait for another replica to come to life, while the log is replayed. */
   readonly #blocked = new Set<Peer>();
@@ -86,8 +86,8 @@ export class StoreLoop {
 
   constructor(host: LoopHost) {
     this.#host = host;
-    this.room = new EngineRoom(host.engine, host.env.timers);
-    this.#commitNews = new CommitNews(host.env.timers, (peer) => this.wake(peer));
+    this.room = new WriteBackpressure(host.engine, host.env.timers);
+    this.#commitNews = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#space = new DiskSpace({
       env: host.env,
       directory: host.directory,

@@ -23,7 +23,6 @@ import {
 import type { Region } from '../../pd/index.ts';
 import type { EntryId, Message, Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
-import { answerTo, judgeArrival } from './arrivals.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
 import {
   type CompletedCheckpoint,
@@ -35,9 +34,9 @@ import {
 import { Checkpointer, type CheckpointHost, type GroupPart } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
 import type { RegionCommand } from './command-codec.ts';
-import { Departures } from './departures.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
+import { IdleCheckpoint } from './idle-checkpoint.ts';
 import {
   MAX_ENTRY_BYTES,
   MAX_HELD_MESSAGES,
@@ -50,15 +49,15 @@ import {
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { hasPassed, sameEpoch } from './merging.ts';
-import { Peer } from './peer.ts';
+import { answerTo, routeMessage } from './message-routing.ts';
+import { Peer } from './peer/peer.ts';
+import type { PeerHost } from './peer/peer-host.ts';
+import { PeerDestruction } from './peer-destruction.ts';
 import { PeerDirectory } from './peer-directory.ts';
-import type { PeerHost } from './peer-host.ts';
-import { QuietTime } from './quiet-time.ts';
-import { StoreRecovery } from './recovery.ts';
 import { applyStateWrite, INITIAL_INDEX, INITIAL_TERM } from './region.ts';
 import { type RegionAdmin, RegionError, type RegionErrorKind, type RegionObserver } from './region-kv.ts';
 import { ReplicaClock } from './replica-clock.ts';
-import { Pacer } from './snapshot/pacer.ts';
+import { Pacer } from './snapshot/rate-limiter.ts';
 import { SnapshotReceiver } from './snapshot/receiving.ts';
 import { SnapshotSender } from './snapshot/sending.ts';
 import type { StagingArea } from './snapshot/staging.ts';
@@ -67,6 +66,7 @@ import { StaleReplicas } from './stale-replicas.ts';
 import { StoreError } from './store-error.ts';
 import { StoreLoop } from './store-loop.ts';
 import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
+import { StoreRecovery } from './unsafe-recovery.ts';
 
 /** What `openStore` puts together. */
 export interface StoreParts {
@@ -115,7 +115,7 @@ export class Store implements PeerHost, CheckpointHost {
   readonly #peers = new PeerDirectory<Peer>();
   readonly #clock: ReplicaClock;
   readonly #stale: StaleReplicas<Peer>;
-  readonly #departures: Departures;
+  readonly #departures: PeerDestruction;
   /** For replicas that a split is about to make; the oldest go first. */
   #held: RegionMessage[] = [];
   readonly flow: FlowControl;
@@ -123,7 +123,7 @@ export class Store implements PeerHost, CheckpointHost {
   readonly #checkpointer = new Checkpointer(this);
   readonly #sender: SnapshotSender;
   readonly #receiver: SnapshotReceiver;
-  readonly #quietTime: QuietTime;
+  readonly #quietTime: IdleCheckpoint;
   /** For when other stores are lost for good. */
   readonly recovery: StoreRecovery;
   #checkpointTriedIn = 0;
@@ -144,7 +144,7 @@ export class Store implements PeerHost, CheckpointHost {
     this.#loop = this.#newLoop();
     this.#sender = this.#newSender();
     this.#receiver = this.#newReceiver();
-    this.#quietTime = new QuietTime({
+    this.#quietTime = new IdleCheckpoint({
       timers: parts.env.timers,
       writtenBytes: () => parts.log.writtenBytes,
       makeCheckpoint: () => this.#checkpointNow(),
@@ -182,9 +182,9 @@ export class Store implements PeerHost, CheckpointHost {
     });
   }
 
-  #newDepartures(): Departures {
+  #newDepartures(): PeerDestruction {
     const { engine, logger } = this.#parts;
-    return new Departures({
+    return new PeerDestruction({
       engine,
       logger,
       forget: (peer) => this.#forget(peer),
@@ -344,7 +344,7 @@ export class Store implements PeerHost, CheckpointHost {
     this.#clock.heard(message.from.storeId);
     const resident = this.#peers.get(regionId);
     const tombstone = this.#departures.tombstones.get(regionId);
-    const verdict = judgeArrival(message, {
+    const verdict = routeMessage(message, {
       resident,
       tombstone,
       isLeaving: this.#departures.isLeaving(regionId),

@@ -5,10 +5,10 @@
 
 import { type Clock, type Key, type KeyRange, type KvPair, keyToBytes } from '../../base/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
+import { rawKey, rawRange, userKeyOfRaw } from '../kv/raw-keys.ts';
 import { RegionError, type RegionKv } from '../raftstore/region-kv.ts';
 import type { Latches } from '../txn/latches.ts';
 import { crc64 } from './crc64.ts';
-import { rawKey, rawRange, userKeyOfRaw } from './raw-keys.ts';
 import { decodeRawValue, encodeRawValue, type RawApiVersion, type RawValue } from './raw-value.ts';
 
 export interface RawOptions {

@@ -31,7 +31,7 @@ import {
 } from '../../pd/index.ts';
 import { type RegionAdmin, RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
 import { untilAnswered } from './join-cluster.ts';
-import { RecoveryDuty } from './recovery-duty.ts';
+import { RecoveryWorker } from './recovery-worker.ts';
 import { splitInSteps } from './split-in-steps.ts';
 import { StoreFlowMeter } from './store-flow.ts';
 
@@ -80,14 +80,14 @@ export class PdWorker implements RegionObserver {
   readonly #busy = new Set<RegionId>();
   readonly #flow: StoreFlowMeter;
   #isFlushing = false;
-  readonly #recovery: RecoveryDuty;
+  readonly #recovery: RecoveryWorker;
 
   constructor(options: PdWorkerOptions) {
     this.#options = options;
     this.#pd = options.pd;
     this.#flow = new StoreFlowMeter(options.clock);
     this.#rounds = new Rounds({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
-    this.#recovery = new RecoveryDuty({
+    this.#recovery = new RecoveryWorker({
       carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),
       done: () => void this.#tellOfStore(),
     });

@@ -17,9 +17,9 @@ import {
 import { addHealthService, type GrpcServer, type Handlers, kvrpcpb, tikvpb } from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
 import { regionToProto } from '../../pd/server/index.ts';
+import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';
-import { rawRange } from '../raw/raw-keys.ts';
 import type { RawApiVersion } from '../raw/raw-value.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { judgeClaims } from '../txn/leader-check.ts';

@@ -37,11 +37,11 @@ import {
 } from '../mvcc/read.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { batchOf, FETCHED_BYTES, MAX_BATCH_BYTES } from './batch-read.ts';
-import { readInFrontOf } from './clear-page.ts';
 import type { Latches } from './latches.ts';
 import type { LockedKey, LockTable } from './lock-table.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch } from './region-checks.ts';
 import { type BatchRead, LockedRead, type RegionService } from './region-service.ts';
+import { readInFrontOf } from './scan-before-lock.ts';
 
 export interface LeaderReadsParts {
   readonly kv: RegionKv;

@@ -18,10 +18,10 @@ import { GarbageDue } from './garbage-due.ts';
 import type { Latches, LatchTicket } from './latches.ts';
 import type { LockTable } from './lock-table.ts';
 import type { LockWaits } from './lock-waits.ts';
-import { NewestWrites } from './newest-writes.ts';
 import { RecordCounts } from './record-counts.ts';
 import { checkKeys, epochNotMatch } from './region-checks.ts';
 import type { Done, Failed } from './region-service.ts';
+import { TableWriteTimes } from './table-write-times.ts';
 
 /** One log entry holds less than 8 MiB; a command that wants more is cut or falls back. */
 export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
@@ -65,7 +65,7 @@ export interface WriteHooks {
 }
 
 export class LeaderWrites {
-  readonly newest = new NewestWrites();
+  readonly newest = new TableWriteTimes();
   readonly garbage = new GarbageDue();
   readonly counts = new RecordCounts();
   readonly #parts: LeaderWritesParts;

@@ -14,8 +14,8 @@ import type { Lock, LockInfo } from '../mvcc/lock.ts';
 import { lockInfo } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
 import type { LockView } from '../mvcc/reader.ts';
-import type { AlikeLocks } from '../mvcc/runs.ts';
-import { GuardedKeys } from './guarded-keys.ts';
+import type { AlikeLocks } from '../mvcc/sorted-batches.ts';
+import { OnePhaseLocks } from './one-phase-locks.ts';
 import { StoredLocks } from './stored-locks.ts';
 
 /** Longer values stay in the `l` record. */
@@ -25,7 +25,7 @@ const MANY_KEYS = 32;
 
 export class LockTable implements LockView {
   readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
-  readonly #guarded = new GuardedKeys();
+  readonly #guarded = new OnePhaseLocks();
   readonly #pessimistic = new PassingMap<Key, Lock>();
   readonly stored: StoredLocks;
 

@@ -8,12 +8,12 @@ import { BinlogNode } from '../../../binlog/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
 import {
   type ChangeFeed,
-  FaultEngine,
   type MemoryEngine,
   openLoneStore,
   openStorage,
   type Storage,
 } from '../../../tikv-lite/index.ts';
+import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 
 export interface ServerLife {
   readonly storage: Storage;

@@ -5,7 +5,7 @@
  */
 
 import type { PeerId, RegionId, StoreId } from '../../../base/index.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { check } from '../support/outcome.ts';
 
 /** What is known of one region. */

@@ -6,7 +6,7 @@
 import type { Key, PeerId, RegionId, SeededRandom, StoreId } from '../../../base/index.ts';
 import { PdError, type PeerChange, type PeerDescriptor, type Region } from '../../../pd/index.ts';
 import { type RegionAdmin, RegionError } from '../../../tikv-lite/index.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { Schedule } from './pd-processes.ts';
 import type { ClusterWorld } from './world.ts';
 

@@ -1,7 +1,7 @@
 /** The records of all regions together, each region's as one of its replicas holds them. */
 
 import type { KvPair } from '../../../base/index.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { Records } from '../check/percolator.ts';
 import type { StoreProcess } from './store-process.ts';
 import type { ClusterWorld } from './world.ts';

@@ -2,7 +2,7 @@
 
 import { SeededRandom } from '../../../base/index.ts';
 import { isCommitMerge } from '../../../tikv-lite/raftstore/command-codec.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
 import { type Churn, leaderOf, type MergeAttempt } from './churn.ts';
 import type { Host } from './host.ts';

@@ -8,7 +8,7 @@ import { decodeCommand } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { LogItem } from '../../../tikv-lite/raftstore/log/log-items.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { isJoint } from '../../../tikv-lite/raftstore/membership.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { Trace } from '../support/trace.ts';
 
 /** What becomes of regions. */

@@ -5,7 +5,7 @@
 
 import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';
 import { type KvReader, RegionError } from '../../../tikv-lite/index.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { checkRegisters, type RegisterOperation } from '../check/register.ts';
 import { CheckFailed } from '../support/outcome.ts';
 import type { StoreProcess } from './store-process.ts';

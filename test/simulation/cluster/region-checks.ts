@@ -7,7 +7,7 @@
 import { DiskError, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import { compareEpochs, type Region } from '../../../pd/index.ts';
 import type { RegionMessage, Store } from '../../../tikv-lite/index.ts';
-import type { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { CheckFailed, check } from '../support/outcome.ts';
 import { AppliedEntries } from './applied-entries.ts';
 import type { ClusterMarks } from './marks.ts';

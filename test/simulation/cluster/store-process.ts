@@ -16,7 +16,6 @@ import type { PdClient } from '../../../pd/index.ts';
 import type { Entry } from '../../../raft/index.ts';
 import type { FeedEvent } from '../../../tikv-lite/feed/region-feed.ts';
 import {
-  FaultEngine,
   type KvEngine,
   type KvService,
   MemoryEngine,
@@ -36,12 +35,13 @@ import {
 } from '../../../tikv-lite/mvcc/keys.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
-import { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import type { DeadlockClient } from '../../../tikv-lite/txn/deadlock-service.ts';
 import type { LeaderCheckClient } from '../../../tikv-lite/txn/leader-check.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
+import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
 import type { ClusterMarks } from './marks.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key } from '../../../base/index.ts';
-import { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { Cluster, FIRST_REGION, type StoreNode } from '../../tikv-lite/raftstore/cluster.ts';
 import { AppliedEntries } from '../cluster/applied-entries.ts';
 

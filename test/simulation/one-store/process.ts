@@ -6,7 +6,6 @@
 import { type Key, keyOf, type RegionId, type SeededRandom, type SimulatedMachine } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
 import {
-  FaultEngine,
   type LocalStorage,
   MemoryEngine,
   openStorage,
@@ -14,6 +13,7 @@ import {
   type RegionKv,
   type Store,
 } from '../../../tikv-lite/index.ts';
+import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import { regionOver } from '../support/region-over.ts';
 import type { Components } from './components.ts';

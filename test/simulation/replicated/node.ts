@@ -12,7 +12,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
-import { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
 import type { Components } from './components.ts';
 

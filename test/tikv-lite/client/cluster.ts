@@ -15,9 +15,9 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { LocalOracle, type Region } from '../../../pd/index.ts';
+import { CachedEngine } from '../../../tikv-lite/cache/cached-engine.ts';
 import { type LocalStorage, openStorage } from '../../../tikv-lite/client/local-storage.ts';
 import type { Transaction } from '../../../tikv-lite/client/storage.ts';
-import { CachedEngine } from '../../../tikv-lite/kv/cached-engine.ts';
 import type { KvEngine, KvReader, WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
 import { regionRangeOf } from '../../../tikv-lite/raftstore/region-keys.ts';

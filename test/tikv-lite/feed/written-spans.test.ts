@@ -2,10 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, MIN_KEY, NO_TS, type RegionId, type TableId, type Ts } from '../../../base/index.ts';
 import { encodeIntHandle, recordKey } from '../../../engine/index.ts';
-import { decodeKeptWrites, encodeKeptWrites } from '../../../tikv-lite/feed/kept-writes.ts';
+import { decodeKeptWrites, encodeKeptWrites } from '../../../tikv-lite/feed/persisted-writes.ts';
 import { RecentWrites } from '../../../tikv-lite/feed/recent-writes.ts';
 import { rangeContains } from '../../../tikv-lite/kv/key-tree.ts';
-import { versionRun } from '../../../tikv-lite/mvcc/runs.ts';
+import { versionBatch } from '../../../tikv-lite/mvcc/sorted-batches.ts';
 import { fc } from '../../support/fast-check.ts';
 import { LoneHost } from './lone-host.ts';
 
@@ -25,7 +25,7 @@ function restarted(recent: RecentWrites): RecentWrites {
 }
 
 function commit(recent: RecentWrites, keys: readonly Key[], ts: number, asRun = false): void {
-  const run = versionRun(
+  const run = versionBatch(
     keys.map((key) => ({ key })),
     1n as Ts,
     BigInt(ts) as Ts,

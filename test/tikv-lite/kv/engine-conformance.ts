@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { bytesOfPairs, type Key, type KeyRange, type KvPair, keyOf } from '../../../base/index.ts';
 import type { KvEngine, WriteOperation } from '../../../tikv-lite/index.ts';
-import { type PairRun, RunWriter } from '../../../tikv-lite/kv/pair-run.ts';
+import { type SortedBatch, SortedBatchWriter } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { fc } from '../../support/fast-check.ts';
 
 export interface EngineUnderTest {
@@ -15,8 +15,8 @@ export interface EngineUnderTest {
 }
 
 /** All keys begin with the same character. */
-export function runOfPairs(pairs: readonly KvPair[]): PairRun {
-  const writer = new RunWriter(pairs[0]!.key[0]!, { pairs: pairs.length, bytes: bytesOfPairs(pairs) });
+export function runOfPairs(pairs: readonly KvPair[]): SortedBatch {
+  const writer = new SortedBatchWriter(pairs[0]!.key[0]!, { pairs: pairs.length, bytes: bytesOfPairs(pairs) });
   for (const { key, value } of pairs) writer.add(key.slice(1) as Key, value.subarray(0, 1), value.subarray(1));
   return writer.finish();
 }

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError, keyOf } from '../../../base/index.ts';
-import { FaultEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
+import { MemoryEngine } from '../../../tikv-lite/index.ts';
 import { engineConformance, put, readable } from './engine-conformance.ts';
+import { FaultEngine } from './fault-engine.ts';
 
 engineConformance('FaultEngine without faults', () => {
   const inner = new MemoryEngine();

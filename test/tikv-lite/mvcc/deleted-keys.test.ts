@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type KeyRange, type KvPair, keyOf, nextKey, SeededRandom, viewOf } from '../../../base/index.ts';
-import { PackedPairs } from '../../../tikv-lite/kv/files/packed-pairs.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
+import { PackedPairs } from '../../../tikv-lite/kv/packed-pairs.ts';
 import { type PackedScanPage, readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
 import { readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { KeySpace, ts } from './key-space.ts';

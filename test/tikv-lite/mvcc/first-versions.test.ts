@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS, type Ts } from '../../../base/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
-import { keyByKey } from '../../../tikv-lite/kv/pair-run.ts';
+import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
 import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { KeySpace } from './key-space.ts';
 

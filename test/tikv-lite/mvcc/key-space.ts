@@ -10,9 +10,10 @@ import {
   physicalMsOf,
   type Ts,
 } from '../../../base/index.ts';
-import { CachedEngine } from '../../../tikv-lite/kv/cached-engine.ts';
+import { CachedEngine } from '../../../tikv-lite/cache/cached-engine.ts';
 import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
+import { rewrittenBy } from '../../../tikv-lite/mvcc/cached-versions.ts';
 import type { Changes } from '../../../tikv-lite/mvcc/changes.ts';
 import { checkSecondaryLocks } from '../../../tikv-lite/mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../../../tikv-lite/mvcc/commands/check-txn-status.ts';
@@ -32,7 +33,6 @@ import { decodeLock, encodeLock } from '../../../tikv-lite/mvcc/lock.ts';
 import { MaxTs } from '../../../tikv-lite/mvcc/max-ts.ts';
 import { readPage, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
 import { MvccReader } from '../../../tikv-lite/mvcc/reader.ts';
-import { rewrittenBy } from '../../../tikv-lite/mvcc/remembered-versions.ts';
 
 /** Timestamps of the tests count whole milliseconds, so that TTLs mean something. */
 export function ts(milliseconds: number): Ts {

@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, SimulatedWorld } from '../../../base/index.ts';
-import { FaultEngine, MemoryEngine, openStore, RegionError } from '../../../tikv-lite/index.ts';
+import { MemoryEngine, openStore, RegionError } from '../../../tikv-lite/index.ts';
 import { put } from '../kv/engine-conformance.ts';
+import { FaultEngine } from '../kv/fault-engine.ts';
 
 const isDiskFull = (error: unknown): boolean => error instanceof RegionError && error.kind === 'disk-full';
 

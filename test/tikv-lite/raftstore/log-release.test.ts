@@ -2,7 +2,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, type Key } from '../../../base/index.ts';
 import { blankMessage } from '../../../raft/message.ts';
-import { Peer } from '../../../tikv-lite/raftstore/peer.ts';
+import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { Cluster, FIRST_REGION } from './cluster.ts';
 
 const WRITES = 20;

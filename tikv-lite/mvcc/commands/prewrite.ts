@@ -12,7 +12,7 @@ import { dataKey } from '../keys.ts';
 import { type Lock, lockInfo, lockKindOf, MANY_LOCKS, type MutationOp, usesAsyncCommit } from '../lock.ts';
 import type { MaxTs } from '../max-ts.ts';
 import type { MvccReader } from '../reader.ts';
-import type { AlikeLocks } from '../runs.ts';
+import type { AlikeLocks } from '../sorted-batches.ts';
 import { commitTsOf, isPut, newestStatusOf, newestTsOf, startTsOf } from '../version.ts';
 
 /** What a pessimistic transaction knows about the key: nothing to check, its lock must be there, or check at commit. */

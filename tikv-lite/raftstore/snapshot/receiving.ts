@@ -19,13 +19,13 @@ import type { Snapshot } from '../../../raft/index.ts';
 import type { KvEngine } from '../../kv/kv-engine.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { MAX_INCOMING_SNAPSHOTS } from '../limits.ts';
-import type { Peer } from '../peer.ts';
+import type { Peer } from '../peer/peer.ts';
 import { rangesOverlap } from '../peer-directory.ts';
 import { RegionError } from '../region-kv.ts';
 import type { RegionMessage } from '../transport.ts';
 import { writeContents } from './contents.ts';
 import { decodeDescription } from './format.ts';
-import { untilSilent } from './silence.ts';
+import { untilSilent } from './idle-timeout.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
 export interface ReceivingHost {

@@ -9,11 +9,11 @@ import type { Snapshot } from '../../../raft/index.ts';
 import type { KvEngine, KvSnapshot } from '../../kv/kv-engine.ts';
 import { MAX_OUTGOING_SNAPSHOTS, SNAPSHOT_EXPIRY_MS, SNAPSHOT_STALL_MS } from '../limits.ts';
 import { confStateOf } from '../membership.ts';
-import type { Peer } from '../peer.ts';
+import type { Peer } from '../peer/peer.ts';
 import type { RegionMessage, StoreTransport } from '../transport.ts';
 import { contentsOf } from './contents.ts';
 import { decodeDescription, encodeDescription } from './format.ts';
-import type { Pacer } from './pacer.ts';
+import type { Pacer } from './rate-limiter.ts';
 
 export interface SendingHost {
   readonly engine: KvEngine;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, PeerId, RegionId } from '../../../../base/index.ts';
-import type { Tombstone } from '../../../../tikv-lite/raftstore/arrivals.ts';
 import { MAX_TOMBSTONES } from '../../../../tikv-lite/raftstore/limits.ts';
+import type { Tombstone } from '../../../../tikv-lite/raftstore/message-routing.ts';
 import { Tombstones } from '../../../../tikv-lite/raftstore/tombstones.ts';
 
 function tombstoneOf(id: number, peerId = 1): Tombstone {

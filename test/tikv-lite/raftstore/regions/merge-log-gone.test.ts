@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, type Key, type RegionId, type StoreId } from '../../../../base/index.ts';
-import { Peer } from '../../../../tikv-lite/raftstore/peer.ts';
+import { Peer } from '../../../../tikv-lite/raftstore/peer/peer.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { Cluster, FIRST_REGION } from '../cluster.ts';
 

@@ -1,0 +1,113 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Key, NO_TS } from '../../../base/index.ts';
+import { CachedEngine, MemoryEngine } from '../../../tikv-lite/index.ts';
+import type { SortedBatch } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { TombstoneRanges } from '../../../tikv-lite/kv/tombstone-ranges.ts';
+import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
+import { fc } from '../../support/fast-check.ts';
+import { put, readable, remove, runOfPairs } from './engine-conformance.ts';
+
+const everything = { start: '' as Key };
+const keyAt = (n: number): Key => `d${String(n).padStart(4, '0')}` as Key;
+
+function runOf(keys: readonly string[], text = (key: string) => key): SortedBatch {
+  return runOfPairs(keys.map((key) => ({ key: key as Key, value: Buffer.from(text(key)) })));
+}
+
+test('keys that do not rise are no run', () => {
+  const keys = fc.array(
+    fc.string({ unit: fc.constantFrom('a', '\xff', 'aaaa'), maxLength: 4 }).map((key) => `d${key}`),
+    {
+      minLength: 1,
+      maxLength: 3,
+    },
+  );
+  fc.assert(
+    fc.property(keys, (given) => {
+      if (given.some((key, i) => i > 0 && key <= given[i - 1]!)) assert.throws(() => runOf(given), /rise/);
+      else
+        assert.deepEqual(
+          runOf(given)
+            .puts()
+            .map(({ key }) => key),
+          given,
+        );
+    }),
+    { numRuns: 500 },
+  );
+});
+
+test('the log has a run as its puts', () => {
+  const run = runOf(Array.from({ length: 200 }, (_, i) => keyAt(i) + '\xe9'.repeat(i)));
+  const [before, behind] = [put(keyAt(900), 'one'), remove(keyAt(901))];
+  assert.deepEqual(encodeWrite(7, [before, run, behind]), encodeWrite(7, [before, ...run.puts(), behind]));
+});
+
+test('scans do not jump over a run', () => {
+  const stretches = new TombstoneRanges();
+  const range = { start: keyAt(10), end: keyAt(20) };
+  stretches.survey(range, false).end({ edge: range.end, since: NO_TS, pairs: 100 });
+  stretches.written([runOf([keyAt(5), keyAt(15), keyAt(25)])]);
+  assert.equal(stretches.beyond(range, NO_TS, false).start, keyAt(15));
+});
+
+test('a scan that began before a run does not tell the cache that nothing is there', async () => {
+  const inner = new MemoryEngine();
+  const scan = inner.scan.bind(inner);
+  Object.assign(inner, { scan: (...asked: Parameters<typeof scan>) => Promise.resolve(scan(...asked)) });
+  const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 1 << 20 });
+  const range = { start: keyAt(10), end: keyAt(20) };
+  await Promise.all([engine.scan(range, 9, false), engine.write([runOf([keyAt(5), keyAt(15)])], { sync: false })]);
+  assert.equal((await engine.scan(range, 9, false)).length, 1);
+});
+
+test('the cache answers like the engine below, wherever runs fall and however long their pairs are', async () => {
+  const step = fc.record({
+    first: fc.nat(3000),
+    count: fc.constantFrom(1, 20, 500),
+    long: fc.constantFrom('none', 'none', 'key', 'value'),
+    longAt: fc.constantFrom(0, 7, 19),
+    readFrom: fc.nat(3000),
+  });
+  await fc.assert(
+    fc.asyncProperty(
+      fc.array(step, { maxLength: 8 }),
+      fc.constantFrom(3, 20, 200),
+      fc.boolean(),
+      async (steps, pages, isKnown) => {
+        const inner = new MemoryEngine();
+        const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: pages * 8192 });
+        await engine.watchNewKeys();
+        if (isKnown) await engine.scan(everything, 1, false);
+        for (const [round, { first, count, long, longAt, readFrom }] of steps.entries()) {
+          const keys = Array.from({ length: count }, (_, i) =>
+            keyAt(first + i).padEnd(long === 'key' && i === longAt ? 1100 : 0),
+          );
+          const run = runOf(keys, (key) => `${round}`.padEnd(long === 'value' && key === keys[longAt] ? 4000 : 0));
+          await engine.write([run], { sync: false });
+          for (const { key, value } of inner.scan(everything, 5000, false))
+            assert.equal(String(engine.peek(key, true)), String(value));
+          const range = { start: keyAt(readFrom) };
+          assert.deepEqual(readable(await engine.scan(range, 100, false)), readable(inner.scan(range, 100, false)));
+        }
+      },
+    ),
+  );
+});
+
+test('the cache finds the keys of a run, and no others, where one key is the beginning of the next', async () => {
+  const key = fc.string({ unit: fc.constantFrom('\0', '\x01', '\xff', 'a'.repeat(23)), maxLength: 7 });
+  await fc.assert(
+    fc.asyncProperty(fc.uniqueArray(key, { minLength: 2, maxLength: 600, size: 'max' }), async (tails) => {
+      const engine = new CachedEngine(new MemoryEngine(), { cachedRange: everything, quotaBytes: 1 << 20 });
+      await engine.scan(everything, 1, false);
+      const keys = tails.map((tail) => `d${tail}` as Key).sort();
+      await engine.write([runOf(keys.filter((_, i) => i % 3 !== 2))], { sync: false });
+      for (const [i, asked] of keys.entries())
+        assert.equal(engine.get(asked)?.toString(), i % 3 === 2 ? undefined : asked);
+      assert.equal(engine.cacheStatistics.misses, 1);
+    }),
+    { numRuns: 30 },
+  );
+});

@@ -1,0 +1,96 @@
+/** LevelDB itself, under a clock by which each of its reads takes as long as the test says. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { isPromise, keyOf, MAX_TS, realEnv, type Ts } from '../../../base/index.ts';
+import { CachedEngine, openLevelEngine } from '../../../tikv-lite/index.ts';
+import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
+import { readNewest, readTsOf, readValue } from '../../../tikv-lite/mvcc/read.ts';
+import { runCommand } from '../../../tikv-lite/mvcc/reader.ts';
+import { encodeVersion, valueBytesOf } from '../../../tikv-lite/mvcc/version.ts';
+import { temporaryDirectory } from '../kv/temporary-directory.ts';
+
+const KEYS = Array.from({ length: 20 }, (_, i) => keyOf(`k${i}`));
+const UNSYNCED = { sync: false };
+
+const version = (key: string, text: string) => ({
+  kind: 'put' as const,
+  key: dataKey(keyOf(key)),
+  value: encodeVersion({ kind: 'put', startTs: 1n as Ts, commitTs: 2n as Ts, value: Buffer.from(text) }),
+});
+const textOf = (record: Uint8Array | undefined) => record && String(valueBytesOf(record));
+
+async function open(t: TestContext) {
+  const directory = await temporaryDirectory();
+  const clock = { nowMs: 0, stepMs: 1, monotonicMs: () => (clock.nowMs += clock.stepMs) };
+  const level = await openLevelEngine({ ...realEnv, clock, directory: join(directory.path, 'db') });
+  t.after(() => level.close().then(() => directory.remove()));
+  await level.write(
+    KEYS.map((key) => version(key, key)),
+    UNSYNCED,
+  );
+  const cached = new CachedEngine(level, { cachedRange: { start: keyOf('d') }, quotaBytes: 1 << 20 });
+  return { clock, level, cached };
+}
+
+test('reads leave the event loop when the disk turns out slow, and come back', async (t) => {
+  const { clock, level } = await open(t);
+  const written = level.write([version('k18', 'pending'), { kind: 'delete', key: dataKey(keyOf('k19')) }], UNSYNCED);
+  const fetched = level.fetch(KEYS.map(dataKey));
+  assert.ok(isPromise(fetched));
+  assert.deepEqual((await fetched).map(textOf), [...KEYS.slice(0, 18), 'pending', undefined]);
+  await written;
+  clock.stepMs = 0;
+  clock.nowMs += 2000;
+  assert.equal(isPromise(level.fetch(KEYS.map(dataKey))), false);
+});
+
+test('a slow read now and then is not the disk', async (t) => {
+  const { clock, level } = await open(t);
+  for (let i = 0; i < 1000; i++) {
+    clock.stepMs = i % 20 === 0 ? 5 : 0;
+    level.get(keyOf('any'));
+    assert.equal(level.isSlow, false);
+  }
+});
+
+test('nor is the time that a long value takes', async (t) => {
+  const { level } = await open(t);
+  const long = version('long', 'x'.repeat(1 << 20));
+  await level.write([long], UNSYNCED);
+  for (let i = 0; i < 10; i++) level.get(long.key);
+  assert.equal(level.isSlow, false);
+});
+
+test('a command is suspended once for all its keys', async (t) => {
+  const { cached } = await open(t);
+  let runs = 0;
+  const texts = await runCommand(
+    () => cached,
+    new Map(),
+    (reader) => {
+      runs++;
+      return KEYS.map((key) => textOf(reader.newest(key)));
+    },
+    KEYS,
+  );
+  assert.deepEqual({ texts, runs }, { texts: KEYS, runs: 2 });
+});
+
+test('a point read fills the cache, but not with what was replaced meanwhile', async (t) => {
+  const { cached } = await open(t);
+  await cached.fetch(KEYS.map(dataKey));
+  const [first, second] = [readNewest(cached, keyOf('k1')), readValue(cached, keyOf('k2'), readTsOf(MAX_TS))];
+  assert.ok(isPromise(first) && isPromise(second));
+  await Promise.all([cached.write([version('k2', 'new')], UNSYNCED), first, second]);
+  assert.deepEqual(readNewest(cached, keyOf('k1')), Buffer.from('k1'));
+  assert.deepEqual(readNewest(cached, keyOf('k2')), Buffer.from('new'));
+});
+
+test('an engine that is closed answers those who wait for a thread first', async (t) => {
+  const { level } = await open(t);
+  const reads = KEYS.map(async (key) => textOf((await level.fetch([dataKey(key)]))[0]));
+  await level.close();
+  assert.deepEqual(await Promise.all(reads), KEYS);
+});

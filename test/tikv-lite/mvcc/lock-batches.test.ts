@@ -1,0 +1,95 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { type Key, NO_TS, type TableId } from '../../../base/index.ts';
+import { tablePrefix } from '../../../engine/index.ts';
+import { largeLockIn, PrewrittenKeys } from '../../../tikv-lite/feed/prewritten-versions.ts';
+import type { WriteOperation } from '../../../tikv-lite/kv/kv-engine.ts';
+import { keyByKey } from '../../../tikv-lite/kv/sorted-batch.ts';
+import { type Mutation, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
+import { MANY_LOCKS, pessimisticLockOf } from '../../../tikv-lite/mvcc/lock.ts';
+import { KeySpace, ts } from './key-space.ts';
+
+const keyAt = (n: number): Key => `k${String(n).padStart(4, '0')}` as Key;
+const primary = keyAt(100);
+
+/** Those from 100 on are locked, a hundred at a time. */
+const mutations = Array.from(
+  { length: 300 },
+  (_, n): Mutation => ({
+    op: (['put', 'delete', 'lock', 'insert'] as const)[n % 4]!,
+    key: keyAt(n),
+    value: Buffer.from('v'.repeat(n)),
+    order: n % 3 === 0 ? undefined : 2 ** 33 + n,
+    action: n < 100 ? 'skip-check' : 'pessimistic-check',
+  }),
+);
+
+function lockedSpace(): KeySpace {
+  const space = new KeySpace();
+  space.put(keyAt(104), 10, 11);
+  for (const from of [100, 200]) {
+    const lock = pessimisticLockOf({
+      primary,
+      startTs: ts(20),
+      ttlMs: from,
+      forUpdateTs: ts(20),
+      minCommitTs: ts(from),
+    });
+    for (let n = from; n < from + 100; n++) space.locks.set(keyAt(n), lock);
+  }
+  return space;
+}
+
+function attempt(space: KeySpace, given: readonly Mutation[]) {
+  const times = { startTs: ts(20), forUpdateTs: ts(20), minCommitTs: ts(21), maxCommitTs: NO_TS };
+  const request = { mutations: given, primary, lockTtlMs: 150, txnSize: MANY_LOCKS + 1, tryOnePc: false, ...times };
+  return prewrite(space.reader, space.maxTs, request);
+}
+
+function written(space: KeySpace, given: readonly Mutation[]): readonly WriteOperation[] {
+  const result = attempt(space, given);
+  assert.ok(result.kind === 'prewritten');
+  return result.changes.operations;
+}
+
+function told(operations: readonly WriteOperation[]): PrewrittenKeys {
+  return new PrewrittenKeys(operations, largeLockIn(operations)!);
+}
+
+test('the locks of a large transaction are one run, with the records that they have one by one', () => {
+  const space = lockedSpace();
+  const singles = mutations.flatMap((mutation) => written(space, [mutation]));
+  const operations = written(space, mutations);
+  assert.equal(operations.length, 1);
+  assert.deepEqual(keyByKey(operations), singles);
+  assert.deepEqual(written(space, mutations.toReversed()), singles.toReversed());
+});
+
+test('the lock of another transaction among them is noticed', () => {
+  const space = lockedSpace();
+  space.prewrite(keyAt(50), 15);
+  assert.equal(attempt(space, mutations).kind, 'failed');
+});
+
+test('followers hear of a run as they do from the log, with the values from before the transaction', async () => {
+  const space = lockedSpace();
+  const operations = written(space, mutations);
+  space.locks.clear();
+  space.put(keyAt(104), 300, 301);
+  const changes = await told(operations).changes(space.engine, () => true);
+  assert.deepEqual(changes, await told(keyByKey(operations)).changes(space.engine, () => true));
+  assert.deepEqual(
+    changes.map(({ key, order, oldValue }) => [key, order, oldValue?.toString()]),
+    mutations
+      .filter(({ op }) => op !== 'lock')
+      .map(({ key, order }) => [key, order, key === keyAt(104) ? 'v10' : undefined]),
+  );
+});
+
+test('a run from the index of one table to that of the next is not taken for one of indexes', () => {
+  const entries = (table: number, kind: string): Mutation[] =>
+    mutations.map(({ key }) => ({ op: 'delete', key: (tablePrefix(table as TableId) + kind + key) as Key }));
+  assert.equal(told(written(new KeySpace(), entries(1, '_i'))).areOfIndexes, true);
+  const mixed = [...entries(1, '_i'), ...entries(1, '_r'), ...entries(2, '_i')];
+  assert.equal(told(written(new KeySpace(), mixed)).areOfIndexes, false);
+});

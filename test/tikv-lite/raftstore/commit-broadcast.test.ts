@@ -1,0 +1,30 @@
+/** A commit index gets a message of its own only when no entries come that would take it along. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { CommitBroadcast } from '../../../tikv-lite/raftstore/commit-broadcast.ts';
+
+test('commits are announced once, when the entries have ceased', () => {
+  const alarms: (() => void)[] = [];
+  const after = (_: number, callback: () => void) => {
+    alarms.push(callback);
+    return { cancel() {} };
+  };
+  const ring = (): void => {
+    for (const alarm of alarms.splice(0)) alarm();
+  };
+  let announced = 0;
+  const peer = { hasUnsentCommit: true, announceCommit: () => void announced++ };
+  const news = new CommitBroadcast({ after, nextTurn() {} }, () => {});
+  news.note(peer, false);
+  for (let period = 0; period < 5; period++) {
+    news.note(peer, true);
+    news.note(peer, false);
+    assert.equal(alarms.length, 1);
+    ring();
+  }
+  assert.equal(announced, 0);
+  ring();
+  assert.equal(announced, 1);
+  assert.equal(alarms.length, 0);
+});

@@ -1,0 +1,28 @@
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { afterBusyTurns } from '../../../tikv-lite/raftstore/group-commit.ts';
+
+/** After how many of these turns the group begins. */
+function turnsWaited(turnsMs: readonly number[]): number {
+  let nowMs = 0;
+  let hasBegun = false;
+  const due: (() => void)[] = [];
+  afterBusyTurns({ monotonicMs: () => nowMs }, { nextTurn: (callback) => void due.push(callback) }, () => {
+    hasBegun = true;
+  });
+  return (
+    1 +
+    turnsMs.findIndex((ms) => {
+      nowMs += ms;
+      due.shift()!();
+      return hasBegun;
+    })
+  );
+}
+
+test('a group waits for the first idle turn, and little longer than a millisecond for that', () => {
+  assert.equal(turnsWaited([0.01, 0.2]), 1);
+  assert.equal(turnsWaited([0.2, 0.2, 0.01, 0.2]), 3);
+  assert.equal(turnsWaited([0.4, 0.4, 0.4, 0.4, 0.4]), 4);
+  assert.equal(turnsWaited([5, 5]), 1);
+});

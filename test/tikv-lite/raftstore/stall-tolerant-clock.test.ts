@@ -1,0 +1,22 @@
+/** A store that stood still does not take that time for the silence of others. */
+
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { StallTolerantClock } from '../../../tikv-lite/raftstore/stall-tolerant-clock.ts';
+
+test('time passes as it does while the store has its turns, and hardly while it has none', () => {
+  let nowMs = 5000;
+  const clock = new StallTolerantClock(() => nowMs);
+  const beganMs = clock.nowMs;
+  for (let i = 0; i < 10; i++) {
+    nowMs += 100;
+    clock.tick();
+  }
+  nowMs += 30;
+  assert.equal(clock.nowMs - beganMs, 1030);
+  nowMs += 3000;
+  assert.equal(clock.nowMs - beganMs, 1200);
+  clock.tick();
+  nowMs += 100;
+  assert.equal(clock.nowMs - beganMs, 1300);
+});

@@ -1,0 +1,332 @@
+/**
+ * A KvEngine with a RangeCache in front of one family of keys. Reads that the cache answers are synchronous and never
+ * enter the engine below; writes update the cache in the same call.
+ */
+
+import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
+import { rangeContains } from '../kv/key-tree.ts';
+import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
+import type { SortedBatch } from '../kv/sorted-batch.ts';
+import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
+import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
+import { AbsentKeyFilter } from './absent-key-filter.ts';
+import { RangeCache, UNKNOWN } from './range-cache.ts';
+
+export interface CachedEngineOptions {
+  /** Only keys in here are cached. A run lies inside or outside. */
+  readonly cachedRange: KeyRange;
+  readonly quotaBytes: number;
+  /** So many writes at once are a load, not somebody's working set. */
+  readonly bulkWrites?: number;
+  /** The cached key of which a write elsewhere changes the `past`; `next` is the write after it. Without it no past is told. */
+  readonly rewrittenBy?: (operation: WriteOperation, next: WriteOperation | undefined) => Key | undefined;
+}
+
+/** A scan of the engine below that will fill the cache, and the keys written in its range meanwhile. */
+interface Fill {
+  readonly range: KeyRange;
+  readonly dirtyKeys: Set<Key>;
+  isCancelled: boolean;
+}
+
+/** Larger pages belong to scans that are as fast without the cache, and do not fill it. */
+const LARGEST_FILL_PAIRS = 512;
+/** Of one value: it would be copied, and push out thousands of rows. */
+const LARGEST_FILL_BYTES = 4 << 20;
+/** Fewer are made faster one by one. */
+const FEWEST_PACKED_PAIRS = 8;
+const MAX_DIRTY_KEYS = 256;
+/** So many writes at once enter the cache only while less of it than this share is taken: reads fill it as well, with what they need. */
+const BULK_WRITES = 128;
+const BULK_SHARE = 1 / 4;
+/** Of the quota, beside it: what tells that a new key is free. */
+const NEW_KEYS_SHARE = 1 / 8;
+
+export class CachedEngine implements KvEngine {
+  /** Of cached keys only. */
+  readonly stretches = new TombstoneRanges();
+  readonly #inner: KvEngine;
+  readonly #cache: RangeCache;
+  readonly #range: KeyRange;
+  readonly #bulkWrites: number;
+  readonly #rewrittenBy: CachedEngineOptions['rewrittenBy'];
+  readonly #fills = new Set<Fill>();
+  #newKeys: AbsentKeyFilter | undefined;
+  #hits = 0;
+  #misses = 0;
+
+  constructor(inner: KvEngine, options: CachedEngineOptions) {
+    this.#inner = inner;
+    this.#range = options.cachedRange;
+    this.#bulkWrites = options.bulkWrites ?? BULK_WRITES;
+    this.#rewrittenBy = options.rewrittenBy;
+    this.#cache = new RangeCache(options.quotaBytes);
+  }
+
+  /** From now on keys behind the greatest one of today are known to be free, as long as nobody has put them. */
+  async watchNewKeys(): Promise<void> {
+    const newKeys = new AbsentKeyFilter(this.#cache.quotaBytes * NEW_KEYS_SHARE);
+    this.#newKeys = newKeys;
+    const [greatest] = await this.#inner.scan(this.#range, 1, true);
+    newKeys.beginBehind(greatest?.key ?? this.#range.start);
+  }
+
+  get state(): KvEngineState {
+    return this.#inner.state;
+  }
+
+  get pendingBytes(): number {
+    return this.#inner.pendingBytes;
+  }
+
+  /** For the status port. */
+  get cacheStatistics(): { readonly hits: number; readonly misses: number; readonly sizeBytes: number } {
+    return { hits: this.#hits, misses: this.#misses, sizeBytes: this.#cache.sizeBytes };
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    if (!rangeContains(this.#range, key)) return this.#inner.get(key);
+    const cached = this.#cache.lookup(key);
+    if (cached !== UNKNOWN) {
+      this.#hits++;
+      return cached;
+    }
+    this.#misses++;
+    const value = this.#inner.get(key);
+    this.#cache.fillPoint(key, value);
+    return value;
+  }
+
+  peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined {
+    if (!rangeContains(this.#range, key)) return this.#inner.get(key);
+    // A single key is mostly in the cache, one of many mostly new.
+    if (isOneOfMany && this.#isNew(key)) return undefined;
+    const cached = this.#cache.lookup(key);
+    if (cached !== UNKNOWN) {
+      this.#hits++;
+      return cached;
+    }
+    if (!isOneOfMany && this.#isNew(key)) return undefined;
+    this.#misses++;
+    const value = this.#inner.get(key);
+    if (value !== undefined && !isOneOfMany) this.#cache.fillPoint(key, value);
+    return value;
+  }
+
+  get isSlow(): boolean {
+    return this.#inner.isSlow === true;
+  }
+
+  /** A single key is remembered, many are not. */
+  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+    const values = keys.map((key) => this.#known(key));
+    const unknown = keys.filter((_, i) => values[i] === UNKNOWN);
+    this.#hits += keys.length - unknown.length;
+    if (unknown.length === 0) return values as readonly (Uint8Array | undefined)[];
+    const fetched = this.#inner.fetch?.(unknown) ?? unknown.map((key) => this.#inner.get(key));
+    return chain(fetched, (found) => {
+      // Read once more, now that it is at hand: it may have been written meanwhile.
+      if (keys.length === 1 && this.state === 'open') return [this.get(keys[0]!)];
+      this.#misses += found.length;
+      let at = 0;
+      return values.map((value) => (value === UNKNOWN ? found[at++] : value));
+    });
+  }
+
+  #known(key: Key): Uint8Array | undefined | typeof UNKNOWN {
+    if (!rangeContains(this.#range, key)) return UNKNOWN;
+    return this.#isNew(key) ? undefined : this.#cache.lookup(key);
+  }
+
+  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
+    if (limit <= 0 || (range.end !== undefined && range.end <= range.start)) return [];
+    if (!this.#isCacheable(range)) return this.#inner.scan(range, limit, reverse);
+    const cached = this.#cache.nothingGathered();
+    if (reverse ? this.#cache.gatherReverse(range, cached, limit) : this.#cache.gather('', range, cached, limit)) {
+      this.#hits++;
+      return cached.toPairs();
+    }
+    this.#misses++;
+    const answer = this.#inner.scan(range, limit, reverse);
+    if (!(answer instanceof Promise)) {
+      this.#fill(range, answer, limit, reverse, []);
+      return answer;
+    }
+    const fill: Fill = { range, dirtyKeys: new Set(), isCancelled: false };
+    this.#fills.add(fill);
+    return answer.then(
+      (pairs) => {
+        this.#fills.delete(fill);
+        if (!fill.isCancelled) this.#fill(range, pairs, limit, reverse, this.#dirtyPairs(fill));
+        return pairs;
+      },
+      (error: unknown) => {
+        this.#fills.delete(fill);
+        throw error;
+      },
+    );
+  }
+
+  scanKnown(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+    if (!this.#isCachedFamily(prefix)) return undefined;
+    const known = this.#cache.nothingGathered();
+    for (const range of ranges) {
+      if (!this.#cache.gather(prefix, range, known, limit + 1) || known.count > limit) return undefined;
+    }
+    this.#hits += ranges.length;
+    return known.toPairs();
+  }
+
+  getKnown(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
+    if (!this.#isCachedFamily(prefix)) return undefined;
+    const pairs: KvPair[] = [];
+    for (const key of keys) {
+      const value = this.#cache.lookup(key, prefix);
+      if (value === UNKNOWN) return undefined;
+      if (value !== undefined) pairs.push({ key: (prefix + key) as Key, value });
+    }
+    this.#hits += keys.length;
+    return pairs;
+  }
+
+  /** What the cache knows comes at once. Of the rest `scan` fills it with small pages; large ones are not worth remembering. */
+  scanPacked(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined> {
+    if (range.end !== undefined && range.end <= range.start) return undefined;
+    const isLarge = limit > LARGEST_FILL_PAIRS;
+    const cached = this.#cache.nothingGathered();
+    if (!this.#isCacheable(range) || !this.#cache.gather('', range, cached, limit, isLarge))
+      return isLarge ? this.#inner.scanPacked?.(range, limit) : undefined;
+    if (cached.count < FEWEST_PACKED_PAIRS || cached.hasLong) return undefined;
+    this.#hits++;
+    return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
+  }
+
+  past(key: Key): Iterable<Uint8Array | null> {
+    return this.#rewrittenBy === undefined ? [] : this.#cache.past(key);
+  }
+
+  snapshot(): KvSnapshot {
+    return this.#inner.snapshot();
+  }
+
+  write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
+    const { state } = this.#inner;
+    if (state === 'open' || (options.keep === true && state !== 'closed')) {
+      const cached = operations.filter(({ key }) => rangeContains(this.#range, key));
+      this.#take(cached);
+      if (cached.length < operations.length) this.#forgetPast(operations);
+      if (this.#fills.size > 0) this.#markDirty(operations);
+      this.stretches.written(cached);
+    }
+    return this.#inner.write(operations, options);
+  }
+
+  flush(): Promise<void> {
+    return this.#inner.flush();
+  }
+
+  recover(): Promise<boolean> {
+    return this.#inner.recover();
+  }
+
+  async destroyRange(range: KeyRange): Promise<void> {
+    this.#forget(range);
+    try {
+      await this.#inner.destroyRange(range);
+    } finally {
+      this.#forget(range);
+    }
+  }
+
+  approximateSizeBytes(range: KeyRange): ValueOrPromise<number> {
+    return this.#inner.approximateSizeBytes(range);
+  }
+
+  close(): Promise<void> {
+    return this.#inner.close();
+  }
+
+  #isNew(key: Key): boolean {
+    return this.#newKeys?.isAbsent(key) === true;
+  }
+
+  /** All keys behind a prefix are cached, or none. */
+  #isCachedFamily(prefix: string): boolean {
+    return rangeContains(this.#range, prefix as Key);
+  }
+
+  #isCacheable(range: KeyRange): boolean {
+    const { start, end } = this.#range;
+    return range.start >= start && (end === undefined || (range.end !== undefined && range.end <= end));
+  }
+
+  #forget(range: KeyRange): void {
+    for (const fill of this.#fills) fill.isCancelled = true;
+    this.#cache.forget(range);
+  }
+
+  #take(operations: readonly WriteOperation[]): void {
+    const cache = this.#cache;
+    const roomBytes = operations.length < this.#bulkWrites ? Number.POSITIVE_INFINITY : cache.quotaBytes * BULK_SHARE;
+    for (const { kind, key } of operations) if (kind === 'put') this.#newKeys?.note(key);
+    for (let at = 0; at < operations.length; at++) {
+      const operation = operations[at]!;
+      if (operation.kind === 'delete') cache.delete(operation.key);
+      else if (operation.kind === 'run') this.#takeRun(operation);
+      else if (cache.sizeBytes < roomBytes) cache.put(operation.key, operation.value);
+      else at += cache.putSparingly(operations, at) - 1;
+    }
+  }
+
+  #takeRun(run: SortedBatch): void {
+    const cache = this.#cache;
+    if (cache.putRun(run, cache.sizeBytes < cache.quotaBytes * BULK_SHARE)) this.#newKeys?.noteRun(run);
+    else this.#take(run.puts());
+  }
+
+  #forgetPast(operations: readonly WriteOperation[]): void {
+    for (let i = 0; i < operations.length; i++) {
+      const key = this.#rewrittenBy?.(operations[i] as WriteOperation, operations[i + 1]);
+      if (key !== undefined) this.#cache.forgetPast(key);
+    }
+  }
+
+  #markDirty(operations: readonly WriteOperation[]): void {
+    for (const fill of this.#fills) {
+      if (fill.isCancelled) continue;
+      for (const operation of operations) {
+        if (operation.kind === 'run') fill.isCancelled ||= operation.meets(fill.range);
+        else if (rangeContains(fill.range, operation.key)) fill.dirtyKeys.add(operation.key);
+      }
+      if (fill.dirtyKeys.size > MAX_DIRTY_KEYS) fill.isCancelled = true;
+    }
+  }
+
+  /** What the written keys hold now. */
+  #dirtyPairs(fill: Fill): PendingPair[] {
+    const pairs: PendingPair[] = [];
+    for (const key of fill.dirtyKeys) pairs.push({ key, value: this.#inner.get(key) ?? TOMBSTONE });
+    return pairs.sort((a, b) => (a.key < b.key ? -1 : 1));
+  }
+
+  #fill(
+    range: KeyRange,
+    page: readonly KvPair[],
+    limit: number,
+    reverse: boolean,
+    dirty: readonly PendingPair[],
+  ): void {
+    const isFull = page.length >= limit;
+    if (page.length > LARGEST_FILL_PAIRS || page.some(({ value }) => value.length > LARGEST_FILL_BYTES)) return;
+    const edge = page.at(-1)?.key;
+    if (edge === undefined && isFull) return;
+    const pairs = reverse ? [...page].reverse() : page;
+    const upToLast = isFull && !reverse;
+    const known: KeyRange = isFull && reverse && edge !== undefined ? { ...range, start: edge } : range;
+    const inKnown = dirty.filter(({ key }) => key >= known.start && !(upToLast && edge !== undefined && key > edge));
+    const current = mergePage(pairs, inKnown, Number.POSITIVE_INFINITY, false);
+    if (upToLast && edge !== undefined && current.at(-1)?.key !== edge) return;
+    this.#cache.fillRange(known, current, upToLast);
+  }
+}

@@ -1,0 +1,43 @@
+/** Where pages come from: a few large buffers, asked for as they are needed and kept from then on. */
+
+import { newMemory } from '../kv/word-copy.ts';
+import { PAGE_BYTES, PAGE_WORDS, Page } from './page.ts';
+
+/** Of one buffer; each is as large as all before it. */
+const FEWEST_PAGES = 4;
+const MOST_PAGES = 512;
+
+export class PagePool {
+  readonly #pages: Page[] = [];
+  readonly #free: Page[] = [];
+
+  /** Of the pages in use. */
+  get sizeBytes(): number {
+    return (this.#pages.length - this.#free.length) * PAGE_BYTES;
+  }
+
+  at(number: number): Page {
+    return this.#pages[number]!;
+  }
+
+  /** An empty page without neighbours. */
+  take(): Page {
+    if (this.#free.length === 0) this.#grow();
+    return this.#free.pop()!;
+  }
+
+  giveBack(page: Page): void {
+    page.remove(0, page.count);
+    page.previous = undefined;
+    page.next = undefined;
+    this.#free.push(page);
+  }
+
+  #grow(): void {
+    const count = Math.min(MOST_PAGES, Math.max(FEWEST_PAGES, this.#pages.length));
+    const memory = newMemory(count * PAGE_WORDS);
+    const [bytes, words, view] = [Buffer.from(memory), new Int32Array(memory), new DataView(memory)];
+    for (let i = 0; i < count; i++) this.#pages.push(new Page(this.#pages.length, bytes, words, view, i * PAGE_WORDS));
+    this.#free.push(...this.#pages.slice(-count).reverse());
+  }
+}

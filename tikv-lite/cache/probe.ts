@@ -1,0 +1,77 @@
+/** A key as pages compare and store it. */
+
+import { type Key, readBinary, writeBinary } from '../../base/index.ts';
+import { PLACES } from '../kv/entries.ts';
+import { ABOVE_ALL_KEYS } from '../kv/key-tree.ts';
+import type { SortedBatch } from '../kv/sorted-batch.ts';
+import { copyAsWords, wordsFor } from '../kv/word-copy.ts';
+
+/** Longer keys are not cached. */
+export const LONGEST_KEY_BYTES = 1024;
+/** So much of a longer key tells its place among all that are. */
+const COMPARED_BYTES = LONGEST_KEY_BYTES + 1;
+
+/** Longer ones are worth a native call. */
+const SHORT_KEY = 16;
+
+/** One serves for one key after the other. */
+export class Probe {
+  /** Behind the key stand four zeros. */
+  readonly bytes = new Uint8Array(LONGEST_KEY_BYTES + 8);
+  readonly words = new Int32Array(this.bytes.buffer);
+  length = 0;
+
+  get isTooLong(): boolean {
+    return this.length > LONGEST_KEY_BYTES;
+  }
+
+  get key(): Key {
+    return readBinary(this.bytes, 0, this.length) as Key;
+  }
+
+  hash(): number {
+    let hash = this.length;
+    for (let at = wordsFor(this.length) - 1; at >= 0; at--) {
+      hash = Math.imul(hash ^ this.words[at]!, 0x9e37_79b1);
+      hash ^= hash >>> 15;
+    }
+    return hash;
+  }
+
+  isBelow(key: Key): boolean {
+    const shorter = Math.min(this.length, key.length);
+    for (let i = 0; i < shorter; i++)
+      if (this.bytes[i] !== key.charCodeAt(i)) return this.bytes[i]! < key.charCodeAt(i);
+    return this.length < key.length;
+  }
+
+  /** The key is `prefix + key`. */
+  set(key: Key, prefix = ''): this {
+    const { bytes } = this;
+    let at = 0;
+    for (; at < prefix.length; at++) bytes[at] = prefix.charCodeAt(at);
+    if (key === ABOVE_ALL_KEYS) {
+      bytes.fill(0xff, at);
+      at = COMPARED_BYTES;
+    } else if (key.length <= SHORT_KEY) for (let i = 0; i < key.length; i++) bytes[at++] = key.charCodeAt(i);
+    else at = Math.min(at + writeBinary(bytes, at, key), COMPARED_BYTES);
+    return this.#endAt(at);
+  }
+
+  setFrom({ view, places }: SortedBatch, pair: number): this {
+    const start = places[PLACES * pair]!;
+    const length = Math.min(places[PLACES * pair + 1]! - start, COMPARED_BYTES);
+    copyAsWords(view, start, start + length, this.words, 0);
+    return this.#endAt(length);
+  }
+
+  #endAt(length: number): this {
+    const { bytes } = this;
+    this.length = length;
+    bytes[length] = 0;
+    bytes[length + 1] = 0;
+    bytes[length + 2] = 0;
+    bytes[length + 3] = 0;
+    return this;
+  }
+}

@@ -1,0 +1,438 @@
+/**
+ * Hot parts of the key space in memory, ordered, with knowledge of absence.
+ *
+ * An entry says what is known about its key, and whether it is continuous: then no key exists between it and the next entry. So
+ * a point is known when its entry is, or when the entry below is continuous; a range is known when it can be walked without
+ * crossing an unknown gap. Removing an entry makes the gap around it unknown; it never makes an answer wrong.
+ *
+ * Entries lie in pages outside of the heap, and readers get copies.
+ */
+
+import { type Key, type KeyRange, type KvPair, nextKey } from '../../base/index.ts';
+import { ABOVE_ALL_KEYS, endOf } from '../kv/key-tree.ts';
+import type { WriteOperation } from '../kv/kv-engine.ts';
+import type { SortedBatch } from '../kv/sorted-batch.ts';
+import { ABSENT, BOUNDARY, CONTINUOUS, Gathered, HIT, HITS, LONG, PRESENT, readValue, STATE } from './entries.ts';
+import { LONGEST_VALUE_BYTES, PAGE_BYTES, type Page } from './page.ts';
+import { PagePool } from './page-pool.ts';
+import { PageQueues } from './page-queues.ts';
+import { NO_VALUE, PageTree } from './page-tree.ts';
+import { Probe } from './probe.ts';
+import { FORGOTTEN, VersionCache } from './version-cache.ts';
+
+type Put = Extract<WriteOperation, { kind: 'put' }>;
+
+/** The answer of `lookup` when the cache does not know. */
+export const UNKNOWN = Symbol('unknown');
+
+/** What most entries know: their value, and that nothing lies behind them. */
+const KNOWLEDGE = STATE | CONTINUOUS;
+const ORDINARY = PRESENT | CONTINUOUS;
+
+/** Pages that get another chance in one step, before the next ones go whatever they hold. */
+const MAX_SPARED = 64;
+/** New keys in one gap that are rather the end of a table than scattered. */
+const LONG_RUN = 16;
+/** One value may have this part of the quota. */
+const LONGEST_SHARE = 1 / 32;
+/** What a long value takes beside its key and its bytes. */
+const LONG_OVERHEAD_BYTES = 300;
+/** Beside the quota, for what lay at keys before. */
+const PAST_SHARE = 1 / 32;
+const MOST_PAST_BYTES = 2 << 20;
+
+export class RangeCache {
+  readonly quotaBytes: number;
+  readonly #pool = new PagePool();
+  readonly #queues = new PageQueues();
+  readonly #tree = new PageTree(this.#pool, this.#queues);
+  readonly #probe = new Probe();
+  readonly #long = new Map<Key, Uint8Array>();
+  #longBytes = 0;
+  /** The tag of an entry is its place there. */
+  readonly #past: VersionCache;
+
+  constructor(quotaBytes: number) {
+    this.quotaBytes = quotaBytes;
+    this.#past = new VersionCache(Math.max(PAGE_BYTES, Math.min(MOST_PAST_BYTES, quotaBytes * PAST_SHARE)));
+  }
+
+  get sizeBytes(): number {
+    return this.#pool.sizeBytes + this.#longBytes;
+  }
+
+  /** The value at `prefix + key`; undefined when there is none. */
+  lookup(key: Key, prefix = ''): Uint8Array | undefined | typeof UNKNOWN {
+    if (!this.#seek(key, prefix)) return this.#isInKnownGap() ? undefined : UNKNOWN;
+    const { page, slot } = this.#tree;
+    const state = touch(page, slot) & STATE;
+    if (state === BOUNDARY) return UNKNOWN;
+    return state === ABSENT ? undefined : readValue(page, slot, this.#long);
+  }
+
+  /** The key's value and those before it, as far as they are remembered; null where there was none. To be read before the next write. */
+  *past(key: Key): Generator<Uint8Array | null> {
+    if (!this.#seek(key)) return;
+    const { page, slot } = this.#tree;
+    if ((page.flags(slot) & STATE) < PRESENT) return;
+    const before = page.tag(slot);
+    yield readValue(page, slot, this.#long);
+    yield* this.#past.from(before);
+  }
+
+  /** For `gather`. */
+  nothingGathered(): Gathered {
+    return new Gathered(this.#long);
+  }
+
+  /**
+   * Adds the entries of a range behind `prefix` until there are `limit`; false where the cache does not know them all.
+   * `isPassing`: they do not count as read.
+   */
+  gather(prefix: string, range: KeyRange, into: Gathered, limit: number, isPassing = false): boolean {
+    const tree = this.#tree;
+    const beginsInGap = !this.#seek(range.start, prefix);
+    if (beginsInGap && !this.#isInKnownGap()) return false;
+    let { page, slot } = tree;
+    if (beginsInGap && slot > 0 && !isPassing) touch(page, slot - 1);
+    const end = this.#probe.set(endOf(range), prefix);
+    for (let isKnown = true; ; slot = 0) {
+      const behind = page.countBelow(end);
+      for (; slot < behind; slot++) {
+        const flags = isPassing ? page.flags(slot) : touch(page, slot);
+        if (!isKnown || (flags & STATE) === BOUNDARY) return false;
+        if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
+        if (into.count >= limit) return true;
+        isKnown = (flags & CONTINUOUS) !== 0;
+        if ((flags & KNOWLEDGE) !== ORDINARY) continue;
+        const most = Math.min(behind, slot + limit - into.count);
+        const more = page.passAlike(slot + 1, most, KNOWLEDGE, ORDINARY, isPassing ? 0 : HIT) - slot - 1;
+        into.extend(more);
+        slot += more;
+      }
+      if (behind < page.count || page.next === undefined || !isKnown) return isKnown;
+      page = page.next;
+    }
+  }
+
+  /** The same from the end of the range down. */
+  gatherReverse(range: KeyRange, into: Gathered, limit: number): boolean {
+    this.#seek(endOf(range));
+    let { slot } = this.#tree;
+    const start = this.#probe.set(range.start);
+    for (
+      let page: Page | undefined = this.#tree.page;
+      page !== undefined;
+      page = page.previous, slot = page?.count ?? 0
+    ) {
+      const found = page.search(start);
+      for (const first = found < 0 ? ~found : found; slot-- > 0; ) {
+        const flags = touch(page, slot);
+        if ((flags & CONTINUOUS) === 0) return false;
+        if (slot < first) return true;
+        if ((flags & STATE) === BOUNDARY) return false;
+        if ((flags & STATE) >= PRESENT) into.add(page, slot, flags);
+        if (into.count >= limit || slot === found) return true;
+      }
+    }
+    return false;
+  }
+
+  /** A point read found `value` (undefined: nothing) for a key of which `lookup` knew nothing, so neither of its gap. */
+  fillPoint(key: Key, value: Uint8Array | undefined): void {
+    if (this.#seek(key)) this.#replace(key, value, FORGOTTEN);
+    else this.#insert(key, value, 0);
+    this.#evict();
+  }
+
+  /** The range holds exactly `pairs` (in key order), up to its end or, with `upToLast`, up to and including the last pair. */
+  fillRange(range: KeyRange, pairs: readonly KvPair[], upToLast: boolean): void {
+    const last = pairs.at(-1);
+    if (upToLast && last === undefined) return;
+    const end = upToLast && last !== undefined ? nextKey(last.key) : endOf(range);
+    let isEndKnown = end === ABOVE_ALL_KEYS || this.#seek(end) || this.#isInKnownGap();
+    if (!isEndKnown && !upToLast && !this.#probe.isTooLong) {
+      this.#tree.insert(this.#probe, NO_VALUE);
+      isEndKnown = true;
+    }
+    this.#removeRange(range.start, end);
+    this.#seek(range.start);
+    if (!this.#isInKnownGap() && pairs[0]?.key !== range.start) this.#insert(range.start, undefined, CONTINUOUS);
+    for (const { key, value } of pairs) {
+      this.#seek(key);
+      this.#insert(key, value, CONTINUOUS);
+    }
+    if (!isEndKnown) {
+      this.#seek(end);
+      this.#forgetGap();
+    }
+    this.#evict();
+  }
+
+  put(key: Key, value: Uint8Array): void {
+    if (!this.#update(key, value)) this.#add(key, value);
+    this.#evict();
+  }
+
+  /**
+   * Of many writes that nobody has asked for, so they displace nothing: the put at `from`, and those behind it that fall into the
+   * same gap. A new key enters only behind one that is read; of a long run the last is kept, for the knowledge of what comes behind
+   * it. Answers how many were taken.
+   */
+  putSparingly(operations: readonly WriteOperation[], from: number): number {
+    const { key, value } = operations[from] as Put;
+    let count = 1;
+    if (!this.#update(key, value)) {
+      const below = flagsBefore(this.#tree.page, this.#tree.slot);
+      const isKnown = (below & CONTINUOUS) !== 0;
+      count = this.#putsInGap(operations, from);
+      if (isKnown && count === 1 && (below & HITS) !== 0) this.#add(key, value);
+      else if (isKnown) this.#forgetGap();
+      if (isKnown && count >= LONG_RUN) {
+        const last = operations[from + count - 1] as Put;
+        this.#seek(last.key);
+        this.#insert(last.key, last.value, CONTINUOUS);
+      }
+    }
+    this.#evict();
+    return count;
+  }
+
+  /**
+   * A run that falls into one gap; else false, and nothing is changed. `isWanted`: all of it enters. Else only its last pair, for the
+   * knowledge of what comes behind it.
+   */
+  putRun(run: SortedBatch, isWanted: boolean): boolean {
+    // Whoever has looked whether its keys are free may have left an entry at the first.
+    const from = run.count > 1 && this.#seek(run.key) ? 1 : 0;
+    if (this.#seek(run.keyAt(from)) || run.lastKey >= this.#gapEnd()) return false;
+    if (from > 0) {
+      this.#update(run.key, run.valueAt(0));
+      this.#seek(run.keyAt(from));
+    }
+    const flags = this.#isInKnownGap() ? CONTINUOUS : 0;
+    const entered = isWanted ? this.#append(run, from, flags) : from;
+    if (entered < run.count && flags === CONTINUOUS) {
+      this.#forgetGap();
+      this.#seek(run.lastKey);
+      this.#insert(run.lastKey, run.valueAt(run.count - 1), CONTINUOUS);
+    }
+    this.#evict();
+    return true;
+  }
+
+  /** From the pair that was sought last up to one that is too long for a page, which is answered; the tree stands in front of that. */
+  #append(run: SortedBatch, from: number, flags: number): number {
+    const tree = this.#tree;
+    const past = flags === CONTINUOUS ? this.#past.addNothing() : FORGOTTEN;
+    for (let pair = from; pair < run.count; pair++) {
+      const probe = this.#probe.setFrom(run, pair);
+      const value = run.valueAt(pair);
+      if (probe.isTooLong || value.length > LONGEST_VALUE_BYTES) return pair;
+      tree.insert(probe, value);
+      const { page } = tree;
+      page.setTag(tree.slot, past);
+      page.setFlags(tree.slot++, flags | PRESENT);
+      if (tree.slot < page.count) continue;
+      pair += page.append(run, pair + 1, probe);
+      tree.slot = page.count;
+    }
+    return run.count;
+  }
+
+  delete(key: Key): void {
+    if (!this.#seek(key)) return;
+    const { page, slot } = this.#tree;
+    if ((page.flags(slot) & CONTINUOUS) !== 0 && this.#isInKnownGap()) this.#remove(page, slot, slot + 1);
+    else this.#replace(key, undefined, FORGOTTEN);
+  }
+
+  /** A write elsewhere changed what lay at the key before. */
+  forgetPast(key: Key): void {
+    if (this.#seek(key)) this.#tree.page.setTag(this.#tree.slot, FORGOTTEN);
+  }
+
+  /** Nothing is known about the range any more. */
+  forget(range: KeyRange): void {
+    this.#seek(range.start);
+    this.#forgetGap();
+    this.#removeRange(range.start, endOf(range));
+  }
+
+  #seek(key: Key, prefix = ''): boolean {
+    return this.#tree.seek(this.#probe.set(key, prefix));
+  }
+
+  #isInKnownGap(): boolean {
+    return (flagsBefore(this.#tree.page, this.#tree.slot) & CONTINUOUS) !== 0;
+  }
+
+  #forgetGap(): void {
+    forgetGapBefore(this.#tree.page, this.#tree.slot);
+  }
+
+  /** False where the key has no entry. */
+  #update(key: Key, value: Uint8Array): boolean {
+    if (!this.#seek(key)) return false;
+    this.#replace(key, value, this.#remember(this.#tree.page, this.#tree.slot));
+    return true;
+  }
+
+  /** The key was sought last, not found, and is written. */
+  #add(key: Key, value: Uint8Array): void {
+    if (!this.#isInKnownGap()) this.#insert(key, value, 0);
+    else if (this.#insert(key, value, CONTINUOUS)) this.#tree.page.setTag(this.#tree.slot, this.#past.addNothing());
+  }
+
+  /** Keys below it belong where the last search has ended, which found nothing. */
+  #gapEnd(): Key {
+    const { page, slot } = this.#tree;
+    return slot < page.count ? page.key(slot) : (page.next?.low ?? ABOVE_ALL_KEYS);
+  }
+
+  /** How many puts of rising keys follow each other in the gap of the first, which was sought last. */
+  #putsInGap(operations: readonly WriteOperation[], from: number): number {
+    const end = this.#gapEnd();
+    let to = from + 1;
+    for (; operations[to]?.kind === 'put'; to++) {
+      const { key } = operations[to]!;
+      if (key >= end || key <= operations[to - 1]!.key) break;
+    }
+    return to - from;
+  }
+
+  /** The place of the entry's value among those of the past. */
+  #remember(page: Page, slot: number): number {
+    const state = page.flags(slot) & STATE;
+    if (state === PRESENT) return this.#past.add(page, slot);
+    return state === ABSENT ? this.#past.addNothing() : FORGOTTEN;
+  }
+
+  /** The key was sought last, and not found. False where it is too long to be known. */
+  #insert(key: Key, value: Uint8Array | undefined, flags: number): boolean {
+    if (this.#probe.isTooLong) {
+      if (value !== undefined) this.#forgetGap();
+      return false;
+    }
+    const tree = this.#tree;
+    const state = this.#take(key, value);
+    tree.insert(this.#probe, state === PRESENT ? value! : NO_VALUE);
+    tree.page.setFlags(tree.slot, flags | state);
+    return true;
+  }
+
+  /** The key was sought last, and found. */
+  #replace(key: Key, value: Uint8Array | undefined, past: number): void {
+    const tree = this.#tree;
+    const { page, slot } = tree;
+    const flags = page.flags(slot);
+    if ((flags & STATE) === LONG) this.#release(key);
+    const state = this.#take(key, value);
+    const inPage = state === PRESENT ? value! : NO_VALUE;
+    if (!page.overwrite(slot, inPage)) {
+      page.remove(slot, slot + 1);
+      tree.insert(this.#probe, inPage);
+    }
+    tree.page.setFlags(tree.slot, (flags & ~STATE) | state);
+    tree.page.setTag(tree.slot, past);
+  }
+
+  /** Answers the state of its entry. A very long value would displace everything else: it stays unknown. */
+  #take(key: Key, value: Uint8Array | undefined): number {
+    if (value === undefined) return ABSENT;
+    if (value.length <= LONGEST_VALUE_BYTES) return PRESENT;
+    if (value.length > this.quotaBytes * LONGEST_SHARE) return BOUNDARY;
+    this.#long.set(key, inOwnBuffer(value));
+    this.#longBytes += LONG_OVERHEAD_BYTES + key.length + value.length;
+    return LONG;
+  }
+
+  #release(key: Key): void {
+    this.#longBytes -= LONG_OVERHEAD_BYTES + key.length + this.#long.get(key)!.length;
+    this.#long.delete(key);
+  }
+
+  #remove(page: Page, from: number, to: number): void {
+    for (let slot = from; slot < to && this.#long.size > 0; slot++) {
+      if ((page.flags(slot) & STATE) === LONG) this.#release(page.key(slot));
+    }
+    this.#tree.remove(page, from, to);
+  }
+
+  #removeRange(start: Key, end: Key): void {
+    this.#seek(start);
+    const probe = this.#probe.set(end);
+    let { slot } = this.#tree;
+    for (let page: Page | undefined = this.#tree.page; page !== undefined; slot = 0) {
+      const behind: number = page.countBelow(probe);
+      const next: Page | undefined = behind < page.count ? undefined : page.next;
+      if (slot < behind) this.#remove(page, slot, behind);
+      page = next;
+    }
+  }
+
+  #evict(): void {
+    for (let spared = 0; this.sizeBytes > this.quotaBytes; spared++) {
+      const { page, wasProtected } = this.#queues.next();
+      if (page.count === 0 && this.#queues.count === 1) return;
+      if (this.#dropUnread(page, spared >= MAX_SPARED ? 0 : wasProtected ? HITS : HIT)) this.#tree.join(page);
+    }
+  }
+
+  /**
+   * Entries that were read stay, with one hit less than they had or than `mostHits`. So does a boundary for as long as the gap that
+   * it ends is known. Answers whether any did.
+   */
+  #dropUnread(page: Page, mostHits: number): boolean {
+    for (let slot = 0; slot < page.count; ) {
+      const hits = hitsOf(page, slot, mostHits);
+      if (hits > 0) page.setFlags(slot, (page.flags(slot) & ~HITS) | (hits - HIT));
+      if (hits > 0 || (mostHits > 0 && isLiveBoundary(page, slot))) {
+        slot++;
+        continue;
+      }
+      let behind = slot + 1;
+      while (behind < page.count && hitsOf(page, behind, mostHits) === 0) behind++;
+      const isAll = behind - slot === page.count;
+      forgetGapBefore(page, slot);
+      this.#remove(page, slot, behind);
+      if (isAll) return false;
+    }
+    return page.count > 0;
+  }
+}
+
+/** Counts a read of the entry, and answers its flags. */
+function touch(page: Page, slot: number): number {
+  const flags = page.flags(slot);
+  if ((flags & HITS) !== HITS) page.setFlags(slot, flags + HIT);
+  return flags;
+}
+
+function hitsOf(page: Page, slot: number, mostHits: number): number {
+  return Math.min(page.flags(slot) & HITS, mostHits);
+}
+
+function isLiveBoundary(page: Page, slot: number): boolean {
+  return (page.flags(slot) & STATE) === BOUNDARY && (flagsBefore(page, slot) & CONTINUOUS) !== 0;
+}
+
+/** Of the entry before a place; 0 where there is none. */
+function flagsBefore(page: Page, slot: number): number {
+  if (slot > 0) return page.flags(slot - 1);
+  const { previous } = page;
+  return previous === undefined || previous.count === 0 ? 0 : previous.flags(previous.count - 1);
+}
+
+function forgetGapBefore(page: Page, slot: number): void {
+  if (slot > 0) page.setFlags(slot - 1, page.flags(slot - 1) & ~CONTINUOUS);
+  else if (page.previous !== undefined && page.previous.count > 0) forgetGapBefore(page.previous, page.previous.count);
+}
+
+/** A long-lived view into a slab would keep all of it in memory. */
+function inOwnBuffer(value: Uint8Array): Uint8Array {
+  if (value.buffer.byteLength === value.length) return value;
+  const copy = Buffer.allocUnsafeSlow(value.length);
+  copy.set(value);
+  return copy;
+}

@@ -1,0 +1,50 @@
+/**
+ * What was told of some keys above the timestamp to which they are resolved: whoever registers them anew hears it once more.
+ * Mostly a few milliseconds' worth; while a large transaction commits, its part in one region.
+ */
+
+import { type Key, NO_TS, type Ts } from '../../base/index.ts';
+import type { CommittedChange } from './change-feed.ts';
+
+export class DeliveredVersions {
+  #keys: Key[] = [];
+  #timestamps: Ts[] = [];
+  #newestTs = NO_TS;
+
+  get size(): number {
+    return this.#keys.length;
+  }
+
+  add({ key, commitTs }: Pick<CommittedChange, 'key' | 'commitTs'>): void {
+    this.#keys.push(key);
+    this.#timestamps.push(commitTs);
+    if (commitTs > this.#newestTs) this.#newestTs = commitTs;
+  }
+
+  /** What was committed at or below `resolvedTs` never comes again. */
+  forget(resolvedTs: Ts): void {
+    if (this.#keys.length === 0) return;
+    if (this.#newestTs <= resolvedTs) {
+      this.#keys = [];
+      this.#timestamps = [];
+      return;
+    }
+    const staying = this.#timestamps.map((ts) => ts > resolvedTs);
+    this.#keys = this.#keys.filter((_, i) => staying[i]);
+    this.#timestamps = this.#timestamps.filter((_, i) => staying[i]);
+  }
+
+  copyInto(other: DeliveredVersions, isWanted: (key: Key) => boolean = () => true): void {
+    for (const [i, key] of this.#keys.entries())
+      if (isWanted(key)) other.add({ key, commitTs: this.#timestamps[i] as Ts });
+  }
+
+  /** To look versions up by `versionName`. */
+  names(): ReadonlySet<string> {
+    return new Set(this.#keys.map((key, i) => versionName({ key, commitTs: this.#timestamps[i] as Ts })));
+  }
+}
+
+export function versionName({ key, commitTs }: Pick<CommittedChange, 'key' | 'commitTs'>): string {
+  return `${commitTs} ${key}`;
+}

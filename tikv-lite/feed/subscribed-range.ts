@@ -1,0 +1,166 @@
+/** Keys that a subscription follows together, and how far it is with them: what outlives regions and connections. */
+
+import type { Key, KeyRange, RegionId, StoreId, TemporaryFiles, Ts } from '../../base/index.ts';
+import { endOf, rangeContains } from '../kv/key-tree.ts';
+import type { CommittedChange } from './change-feed.ts';
+import { DeliveredVersions, versionName } from './delivered-versions.ts';
+import { PrewrittenChanges } from './prewritten-changes.ts';
+import type { PrewrittenChange } from './prewritten-versions.ts';
+import type { DecidedTransaction, FeedStream, OpenTransaction } from './region-feed.ts';
+
+export class SubscribedRange {
+  readonly range: KeyRange;
+  /** The region that was last seen there. */
+  regionId: RegionId;
+  resolvedTs: Ts;
+  readonly told = new DeliveredVersions();
+  /** Attempts since it was last registered with success. */
+  failures = 0;
+  /** While the region tells what it was before: versions that were told by others already. */
+  #known: ReadonlySet<string> | undefined;
+
+  constructor(range: KeyRange, regionId: RegionId, resolvedTs: Ts) {
+    this.range = range;
+    this.regionId = regionId;
+    this.resolvedTs = resolvedTs;
+  }
+
+  /** What of it lies in `range`. */
+  within(range: KeyRange): SubscribedRange | undefined {
+    const start = this.range.start > range.start ? this.range.start : range.start;
+    const end = endOf(this.range) < endOf(range) ? this.range.end : range.end;
+    if (end !== undefined && start >= end) return undefined;
+    if (start === this.range.start && end === this.range.end) return this;
+    const own = { start, end };
+    const part = new SubscribedRange(own, this.regionId, this.resolvedTs);
+    this.told.copyInto(part.told, (key) => rangeContains(own, key));
+    part.failures = this.failures;
+    return part;
+  }
+
+  registered(regionId: RegionId): void {
+    this.regionId = regionId;
+    this.#known = this.told.size > 0 ? this.told.names() : undefined;
+  }
+
+  /** From now on nothing comes that was told before. */
+  initialized(): void {
+    this.#known = undefined;
+    this.failures = 0;
+  }
+
+  /** False for what was told before. */
+  takes(change: CommittedChange): boolean {
+    if (change.commitTs <= this.resolvedTs || this.#known?.has(versionName(change)) === true) return false;
+    this.told.add(change);
+    return true;
+  }
+
+  resolve(ts: Ts): void {
+    if (ts <= this.resolvedTs) return;
+    this.resolvedTs = ts;
+    this.told.forget(ts);
+  }
+}
+
+/** Neighbouring parts that are registered with one region. */
+export class Registered {
+  readonly requestId: number;
+  readonly storeId: StoreId;
+  readonly stream: FeedStream;
+  /** All keys of the region: a lock at any of them holds it up. */
+  readonly regionRange: KeyRange;
+  parts: readonly SubscribedRange[];
+  isInitialized = false;
+  /** The GC safe point was seen not to have passed it during its initial scan. Until then it resolves nothing. */
+  isVerified = false;
+  /** The newest resolved ts that came before that. */
+  withheldTs: Ts | undefined;
+  holder: OpenTransaction | undefined;
+  /** Somebody sees to the holder's locks, or will in a while. */
+  isSettling = false;
+  /** Of large transactions, by start_ts. */
+  readonly #prewritten = new Map<Ts, PrewrittenChanges>();
+
+  constructor(
+    requestId: number,
+    link: { readonly storeId: StoreId; readonly stream: FeedStream; readonly regionRange: KeyRange },
+    parts: readonly SubscribedRange[],
+  ) {
+    this.requestId = requestId;
+    this.storeId = link.storeId;
+    this.stream = link.stream;
+    this.regionRange = link.regionRange;
+    this.parts = parts;
+  }
+
+  initialized(): void {
+    this.isInitialized = true;
+    for (const part of this.parts) part.initialized();
+  }
+
+  takes(change: CommittedChange): boolean {
+    const [only] = this.parts;
+    if (this.parts.length === 1 && only !== undefined) return only.takes(change);
+    return this.parts.find(({ range }) => rangeContains(range, change.key))?.takes(change) === true;
+  }
+
+  /** A promise while the disk does not keep up. */
+  prewritten(changes: readonly PrewrittenChange[], files: TemporaryFiles): Promise<void> | undefined {
+    const { startTs } = changes[0] as PrewrittenChange;
+    let own = this.#prewritten.get(startTs);
+    if (own === undefined) {
+      own = new PrewrittenChanges(startTs, files);
+      this.#prewritten.set(startTs, own);
+    }
+    return own.add(changes);
+  }
+
+  decided({ startTs, commitTs }: DecidedTransaction): void {
+    const own = this.#prewritten.get(startTs);
+    if (own !== undefined) own.commitTs = commitTs;
+  }
+
+  /** Without a commit_ts by now it came to nothing. */
+  unlocked(startTs: Ts): void {
+    const own = this.#prewritten.get(startTs);
+    if (own === undefined || own.commitTs !== undefined) return;
+    own.close();
+    this.#prewritten.delete(startTs);
+  }
+
+  /** What was prewritten and is committed at or below `ts`, of which all is here: for the caller to hand over and close. */
+  *takeCommitted(ts: Ts): Generator<PrewrittenChanges> {
+    for (const [startTs, own] of this.#prewritten) {
+      if (own.commitTs === undefined || own.commitTs > ts) continue;
+      this.#prewritten.delete(startTs);
+      yield own;
+    }
+  }
+
+  /** What is not handed over will be told anew. */
+  close(): void {
+    for (const own of this.#prewritten.values()) own.close();
+    this.#prewritten.clear();
+  }
+
+  /** Parts that are equally far become one. */
+  resolve(ts: Ts): void {
+    for (const part of this.parts) part.resolve(ts);
+    const [first] = this.parts;
+    const last = this.parts.at(-1);
+    if (first === undefined || last === undefined || first === last) return;
+    if (this.parts.some(({ resolvedTs }) => resolvedTs !== first.resolvedTs) || !this.isInitialized) return;
+    const whole = new SubscribedRange(
+      { start: first.range.start, end: last.range.end },
+      first.regionId,
+      first.resolvedTs,
+    );
+    for (const { told } of this.parts) told.copyInto(whole.told);
+    this.parts = [whole];
+  }
+}
+
+export function areNeighbours(left: KeyRange, right: { readonly start: Key }): boolean {
+  return left.end === right.start;
+}

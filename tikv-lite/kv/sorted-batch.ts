@@ -1,0 +1,202 @@
+/**
+ * Many pairs in key order, written as one operation. They lie in one buffer as the raft log has puts, so the log takes them with one
+ * copy, and neither the cache nor LevelDB's batch makes an object or a string for a pair.
+ *
+ *   1 · length of the key (varint) · key · length of the value (varint) · value
+ */
+
+import {
+  assert,
+  bufferOver,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  readBinary,
+  viewOf,
+  writeBinary,
+} from '../../base/index.ts';
+import type { EvenPairs } from '../../engine/index.ts';
+import { PLACES } from './entries.ts';
+import { endOf } from './key-tree.ts';
+import type { KeyOperation, WriteOperation } from './kv-engine.ts';
+import { RecordAllocator } from './record-allocator.ts';
+import { putVarint } from './varint.ts';
+
+export const OPERATION_PUT = 1;
+/** Of a pair beside its key and value: its kind, its family and two lengths. */
+const MOST_FRAME_BYTES = 10;
+/** Behind the last pair, for those who read whole words. */
+const SPARE_BYTES = 4;
+
+export class SortedBatchWriter {
+  readonly #family: number;
+  readonly #bytes: Buffer;
+  readonly #places: Int32Array;
+  #count = 0;
+  #end = 0;
+  #sizeBytes = 0;
+  #lastKey = '' as Key;
+
+  /** `family`: the character in front of each key. There is room for so many pairs, and bytes of their keys, heads and values. */
+  constructor(family: string, room: { readonly pairs: number; readonly bytes: number }) {
+    this.#family = family.charCodeAt(0);
+    this.#bytes = Buffer.allocUnsafeSlow(room.bytes + room.pairs * MOST_FRAME_BYTES + SPARE_BYTES);
+    this.#places = new Int32Array(PLACES * room.pairs);
+  }
+
+  /** Its value is `head` and `tail`, which are copied. */
+  add(key: Key, head: Uint8Array, tail: Uint8Array): void {
+    assert(key > this.#lastKey || this.#count === 0, 'the keys of a run rise');
+    const bytes = this.#bytes;
+    const places = this.#places;
+    const valueLength = head.length + tail.length;
+    bytes[this.#end] = OPERATION_PUT;
+    const keyStart = putVarint(bytes, this.#end + 1, 1 + key.length);
+    bytes[keyStart] = this.#family;
+    const keyEnd = keyStart + 1 + writeBinary(bytes, keyStart + 1, key);
+    const valueStart = putVarint(bytes, keyEnd, valueLength);
+    bytes.set(head, valueStart);
+    bytes.set(tail, valueStart + head.length);
+    const at = PLACES * this.#count++;
+    places[at] = keyStart;
+    places[at + 1] = keyEnd;
+    places[at + 2] = valueStart;
+    places[at + 3] = valueStart + valueLength;
+    this.#end = valueStart + valueLength;
+    this.#sizeBytes += keyEnd - keyStart + valueLength;
+    this.#lastKey = key;
+  }
+
+  finish(): SortedBatch {
+    assert(this.#count > 0 && PLACES * this.#count === this.#places.length, 'a run has the pairs that were announced');
+    assert(this.#end + SPARE_BYTES <= this.#bytes.length, 'a run has no more bytes than were announced');
+    return new SortedBatch(this.#bytes.buffer, this.#places, this.#sizeBytes);
+  }
+}
+
+/** The keys of the pairs, each with `value`: the first pair is repeated, and the ends of the keys are written over it. */
+export function fixedWidthBatch(
+  family: string,
+  { first, count, tails, tailBytes }: EvenPairs,
+  value: Uint8Array,
+): SortedBatch {
+  const writer = new SortedBatchWriter(family, { pairs: 1, bytes: first.length + value.length });
+  writer.add(first, value, new Uint8Array(0));
+  const model = writer.finish();
+  const pairBytes = model.bytes.length;
+  const bytes = Buffer.allocUnsafeSlow(count * pairBytes + SPARE_BYTES).fill(model.bytes);
+  copyTails(viewOf(tails), tailBytes, viewOf(bytes), model.places[1]! - tailBytes, pairBytes);
+  const places = new Int32Array(PLACES * count);
+  places.set(model.places);
+  repeatPlaces(places, pairBytes);
+  return new SortedBatch(bytes.buffer, places, count * model.sizeBytes);
+}
+
+/** Four bytes at a time; the last four may overlap those before. */
+function copyTails(tails: DataView, tailBytes: number, target: DataView, first: number, step: number): void {
+  const last = tailBytes - 4;
+  for (let from = 0, end = tails.byteLength, to = first; from < end; from += tailBytes, to += step) {
+    for (let at = 0; at < last; at += 4) target.setInt32(to + at, tails.getInt32(from + at, true), true);
+    target.setInt32(to + last, tails.getInt32(from + last, true), true);
+  }
+}
+
+function repeatPlaces(places: Int32Array, step: number): void {
+  for (let at = PLACES; at < places.length; at++) places[at] = places[at - PLACES]! + step;
+}
+
+export class SortedBatch {
+  readonly kind = 'run';
+  /** The first one. */
+  readonly key: Key;
+  readonly lastKey: Key;
+  readonly count: number;
+  /** Of keys and values. */
+  readonly sizeBytes: number;
+  readonly bytes: Buffer;
+  /** Of the same bytes, and a word more. */
+  readonly view: DataView;
+  /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
+  readonly places: Int32Array;
+  readonly #memory: ArrayBufferLike;
+
+  /** For `SortedBatchWriter` and `fixedWidthBatch`. */
+  constructor(memory: ArrayBufferLike, places: Int32Array, sizeBytes: number) {
+    this.#memory = memory;
+    this.bytes = bufferOver(memory, 0, places[places.length - 1]!);
+    this.view = new DataView(memory);
+    this.places = places;
+    this.count = places.length / PLACES;
+    this.sizeBytes = sizeBytes;
+    this.key = this.keyAt(0);
+    this.lastKey = this.keyAt(this.count - 1);
+  }
+
+  /** Without its first `skipped` bytes. */
+  keyAt(pair: number, skipped = 0): Key {
+    return readBinary(this.bytes, this.places[PLACES * pair]! + skipped, this.places[PLACES * pair + 1]!) as Key;
+  }
+
+  /** A view, which keeps all of the run in memory. */
+  valueAt(pair: number): Buffer {
+    return this.part(this.places[PLACES * pair + 2]!, this.places[PLACES * pair + 3]!);
+  }
+
+  part(start: number, end: number): Buffer {
+    return bufferOver(this.#memory, start, end - start);
+  }
+
+  /** Whether a key of the range lies between its first and its last. */
+  meets(range: KeyRange): boolean {
+    return range.start <= this.lastKey && this.key < endOf(range);
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    const pair = this.#countBelow(key);
+    return pair < this.count && this.keyAt(pair) === key ? this.valueAt(pair) : undefined;
+  }
+
+  scan(range: KeyRange, limit: number, reverse: boolean): KvPair[] {
+    const from = this.#countBelow(range.start);
+    const to = this.#countBelow(endOf(range));
+    return Array.from({ length: Math.min(limit, to - from) }, (_, i) => {
+      const pair = reverse ? to - 1 - i : from + i;
+      return { key: this.keyAt(pair), value: this.valueAt(pair) };
+    });
+  }
+
+  /** Their values are copies, to be kept. */
+  puts(): KeyOperation[] {
+    const space = new RecordAllocator();
+    return Array.from({ length: this.count }, (_, pair) => {
+      const view = this.valueAt(pair);
+      const value = space.take(view.length);
+      value.set(view);
+      return { kind: 'put', key: this.keyAt(pair), value };
+    });
+  }
+
+  #countBelow(key: Key): number {
+    if (key <= this.key) return 0;
+    if (key > this.lastKey) return this.count;
+    let from = 0;
+    for (let to = this.count; from < to; ) {
+      const middle = (from + to) >> 1;
+      if (this.keyAt(middle) < key) from = middle + 1;
+      else to = middle;
+    }
+    return from;
+  }
+}
+
+export function keyCountOf(operations: readonly WriteOperation[]): number {
+  let count = 0;
+  for (const operation of operations) count += operation.kind === 'run' ? operation.count : 1;
+  return count;
+}
+
+/** For those to whom runs are of no use. */
+export function keyByKey(operations: readonly WriteOperation[]): readonly KeyOperation[] {
+  if (operations.every((operation) => operation.kind !== 'run')) return operations;
+  return operations.flatMap((operation) => (operation.kind === 'run' ? operation.puts() : operation));
+}

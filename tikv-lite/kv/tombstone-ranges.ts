@@ -1,0 +1,166 @@
+/**
+ * Stretches of keys in which a reader has found nothing of interest since some timestamp, and nobody has put anything: later
+ * readers jump over them. The engine tells of every put; removing a key changes nothing.
+ */
+
+import { defined, type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import type { WriteOperation } from './kv-engine.ts';
+
+interface Span {
+  start: Key;
+  end: Key;
+}
+
+interface Stretch extends Span {
+  since: Ts;
+  /** Roughly: what a jump saves. */
+  pairs: number;
+  usedAt: number;
+}
+
+/** What a scan has passed, in its direction: up to `edge`, which is outside going forward and inside going back. */
+export interface Passed {
+  readonly edge: Key;
+  readonly since: Ts;
+  readonly pairs: number;
+}
+
+/** A scan under way; puts cut off what it may note. */
+export interface Survey {
+  /** Once; without `passed` nothing is noted. */
+  end(passed?: Passed): void;
+}
+
+const MAX_STRETCHES = 64;
+/** Fewer pairs are worth no stretch of their own. */
+const MIN_PAIRS = 32;
+/** A stretch grows to so many pairs, then the next begins: who is too old for the newest one jumps over the others. */
+const GROWN_PAIRS = 256;
+
+export class TombstoneRanges {
+  /** In key order, none over another. */
+  readonly #all: Stretch[] = [];
+  readonly #surveys = new Set<Span & { readonly reverse: boolean }>();
+  #uses = 0;
+
+  /** `range` without the stretches at its near end that hold for `ts`; perhaps without any key. */
+  beyond(range: KeyRange, ts: Ts, reverse: boolean): KeyRange {
+    const all = this.#all;
+    if (all.length === 0 || range.end === undefined) return range;
+    let { start, end } = range;
+    const step = reverse ? -1 : 1;
+    for (let at = reverse ? this.#startingBelow(end) - 1 : this.#endingUpTo(start); start < end; at += step) {
+      const stretch = all[at];
+      if (stretch === undefined || stretch.since > ts || (reverse ? stretch.end < end : stretch.start > start)) break;
+      stretch.usedAt = ++this.#uses;
+      if (reverse) end = stretch.start > start ? stretch.start : start;
+      else start = stretch.end < end ? stretch.end : end;
+    }
+    return start === range.start && end === range.end ? range : { start, end };
+  }
+
+  /** In the turn in which the scan of a range begins. */
+  survey({ start, end }: KeyRange, reverse: boolean): Survey {
+    const span = { start, end: defined(end, 'stretches have ends'), reverse };
+    this.#surveys.add(span);
+    return {
+      end: (passed) => {
+        this.#surveys.delete(span);
+        if (passed === undefined) return;
+        const { edge, since, pairs } = passed;
+        if (reverse && edge > span.start) span.start = edge;
+        if (!reverse && edge < span.end) span.end = edge;
+        this.#add({ start: span.start, end: span.end, since, pairs, usedAt: ++this.#uses });
+      },
+    };
+  }
+
+  written(operations: readonly WriteOperation[]): void {
+    if (this.#all.length === 0 && this.#surveys.size === 0) return;
+    for (const operation of operations) {
+      if (operation.kind === 'put') this.#put(operation.key);
+      else if (operation.kind === 'run' && [...this.#all, ...this.#surveys].some((span) => operation.meets(span)))
+        this.written(operation.puts());
+    }
+  }
+
+  #put(key: Key): void {
+    for (const span of this.#surveys) {
+      if (key < span.start || key >= span.end) continue;
+      if (span.reverse) span.start = nextKey(key);
+      else span.end = key;
+    }
+    const at = this.#endingUpTo(key);
+    const stretch = this.#all[at];
+    if (stretch === undefined || key < stretch.start) return;
+    const pairs = stretch.pairs >> 1;
+    const parts = [
+      { ...stretch, end: key, pairs },
+      { ...stretch, start: nextKey(key), pairs },
+    ];
+    this.#all.splice(at, 1, ...parts.filter(({ start, end }) => start < end));
+    this.#bound();
+  }
+
+  /** What others cover stays theirs. */
+  #add(stretch: Stretch): void {
+    const all = this.#all;
+    let at = this.#endingUpTo(stretch.start);
+    for (let known = all[at]; known !== undefined && known.start <= stretch.start; known = all[++at])
+      stretch.start = known.end;
+    const [below, above] = [all[at - 1], all[at]];
+    if (above !== undefined && above.start < stretch.end) stretch.end = above.start;
+    if (stretch.start >= stretch.end) return;
+    const isAboveOne = below?.end === stretch.start;
+    const isBelowOne = above?.start === stretch.end;
+    if (isAboveOne && below.pairs < GROWN_PAIRS) all[at - 1] = joined(below, stretch);
+    else if (isBelowOne && above.pairs < GROWN_PAIRS) all[at] = joined(stretch, above);
+    else if (isAboveOne || isBelowOne || stretch.pairs >= MIN_PAIRS) all.splice(at, 0, stretch);
+    this.#bound();
+  }
+
+  /** The oldest neighbours become one; where none touch, the stretch goes that was not used for longest. */
+  #bound(): void {
+    const all = this.#all;
+    if (all.length <= MAX_STRETCHES) return;
+    let oldest: { readonly at: number; readonly both: Stretch } | undefined;
+    let unused = 0;
+    all.forEach((stretch, at) => {
+      if (stretch.usedAt < (all[unused] as Stretch).usedAt) unused = at;
+      const next = all[at + 1];
+      if (next?.start !== stretch.end) return;
+      const both = joined(stretch, next);
+      if (oldest === undefined || both.since < oldest.both.since) oldest = { at, both };
+    });
+    if (oldest === undefined) all.splice(unused, 1);
+    else all.splice(oldest.at, 2, oldest.both);
+  }
+
+  /** How many end at or below the key. */
+  #endingUpTo(key: Key): number {
+    let low = 0;
+    for (let high = this.#all.length; low < high; ) {
+      const middle = (low + high) >> 1;
+      if ((this.#all[middle] as Stretch).end <= key) low = middle + 1;
+      else high = middle;
+    }
+    return low;
+  }
+
+  /** How many start below the key. */
+  #startingBelow(key: Key): number {
+    const at = this.#endingUpTo(key);
+    const next = this.#all[at];
+    return next !== undefined && next.start < key ? at + 1 : at;
+  }
+}
+
+function joined(lower: Stretch, upper: Stretch): Stretch {
+  return {
+    start: lower.start,
+    end: upper.end,
+    since: lower.since > upper.since ? lower.since : upper.since,
+    pairs: lower.pairs + upper.pairs,
+    usedAt: Math.max(lower.usedAt, upper.usedAt),
+  };
+}

@@ -1,0 +1,101 @@
+/**
+ * Scrubbing: verifies whole SSTables, so that damage is also found in blocks that are never read. Up to 256 MB are verified at the
+ * start, and then one table after the other, once a day.
+ */
+
+import { type Disk, DiskError, type TimerHandle, type Timers, untilNextTurn } from '../../../base/index.ts';
+import { DamagedTableError, damageOf } from '../sstable/sstable.ts';
+
+/** Looked at before the engine opens: a gigabyte takes about a second. */
+const MAX_BYTES_AT_START = 256 << 20;
+/** Between two tables, each some 20 ms of work. */
+const BETWEEN_TABLES_MS = 1_000;
+const BETWEEN_ROUNDS_MS = 24 * 3600 * 1000;
+
+export interface TableChecksOptions {
+  readonly directory: string;
+  readonly disk: Pick<Disk, 'open'>;
+  readonly timers: Timers;
+  /** File names of the tables in use; undefined while nobody can tell. */
+  readonly tables: () => readonly string[] | undefined;
+  /** Called at most once, with the file and what is wrong with it. */
+  readonly onDamage: (error: DamagedTableError) => void;
+}
+
+export class TableChecks {
+  readonly #options: TableChecksOptions;
+  /** In this round. */
+  readonly #seen = new Set<string>();
+  #next: TimerHandle | undefined;
+  #step: Promise<void> = Promise.resolve();
+  #isClosed = false;
+
+  constructor(options: TableChecksOptions) {
+    this.#options = options;
+  }
+
+  /** Rejects with DamagedTableError for the first table that is damaged. */
+  async begin(): Promise<void> {
+    let bytes = 0;
+    for (const name of this.#options.tables() ?? []) {
+      if (bytes >= MAX_BYTES_AT_START) break;
+      const { size, problem } = await this.#look(name);
+      if (problem !== undefined) throw problem;
+      bytes += size;
+    }
+    this.#later(BETWEEN_TABLES_MS);
+  }
+
+  async close(): Promise<void> {
+    this.#isClosed = true;
+    this.#next?.cancel();
+    await this.#step;
+  }
+
+  #later(delayMs: number): void {
+    if (this.#isClosed) return;
+    this.#next = this.#options.timers.after(delayMs, () => {
+      this.#step = this.#goOn();
+    });
+  }
+
+  async #goOn(): Promise<void> {
+    const tables = this.#options.tables();
+    const name = tables?.find((each) => !this.#seen.has(each));
+    if (tables !== undefined && name === undefined) {
+      this.#seen.clear();
+      this.#later(BETWEEN_ROUNDS_MS);
+      return;
+    }
+    const problem = name === undefined ? undefined : (await this.#look(name)).problem;
+    if (problem === undefined) this.#later(BETWEEN_TABLES_MS);
+    else this.#options.onDamage(problem);
+  }
+
+  async #look(name: string): Promise<{ readonly size: number; readonly problem?: DamagedTableError }> {
+    const path = `${this.#options.directory}/${name}`;
+    this.#seen.add(name);
+    try {
+      const table = await this.#read(path);
+      const blocks = damageOf(table);
+      for (let step = blocks.next(); ; step = blocks.next()) {
+        if (step.done !== true) await untilNextTurn(this.#options.timers);
+        else if (step.value === undefined || this.#isClosed) return { size: table.length };
+        else return { size: table.length, problem: new DamagedTableError(step.value, name) };
+      }
+    } catch (error) {
+      if (!(error instanceof DiskError)) throw error;
+      // Compaction has replaced it meanwhile, or there is no file descriptor left. The read verifier covers both cases.
+      return { size: 0 };
+    }
+  }
+
+  async #read(path: string): Promise<Uint8Array> {
+    const file = await this.#options.disk.open(path, { create: false, isReadOnly: true });
+    try {
+      return await file.read(0, await file.size());
+    } finally {
+      await file.close();
+    }
+  }
+}

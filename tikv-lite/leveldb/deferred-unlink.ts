@@ -1,0 +1,118 @@
+/**
+ * Takes two long waits for the disk off LevelDB's thread while it writes tables, since others would share them:
+ *
+ * - It removes files while it holds the mutex that every read needs, and the system takes a millisecond a megabyte to free them.
+ *   A file that is open here only loses its name then; it is freed when it is closed here, beside everything else.
+ * - It syncs a table once, at its end, and a sync of the raft log would wait for all of that. Here tables are synced as they grow.
+ */
+
+import { type Disk, DiskError, type DiskFile, Rounds, type Timers } from '../../base/index.ts';
+
+export interface DeferredUnlinkOptions {
+  readonly directory: string;
+  readonly disk: Pick<Disk, 'list' | 'open'>;
+  readonly timers: Timers;
+  /** A sync has failed, which some systems tell only once. */
+  readonly failed: (error: unknown) => void;
+}
+
+interface HeldFile {
+  readonly file: DiskFile;
+  syncedBytes: number;
+}
+
+const ROUND_MS = 150;
+/** Of writes: after fewer a new table is hardly due. */
+const WAKING_BYTES = 4 << 20;
+/** Without writes and without a change among the files; then all are closed. */
+const QUIET_ROUNDS = 20;
+/** The newest ones. */
+const MAX_HELD_FILES = 128;
+/** Among so many of the newest is the table that a compaction writes, and that of a full memtable in between. */
+const GROWING_TABLES = 3;
+const SYNCED_BYTES = 1 << 20;
+
+export class DeferredUnlink {
+  readonly #options: DeferredUnlinkOptions;
+  readonly #held = new Map<string, HeldFile>();
+  #rounds: Rounds | undefined;
+  #quietRounds = 0;
+  /** While it was asleep. */
+  #writtenBytes = 0;
+
+  constructor(options: DeferredUnlinkOptions) {
+    this.#options = options;
+  }
+
+  written(bytes: number): void {
+    this.#writtenBytes += bytes;
+    if (this.#rounds !== undefined || this.#writtenBytes >= WAKING_BYTES) this.wake();
+  }
+
+  /** LevelDB may be about to write tables. */
+  wake(): void {
+    this.#quietRounds = 0;
+    this.#writtenBytes = 0;
+    if (this.#rounds !== undefined) return;
+    this.#rounds = new Rounds({ timers: this.#options.timers, intervalMs: ROUND_MS, round: () => this.#round() });
+    this.#rounds.start();
+  }
+
+  /** Closes all files, until it is woken again. */
+  async sleep(): Promise<void> {
+    const rounds = this.#rounds;
+    rounds?.close();
+    await rounds?.untilIdle();
+    await this.#letGo([]);
+    this.#rounds = undefined;
+  }
+
+  async #round(): Promise<void> {
+    const isQuiet = ++this.#quietRounds > QUIET_ROUNDS;
+    const names = isQuiet ? [] : await this.#newestNames();
+    await this.#letGo(names);
+    for (const name of names) if (!this.#held.has(name)) await this.#hold(name);
+    for (const name of names.filter((each) => each.endsWith('.ldb')).slice(0, GROWING_TABLES)) await this.#sync(name);
+    if (this.#quietRounds <= QUIET_ROUNDS) return;
+    this.#rounds?.close();
+    this.#rounds = undefined;
+  }
+
+  /** Of tables and logs, which share their numbers; the newest first. */
+  async #newestNames(): Promise<readonly string[]> {
+    const names = await this.#options.disk.list(this.#options.directory);
+    return names
+      .filter((name) => /^\d+\.(ldb|log)$/.test(name))
+      .sort((a, b) => Number.parseInt(b, 10) - Number.parseInt(a, 10))
+      .slice(0, MAX_HELD_FILES);
+  }
+
+  async #letGo(kept: readonly string[]): Promise<void> {
+    for (const [name, { file }] of this.#held) {
+      if (kept.includes(name)) continue;
+      this.#held.delete(name);
+      await file.close().catch(() => undefined);
+    }
+  }
+
+  async #hold(name: string): Promise<void> {
+    const { disk, directory } = this.#options;
+    try {
+      this.#held.set(name, { file: await disk.open(`${directory}/${name}`, { create: false }), syncedBytes: 0 });
+      this.#quietRounds = 0;
+    } catch (error) {
+      // It is gone already, or there is no file descriptor left: LevelDB does without.
+      if (!(error instanceof DiskError)) throw error;
+    }
+  }
+
+  async #sync(name: string): Promise<void> {
+    const held = this.#held.get(name);
+    if (held === undefined) return;
+    const size = await held.file.size();
+    if (size - held.syncedBytes < SYNCED_BYTES) return;
+    held.syncedBytes = size;
+    this.#quietRounds = 0;
+    await held.file.sync().catch(this.#options.failed);
+  }
+}

@@ -1,0 +1,221 @@
+/**
+ * What LevelDB holds, as files: its tables by level, and the part of its log that no table has yet. Scans of many pairs read
+ * them without LevelDB, which hands out each pair in buffers of its own.
+ *
+ * A view is taken between two batches. It stays valid for as long as whoever reads lays over it what was written since.
+ * Tables never change; one that compaction has removed can be read while it is open, and fails the read else.
+ */
+
+import {
+  assert,
+  type Disk,
+  DiskError,
+  type DiskFile,
+  type TimerHandle,
+  type Timers,
+  untilNextTurn,
+} from '../../../base/index.ts';
+import { forgetSpareMemory } from '../../kv/buffer-pool.ts';
+import { type ListedTable, levelsIn } from '../sstable/table-list.ts';
+import { Segments } from './segment-cache.ts';
+import { type OpenTable, Table } from './table-segments.ts';
+import { WalReader } from './wal-reader.ts';
+
+/** Both lists: the newest first. */
+export interface LevelView {
+  readonly logs: readonly WalReader[];
+  /** Tables of one level follow each other; those of the first overlap, so each is a level of its own. */
+  readonly levels: readonly (readonly OpenTable[])[];
+}
+
+export interface LevelFilesOptions {
+  readonly directory: string;
+  readonly disk: Pick<Disk, 'list' | 'open'>;
+  readonly timers: Timers;
+  /** LevelDB's property `sstables`. */
+  readonly listing: () => string;
+  /** Runs it while no batch is on its way; what is written later is kept for those who read. */
+  readonly betweenBatches: (look: () => Promise<void>) => Promise<void>;
+  /** Resolves when the tables from which the listed ones were compacted have been verified. */
+  readonly verifyInputs: () => Promise<void>;
+  /** Nobody reads any more. */
+  readonly onIdle: () => void;
+}
+
+interface LogFile {
+  readonly name: string;
+  readonly file: DiskFile;
+  size: number;
+}
+
+interface OpenLog {
+  /** Bytes that `runs` cover. */
+  size: number;
+  /** The newest first. */
+  runs: readonly WalReader[];
+}
+
+/** Without readers for so long: what is written is not kept for them any more. */
+const IDLE_MS = 2000;
+/** And after so many of these times what is known of the files goes, too. */
+const IDLE_TIMES = 15;
+const MAX_OPEN_TABLES = 256;
+/** What scans have read, for as long as somebody reads. */
+const SEGMENTS_BYTES = 64 << 20;
+const LOG_ALIGNMENT = 32 << 10;
+const READ_ONLY = { create: false, isReadOnly: true } as const;
+
+export class LevelFiles {
+  readonly #options: LevelFilesOptions;
+  #view: Promise<LevelView> | undefined;
+  readonly #segments = new Segments(SEGMENTS_BYTES);
+  /** By number; those used last at the end. */
+  readonly #tables = new Map<number, Promise<Table>>();
+  #logs = new Map<string, OpenLog>();
+  #idle: TimerHandle | undefined;
+  #isUsed = false;
+  #idleTimes = 0;
+
+  constructor(options: LevelFilesOptions) {
+    this.#options = options;
+  }
+
+  /** The log has been read lately: a view takes no time. */
+  get isAtHand(): boolean {
+    return this.#view !== undefined || this.#logs.size > 0;
+  }
+
+  /** Rejects with DiskError when it cannot be taken. */
+  view(): Promise<LevelView> {
+    this.#isUsed = true;
+    this.#idle ??= this.#options.timers.after(IDLE_MS, () => this.#lookForReaders());
+    this.#view ??= this.#take();
+    return this.#view;
+  }
+
+  /** Too much has been written since: the next reader gets another view. */
+  renew(): void {
+    this.#view = undefined;
+  }
+
+  /** Closes all files. Reads under way fail. */
+  async close(): Promise<void> {
+    this.#idle?.cancel();
+    this.#idle = undefined;
+    this.#view = undefined;
+    this.#logs.clear();
+    this.#segments.clear();
+    forgetSpareMemory();
+    const tables = [...this.#tables.values()];
+    this.#tables.clear();
+    for (const table of tables) await closed(table);
+  }
+
+  #lookForReaders(): void {
+    this.#idle = undefined;
+    this.#segments.growOlder();
+    this.#idleTimes = this.#isUsed ? 0 : this.#idleTimes + 1;
+    this.#isUsed = false;
+    if (this.#idleTimes > IDLE_TIMES) {
+      this.close().catch(() => {});
+      return;
+    }
+    if (this.#idleTimes === 1) {
+      this.#view = undefined;
+      this.#options.onIdle();
+    }
+    this.#idle = this.#options.timers.after(IDLE_MS, () => this.#lookForReaders());
+  }
+
+  async #take(): Promise<LevelView> {
+    const logs: LogFile[] = [];
+    try {
+      const listing = await this.#openLogs(logs);
+      await this.#options.verifyInputs();
+      const known = this.#logs;
+      this.#logs = new Map();
+      const runs: WalReader[] = [];
+      logs.sort((a, b) => Number.parseInt(b.name, 10) - Number.parseInt(a.name, 10));
+      for (const { name, file, size } of logs) {
+        const log = await this.#readOn(file, known.get(name) ?? { size: 0, runs: [] }, size);
+        this.#logs.set(name, log);
+        runs.push(...log.runs);
+      }
+      return { logs: runs, levels: levelsIn(listing).map((level) => level.map((table) => () => this.#open(table))) };
+    } finally {
+      for (const { file } of logs) await file.close();
+    }
+  }
+
+  /** Adds the log files to `logs`, and returns the listing of the tables that belongs to them. */
+  async #openLogs(logs: LogFile[]): Promise<string> {
+    const { disk, directory, listing, betweenBatches } = this.#options;
+    let tables: string | undefined;
+    let failure: unknown = new DiskError('EIO', `${directory} is not open`);
+    await betweenBatches(async () => {
+      try {
+        // Logs first: what one of them held until now is in a table that is listed.
+        for (const name of await disk.list(directory)) {
+          const file = name.endsWith('.log') ? await openIfThere(disk, `${directory}/${name}`) : undefined;
+          if (file !== undefined) logs.push({ name, file, size: 0 });
+        }
+        for (const log of logs) log.size = await log.file.size();
+        tables = listing();
+      } catch (error) {
+        // A failure to read, such as EMFILE, fails this view only. If it escaped, the engine would refuse writes.
+        failure = error;
+      }
+    });
+    if (tables === undefined) throw failure;
+    return tables;
+  }
+
+  async #readOn(file: DiskFile, { size: from, runs }: OpenLog, size: number): Promise<OpenLog> {
+    if (size === from) return { size, runs };
+    const start = from - (from % LOG_ALIGNMENT);
+    const bytes = await file.read(start, size - start);
+    const run = await WalReader.read(bytes as Buffer, from - start, () => untilNextTurn(this.#options.timers));
+    return { size, runs: [run, ...runs] };
+  }
+
+  #open({ number, name }: ListedTable): Promise<Table> {
+    const known = this.#tables.get(number);
+    if (known !== undefined) {
+      this.#tables.delete(number);
+      this.#tables.set(number, known);
+      return known;
+    }
+    const { disk, directory } = this.#options;
+    const table = disk.open(`${directory}/${name}`, READ_ONLY).then((file) =>
+      Table.open(file, this.#segments).catch(async (error: unknown) => {
+        await file.close();
+        throw error;
+      }),
+    );
+    this.#tables.set(number, table);
+    table.catch(() => this.#tables.get(number) === table && this.#tables.delete(number));
+    if (this.#tables.size > MAX_OPEN_TABLES) {
+      const [[oldest, longUnused]] = this.#tables as unknown as [[number, Promise<Table>]];
+      assert(oldest !== number, 'the newest table is the last');
+      this.#tables.delete(oldest);
+      closed(longUnused).catch(() => {});
+    }
+    return table;
+  }
+}
+
+async function openIfThere(disk: Pick<Disk, 'open'>, path: string): Promise<DiskFile | undefined> {
+  try {
+    return await disk.open(path, READ_ONLY);
+  } catch (error) {
+    if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
+    throw error;
+  }
+}
+
+async function closed(table: Promise<Table>): Promise<void> {
+  await table.then(
+    (open) => open.close(),
+    () => {},
+  );
+}

@@ -1,0 +1,128 @@
+/** The writes of a log whose keys begin alike, in key order, the newest of each key. Sorted when they are first asked for. */
+
+import { type GiveWay, sortInTurns, viewOf } from '../../../base/index.ts';
+import { compareBytes, type Entries, PLACES } from '../../kv/entries.ts';
+
+const FIRST_WRITES = 64;
+const HEAD_BYTES = 4;
+const WRITES_PER_TURN = 8192;
+
+export class WalKeys {
+  readonly #bytes: Buffer;
+  readonly #prefixStart: number;
+  readonly #prefixLength: number;
+  readonly #giveWay: GiveWay;
+  #places = new Int32Array(PLACES * FIRST_WRITES);
+  #count = 0;
+  /** The keys ascend, none comes twice. */
+  #isSorted = true;
+  #sorting: Promise<void> | undefined;
+  /** Bytes that all keys begin with. */
+  #sharedLength = Number.POSITIVE_INFINITY;
+
+  constructor(bytes: Buffer, prefixStart: number, prefixEnd: number, giveWay: GiveWay) {
+    this.#bytes = bytes;
+    this.#giveWay = giveWay;
+    this.#prefixStart = prefixStart;
+    this.#prefixLength = prefixEnd - prefixStart;
+  }
+
+  hasPrefix(start: number, end: number): boolean {
+    if (end - start !== this.#prefixLength) return false;
+    for (let i = this.#prefixLength - 1; i >= 0; i--) {
+      if (this.#bytes[start + i] !== this.#bytes[this.#prefixStart + i]) return false;
+    }
+    return true;
+  }
+
+  add(keyStart: number, keyEnd: number, valueStart: number, valueEnd: number): void {
+    const at = PLACES * this.#count++;
+    if (at === this.#places.length) {
+      const more = new Int32Array(2 * at);
+      more.set(this.#places);
+      this.#places = more;
+    }
+    const places = this.#places;
+    places[at] = keyStart;
+    places[at + 1] = keyEnd;
+    places[at + 2] = valueStart;
+    places[at + 3] = valueEnd;
+    if (at === 0) return;
+    const shared = this.#sharedWith(places[at - PLACES]!, places[at - PLACES + 1]!, keyStart, keyEnd);
+    if (shared < this.#sharedLength) this.#sharedLength = shared;
+    if (!this.#isSorted) return;
+    const isBehind = keyStart + shared < keyEnd;
+    const wasOver = places[at - PLACES]! + shared === places[at - PLACES + 1];
+    this.#isSorted =
+      isBehind && (wasOver || this.#bytes[places[at - PLACES]! + shared]! < this.#bytes[keyStart + shared]!);
+  }
+
+  #sharedWith(start: number, end: number, otherStart: number, otherEnd: number): number {
+    const length = Math.min(end - start, otherEnd - otherStart);
+    let i = Math.min(this.#prefixLength, length);
+    while (i < length && this.#bytes[start + i] === this.#bytes[otherStart + i]) i++;
+    return i;
+  }
+
+  /** Undefined until they are sorted. Nothing may be added any more. */
+  get entries(): Entries | undefined {
+    if (!this.#isSorted) return undefined;
+    return { bytes: this.#bytes, view: viewOf(this.#bytes), places: this.#places, count: this.#count };
+  }
+
+  /** Once for all who ask. */
+  sort(): Promise<void> {
+    this.#sorting ??= this.#sort(this.#giveWay);
+    return this.#sorting;
+  }
+
+  /** By the four bytes behind what all keys share, as numbers; only keys that are alike there are compared. */
+  async #sort(giveWay: GiveWay): Promise<void> {
+    const count = this.#count;
+    const heads = new Uint32Array(count);
+    for (let write = 0; write < count; write++) {
+      if (write % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
+      heads[write] = this.#head(write);
+    }
+    const compare = (a: number, b: number): number => {
+      if (heads[a] === heads[b]) return this.#compare(a, b);
+      return heads[a]! < heads[b]! ? -1 : 1;
+    };
+    const order = await sortInTurns(heads.keys(), giveWay, compare);
+    const places = new Int32Array(PLACES * count);
+    let kept = 0;
+    for (let i = 0; i < count; i++) {
+      if (i % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
+      const write = order[i]!;
+      // Of one key the newest write comes last.
+      if (i + 1 < count && compare(write, order[i + 1]!) === 0) continue;
+      for (let place = 0; place < PLACES; place++)
+        places[PLACES * kept + place] = this.#places[PLACES * write + place]!;
+      kept++;
+    }
+    this.#places = places;
+    this.#count = kept;
+    this.#isSorted = true;
+  }
+
+  #head(write: number): number {
+    const start = this.#places[PLACES * write]! + this.#sharedLength;
+    const end = this.#places[PLACES * write + 1]!;
+    let head = 0;
+    for (let i = 0; i < HEAD_BYTES; i++) head = head * 256 + (start + i < end ? this.#bytes[start + i]! : 0);
+    return head;
+  }
+
+  #compare(a: number, b: number): number {
+    const places = this.#places;
+    const shared = this.#sharedLength;
+    return compareBytes(
+      this.#bytes,
+      places[PLACES * a]! + shared,
+      places[PLACES * a + 1]!,
+      this.#bytes,
+      places[PLACES * b]! + shared,
+      places[PLACES * b + 1]!,
+    );
+  }
+}

@@ -1,0 +1,186 @@
+/**
+ * What LevelDB has written to its log and not yet to tables, in key order. The file is read up to a size at which a batch
+ * ends; what is appended later becomes a run of its own.
+ *
+ * https://github.com/google/leveldb/blob/main/doc/log_format.md
+ */
+
+import type { GiveWay, Key, KeyRange } from '../../../base/index.ts';
+import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
+import { findEntry } from '../../kv/entries.ts';
+import { endOf } from '../../kv/key-tree.ts';
+import type { PackedPairs } from '../../kv/packed-pairs.ts';
+import { EntriesSource, type Source, type Stretch } from './sources.ts';
+import { WalKeys } from './wal-keys.ts';
+
+const BLOCK_BYTES = 32 << 10;
+const HEADER_BYTES = 7;
+/** In front of a batch: the number of its first write, and how many it has. */
+const BATCH_HEADER_BYTES = 12;
+/** Keys that begin alike stand together: those of the records of a table, for one. */
+const GROUP_BYTES = 12;
+const PUT = 1;
+/** Operations between two rests. */
+const SLICE = 8192;
+/** Bytes that are verified between two yields. */
+const SLICE_BYTES = 2 << 20;
+
+export class WalReader {
+  readonly #bytes: Buffer;
+  readonly #giveWay: GiveWay;
+  readonly #groups = new Map<string, WalKeys>();
+  /** In order, once all are known. */
+  #sorted: readonly string[] = [];
+
+  /** `bytes` begin at a multiple of 32 KB of the file. */
+  static async read(bytes: Buffer, from: number, giveWay: GiveWay): Promise<WalReader> {
+    const run = new WalReader(bytes, giveWay);
+    const end = await joinFragments(bytes, from, giveWay);
+    let left = 0;
+    let operations = 0;
+    for (let at = 0; at < end; ) {
+      if (left === 0) {
+        left = bytes.readUInt32LE(at + BATCH_HEADER_BYTES - 4);
+        at += BATCH_HEADER_BYTES;
+        continue;
+      }
+      at = run.#addOperation(at);
+      left--;
+      if (++operations % SLICE === 0) await giveWay();
+    }
+    if (left > 0) throw new RangeError('a batch that is cut off');
+    run.#sorted = [...run.#groups.keys()].sort();
+    return run;
+  }
+
+  private constructor(bytes: Buffer, giveWay: GiveWay) {
+    this.#bytes = bytes;
+    this.#giveWay = giveWay;
+  }
+
+  #last: WalKeys | undefined;
+  #lastButOne: WalKeys | undefined;
+
+  #addOperation(at: number): number {
+    const bytes = this.#bytes;
+    const isPut = bytes[at] === PUT;
+    const key = lengthAt(bytes, at + 1);
+    const keyStart = key.end;
+    const keyEnd = keyStart + key.length;
+    let valueStart = -1;
+    let end = keyEnd;
+    if (isPut) {
+      const value = lengthAt(bytes, keyEnd);
+      valueStart = value.end;
+      end = valueStart + value.length;
+    }
+    if (end > bytes.length) throw new RangeError('an operation beyond the end');
+    this.#groupOf(keyStart, keyEnd).add(keyStart, keyEnd, valueStart, end);
+    return end;
+  }
+
+  /** Records and entries of an index take turns. */
+  #groupOf(start: number, end: number): WalKeys {
+    const prefixEnd = Math.min(end, start + GROUP_BYTES);
+    const last = this.#last;
+    if (last?.hasPrefix(start, prefixEnd) === true) return last;
+    this.#last = this.#lastButOne;
+    this.#lastButOne = last;
+    if (this.#last?.hasPrefix(start, prefixEnd) === true) return this.#last;
+    const prefix = this.#bytes.toString('latin1', start, prefixEnd);
+    let group = this.#groups.get(prefix);
+    if (group === undefined) {
+      group = new WalKeys(this.#bytes, start, prefixEnd, this.#giveWay);
+      this.#groups.set(prefix, group);
+    }
+    this.#last = group;
+    return group;
+  }
+
+  /** The entries of a range; undefined when there are none. */
+  source(page: PackedPairs, range: KeyRange, stretch: Stretch): Source | undefined {
+    const end = endOf(range);
+    const from = range.start.slice(0, GROUP_BYTES);
+    const groups = this.#sorted.filter((prefix) => prefix >= from && prefix < end);
+    if (groups.length === 0) return undefined;
+    return new LogSource(
+      page,
+      groups.map((prefix) => this.#groups.get(prefix as Key)!),
+      stretch,
+    );
+  }
+}
+
+class LogSource extends EntriesSource {
+  readonly #groups: readonly WalKeys[];
+  #groupAt = 0;
+
+  constructor(page: PackedPairs, groups: readonly WalKeys[], stretch: Stretch) {
+    super(page, stretch);
+    this.#groups = groups;
+    this.goTo(0);
+  }
+
+  override async load(): Promise<void> {
+    await this.#groups[this.#groupAt]!.sort();
+    this.goTo(this.entry);
+  }
+
+  protected openNext(): boolean {
+    const group = this.#groups[this.#groupAt];
+    const entries = group?.entries;
+    if (entries === undefined) {
+      this.state = group === undefined ? 'end' : 'waiting';
+      return false;
+    }
+    this.entries = entries;
+    this.entry = this.#groupAt === 0 ? findEntry(entries, this.stretch.start) : 0;
+    this.#groupAt++;
+    return true;
+  }
+}
+
+/**
+ * Batches are cut into fragments with a header each, none of which crosses a boundary of 32 KB. Moves what `bytes` hold of
+ * them from `from` on together, to the beginning; returns where it ends. Throws RangeError for a wrong checksum.
+ */
+async function joinFragments(bytes: Buffer, from: number, giveWay: GiveWay): Promise<number> {
+  let filled = 0;
+  let yieldAt = SLICE_BYTES;
+  for (let at = from; at + HEADER_BYTES <= bytes.length; ) {
+    const room = BLOCK_BYTES - (at % BLOCK_BYTES);
+    if (room < HEADER_BYTES) {
+      at += room;
+      continue;
+    }
+    const length = bytes[at + 4]! | (bytes[at + 5]! << 8);
+    const start = at + HEADER_BYTES;
+    at = start + length;
+    if (at > bytes.length) throw new RangeError('a fragment beyond the end');
+    // The checksum covers the last byte of the header, too.
+    if (crc32c(bytes, start - 1, at) !== storedCrc32c(bytes, start - HEADER_BYTES))
+      throw new RangeError('a log record with a wrong checksum');
+    bytes.copyWithin(filled, start, at);
+    filled += length;
+    if (filled < yieldAt) continue;
+    yieldAt = filled + SLICE_BYTES;
+    await giveWay();
+  }
+  return filled;
+}
+
+const found = { length: 0, end: 0 };
+
+/** A length of seven bits a byte, and where it ends. The answer is valid until the next call. */
+function lengthAt(bytes: Uint8Array, from: number): typeof found {
+  let at = from;
+  let byte = bytes[at++]!;
+  let length = byte & 127;
+  for (let scale = 128; byte > 127; scale *= 128) {
+    byte = bytes[at++]!;
+    length += (byte & 127) * scale;
+  }
+  found.length = length;
+  found.end = at;
+  return found;
+}

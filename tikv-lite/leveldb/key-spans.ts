@@ -1,0 +1,31 @@
+/** Between which keys many keys lie, kind by kind: a scan elsewhere need not have them put in order. */
+
+import type { Key, KeyRange } from '../../base/index.ts';
+import { endOf } from '../kv/key-tree.ts';
+
+/** Where keys tell their family, the end of their table's number, and whether they are rows. Any places would be right. */
+const TELLING_PLACES = [0, 8, 9, 11];
+const KINDS = 251;
+
+export class KeySpans {
+  readonly #spans = new Map<number, { first: Key; last: Key }>();
+
+  constructor(keys: Iterable<Key>) {
+    for (const key of keys) this.add(key);
+  }
+
+  add(key: Key): void {
+    let kind = 0;
+    for (const at of TELLING_PLACES) if (at < key.length) kind = (kind * 31 + key.charCodeAt(at)) % KINDS;
+    const span = this.#spans.get(kind);
+    if (span === undefined) this.#spans.set(kind, { first: key, last: key });
+    else if (key > span.last) span.last = key;
+    else if (key < span.first) span.first = key;
+  }
+
+  meets(range: KeyRange): boolean {
+    const end = endOf(range);
+    for (const { first, last } of this.#spans.values()) if (first < end && last >= range.start) return true;
+    return false;
+  }
+}

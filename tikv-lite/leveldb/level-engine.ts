@@ -1,0 +1,646 @@
+/**
+ * KvEngine over classic-level.
+ *
+ * At most one LevelDB batch is in flight; everything written meanwhile merges into the next one (un-awaited LevelDB
+ * writes reorder, and its own grouping stops at libuv's threads). Reads look through both generations of pending writes
+ * first. Keys become bytes here and nowhere above.
+ *
+ * LevelDB does not sync a log file it rotated away from, so a synced batch says nothing about earlier unsynced ones:
+ * `flush` therefore makes LevelDB write its memtable out as a table, which is synced. Its compaction call hides errors,
+ * so that the log files it should have removed tell whether it succeeded.
+ */
+
+import type { ClassicLevel } from 'classic-level';
+import {
+  assert,
+  type Clock,
+  DiskError,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  keyFromBytes,
+  keyToBytes,
+  lentKeyBytes,
+  nextKey,
+  type TimerHandle,
+  type ValueOrPromise,
+} from '../../base/index.ts';
+import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
+import { scannedKeys } from './checksums/read-blocks.ts';
+import { TableGuard, type TableGuardOptions } from './checksums/table-guard.ts';
+import { DeferredBulkWrites } from './deferred-bulk-writes.ts';
+import { DeferredUnlink } from './deferred-unlink.ts';
+import { type CompactedRange, Deletions } from './deleted-ranges.ts';
+import { LevelFiles } from './direct-scan/level-files.ts';
+import { type PackedPage, readPage } from './direct-scan/read-page.ts';
+import { LevelBatch } from './level-batch.ts';
+import { ReadLatency } from './read-latency.ts';
+import { type Generation, WriteQueue } from './write-queue.ts';
+
+export interface LevelEngineOptions extends TableGuardOptions {
+  /** Without it the disk is never found to be slow. */
+  readonly clock?: Pick<Clock, 'monotonicMs'>;
+  /** Uncompressed blocks LevelDB keeps; grows with use. Default 64 MB. */
+  readonly blockCacheBytes?: number;
+  /** Default 64 MB; smaller ones stall writers for up to a second. */
+  readonly writeBufferBytes?: number;
+  /** Scans of so many pairs read LevelDB's files themselves. Default 256, and as far as reading its log pays. */
+  readonly directScanPairs?: number;
+  /** A table is damaged, which was found after the start. */
+  readonly onDamage?: (problem: string) => void;
+}
+
+type Database = ClassicLevel<Buffer, Buffer>;
+type Snapshot = ReturnType<Database['snapshot']>;
+
+const WRITE_BUFFER_BYTES = 64 << 20;
+const MAX_FILE_BYTES = 16 << 20;
+/** How long small unsynced writes wait for company; the log has made them durable already. */
+const LINGER_MS = 20;
+const LINGER_MAX_BYTES = 256 << 10;
+const ITERATOR_PAGE_BYTES = 4 << 20;
+/** Each becomes two buffers, all in one turn of the event loop. */
+const ITERATOR_PAGE_PAIRS = 512;
+/** LevelDB's limits are 32-bit numbers. */
+const MAX_SCAN_PAIRS = 2 ** 31 - 1;
+/** Fewer pairs come as fast from LevelDB. */
+const DIRECT_SCAN_PAIRS = 256;
+/** Of the log, read in the time that LevelDB takes for a pair. */
+const LOG_BYTES_PER_PAIR = 2500;
+const PACKED_PAGE_BYTES = 1 << 20;
+const PENDING_PAIRS = 4096;
+/** Written since the files were looked at: the next scan looks again. */
+const MAX_WRITTEN_SINCE_BYTES = 2 << 20;
+/** With more than this in its log LevelDB writes a table before a range is destroyed. */
+const MAX_LOGGED_AT_DESTROY_BYTES = 8 << 20;
+/** How long after many deletions their ranges are compacted. */
+const COMPACT_DELETIONS_AFTER_MS = 5000;
+/** Below every key of every family: compacting this range touches no table, it only empties the memtable. */
+const BELOW_ALL = Buffer.from([0]);
+
+/** Work that needs the database without a batch in flight. `done` is called once, whether it ran or not. */
+interface ExclusiveWork {
+  run(): Promise<void>;
+  done(): void;
+}
+
+function toDiskError(error: unknown, directory: string): DiskError {
+  if (error instanceof DiskError) return error;
+  const cause = error instanceof Error && error.cause instanceof Error ? error.cause : error;
+  const message = cause instanceof Error ? cause.message : String(cause);
+  const code = cause instanceof Error && 'code' in cause ? cause.code : '';
+  if (code === 'LEVEL_LOCKED') return new DiskError('ELOCKED', `${directory} is in use by another process: ${message}`);
+  const isFull = /no space left|quota exceeded|file too large/i.test(message);
+  return new DiskError(isFull ? 'ENOSPC' : 'EIO', message.includes(directory) ? message : `${directory}: ${message}`);
+}
+
+async function openDatabase(options: LevelEngineOptions): Promise<Database> {
+  // A native module: whoever keeps nothing on disk needs none.
+  const { ClassicLevel } = await import('classic-level');
+  const database: Database = new ClassicLevel(options.directory, { keyEncoding: 'buffer', valueEncoding: 'buffer' });
+  try {
+    await database.open({
+      cacheSize: options.blockCacheBytes ?? 64 << 20,
+      writeBufferSize: options.writeBufferBytes ?? WRITE_BUFFER_BYTES,
+      maxFileSize: MAX_FILE_BYTES,
+    });
+  } catch (error) {
+    throw toDiskError(error, options.directory);
+  }
+  return database;
+}
+
+/**
+ * Opens or creates the database. Rejects with DiskError: ELOCKED when another process has it open, EIO when a table is
+ * damaged.
+ */
+export async function openLevelEngine(options: LevelEngineOptions): Promise<LevelEngine> {
+  const engine = new LevelEngine(options);
+  await engine.open();
+  return engine;
+}
+
+export class LevelEngine implements KvEngine {
+  readonly #options: LevelEngineOptions;
+  #database!: Database;
+  #state: KvEngineState = 'reopening';
+  #failure: DiskError | undefined;
+  readonly #queue = new WriteQueue();
+  #isLingering = false;
+  readonly #bursts: DeferredBulkWrites;
+  readonly #exclusive: ExclusiveWork[] = [];
+  #isExclusive = false;
+  #openScans = 0;
+  #scansDone: (() => void) | undefined;
+  readonly #guard: TableGuard;
+  readonly #care: DeferredUnlink;
+  readonly #files: LevelFiles;
+  readonly #pace: ReadLatency;
+  readonly #deletions = new Deletions();
+  /** Written since the start, as far as it may be in the log still. */
+  #loggedBytes = 0;
+  /** Asked for in large scans while nothing was known of the log. */
+  #pairsFromLevel = 0;
+  /** Set while a compaction is to come or under way. */
+  #compaction: TimerHandle | undefined;
+
+  constructor(options: LevelEngineOptions) {
+    this.#options = options;
+    const { directory, disk, timers } = options;
+    this.#pace = new ReadLatency(options.clock);
+    this.#bursts = new DeferredBulkWrites(timers, () => this.#pump());
+    this.#guard = new TableGuard(options, { listing: () => this.#listing(), damaged: (error) => this.#damaged(error) });
+    this.#care = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
+    this.#files = new LevelFiles({
+      directory,
+      disk,
+      timers,
+      listing: () => this.#database.getProperty('leveldb.sstables'),
+      betweenBatches: (look) =>
+        this.#alone(() => {
+          this.#queue.keepLanded();
+          return look();
+        }),
+      verifyInputs: () => this.#guard.reads.refresh(),
+      onIdle: () => this.#queue.forgetLanded(),
+    });
+  }
+
+  /** `openLevelEngine` calls this once. */
+  async open(): Promise<void> {
+    await this.#openDatabase();
+    try {
+      await this.#guard.scrub.begin();
+    } catch (error) {
+      const explained = this.#guard.explain(error);
+      await this.close();
+      throw explained;
+    }
+  }
+
+  async #openDatabase(): Promise<void> {
+    try {
+      // LevelDB would make the directory, and makes its files, readable by everyone.
+      await this.#options.disk.makeDirectory(this.#options.directory, { isPrivate: true });
+      await this.#guard.prepare();
+      this.#database = await openDatabase(this.#options);
+    } catch (error) {
+      await this.#guard.release();
+      throw error;
+    }
+    await this.#guard.reads.refresh();
+    this.#guard.reads.noteActivity();
+    if (this.#state !== 'reopening') return;
+    this.#failure = undefined;
+    this.#state = 'open';
+  }
+
+  #listing(): string | undefined {
+    return this.#database?.status === 'open' ? this.#database.getProperty('leveldb.sstables') : undefined;
+  }
+
+  #damaged(error: DiskError): void {
+    this.#failure = error;
+    this.#options.onDamage?.(error.message);
+    if (this.#state === 'closed') return;
+    this.#state = 'damaged';
+    this.#fail(error);
+    // Nothing will write the waiting batches any more. One that is in flight does this when it lands.
+    if (!this.#queue.isFlying) this.#queue.fail(error);
+  }
+
+  get state(): KvEngineState {
+    return this.#state;
+  }
+
+  get pendingBytes(): number {
+    return this.#queue.sizeBytes;
+  }
+
+  get(key: Key): Uint8Array | undefined {
+    const pending = this.#queue.get(key);
+    if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
+    return this.#getStored(lentKeyBytes(key), undefined);
+  }
+
+  #getStored(key: Buffer, snapshot: Snapshot | undefined): Uint8Array | undefined {
+    this.#guard.requireSound();
+    try {
+      this.#pace.beginRead();
+      const value =
+        snapshot === undefined
+          ? this.#database.getSync(key)
+          : this.#database.getSync<Buffer, Buffer>(key, { snapshot, keyEncoding: 'buffer', valueEncoding: 'buffer' });
+      this.#pace.endRead(value?.length ?? 0);
+      this.#guard.reads.verifyKey(key, value);
+      return value;
+    } catch (error) {
+      throw this.#guard.explain(error);
+    }
+  }
+
+  get isSlow(): boolean {
+    return this.#pace.isSlow;
+  }
+
+  fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
+    const values: (Uint8Array | undefined)[] = [];
+    while (values.length < keys.length && !this.isSlow) values.push(this.get(keys[values.length]!));
+    if (values.length === keys.length) return values;
+    return this.#getInThread(keys.slice(values.length)).then((rest) => [...values, ...rest]);
+  }
+
+  #getInThread(keys: readonly Key[]): Promise<readonly (Uint8Array | undefined)[]> {
+    const pending = keys.map((key) => this.#queue.get(key));
+    this.#openScans++;
+    return this.#pace
+      .inTurn(() => this.#getManyStored(keys.map(keyToBytes)))
+      .then((stored) => pending.map((value, i) => (value === TOMBSTONE ? undefined : (value ?? stored[i]))))
+      .finally(() => this.#endScan());
+  }
+
+  async #getManyStored(keys: Buffer[]): Promise<readonly (Uint8Array | undefined)[]> {
+    try {
+      const values = await this.#database.getMany(keys);
+      await this.#guard.reads.verifyKeys(keys, values);
+      this.#guard.requireSound();
+      return values;
+    } catch (error) {
+      throw this.#guard.explain(error);
+    }
+  }
+
+  scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]> {
+    if (limit <= 0) return [];
+    if (!reverse && this.#isForFiles(limit)) return this.#scanFiles(range, limit);
+    return this.#scanDisk(range, limit, reverse, this.#queue.collect(range, limit, reverse), undefined);
+  }
+
+  scanPacked(range: KeyRange, limit: number): Promise<PackedPage | undefined> | undefined {
+    if (!this.#isForFiles(limit)) return undefined;
+    this.#openScans++;
+    return this.#readPacked(range, limit).finally(() => this.#endScan());
+  }
+
+  /** The log has to be read first: LevelDB answers until that would have been worth it. */
+  #isForFiles(pairs: number): boolean {
+    const { directScanPairs } = this.#options;
+    if (pairs < (directScanPairs ?? DIRECT_SCAN_PAIRS) || this.#state !== 'open') return false;
+    if (directScanPairs !== undefined || this.#files.isAtHand) return true;
+    this.#pairsFromLevel += pairs;
+    if (this.#pairsFromLevel * LOG_BYTES_PER_PAIR < this.#loggedBytes) return false;
+    this.#pairsFromLevel = 0;
+    return true;
+  }
+
+  /** Without LevelDB, which takes ten times as long; should its files not tell, it is asked after all. */
+  async #scanFiles(range: KeyRange, limit: number): Promise<readonly KvPair[]> {
+    const snapshot = this.#database.snapshot();
+    const overlay = this.#queue.collect(range, limit, false);
+    this.#openScans++;
+    try {
+      const written = this.#writtenSince(range, limit);
+      const page = await this.#readFiles(range, limit, Number.POSITIVE_INFINITY, written);
+      if (page !== undefined) return page.pairs.toPairs();
+      if (this.state === 'closed') throw this.#refusal();
+      return await this.#scanDisk(range, limit, false, overlay, snapshot);
+    } finally {
+      snapshot.close().catch(() => {});
+      this.#endScan();
+    }
+  }
+
+  /** What LevelDB holds changes otherwise than by batches. */
+  #forgetFiles(): void {
+    this.#files.renew();
+    this.#queue.forgetLanded();
+  }
+
+  /** Where a page has to do with more writes on their way than it looks at, it ends behind these. */
+  #readPacked(range: KeyRange, limit: number): Promise<PackedPage | undefined> {
+    const pending = this.#writtenSince(range, Math.min(limit, PENDING_PAIRS));
+    const last = pending.length < Math.min(limit, PENDING_PAIRS) ? undefined : pending.at(-1);
+    if (last === undefined) return this.#readFiles(range, limit, PACKED_PAGE_BYTES, pending);
+    const end = nextKey(last.key);
+    const page = this.#readFiles({ start: range.start, end }, limit, PACKED_PAGE_BYTES, pending);
+    return page.then((found) => found && { pairs: found.pairs, next: found.next ?? end });
+  }
+
+  #writtenSince(range: KeyRange, limit: number): readonly PendingPair[] {
+    if (this.#queue.landedBytes > MAX_WRITTEN_SINCE_BYTES) this.#files.renew();
+    return this.#queue.collectSince(range, limit);
+  }
+
+  /** Returns undefined when the files cannot be read just now. The caller then asks LevelDB, which also reports any damage. */
+  async #readFiles(
+    range: KeyRange,
+    pairs: number,
+    bytes: number,
+    pending: readonly PendingPair[],
+  ): Promise<PackedPage | undefined> {
+    try {
+      const page = await readPage(await this.#files.view(), pending, range, { pairs, bytes });
+      this.#guard.requireSound();
+      return page;
+    } catch (error) {
+      if (!(error instanceof DiskError || error instanceof RangeError)) throw error;
+      this.#files.renew();
+      return undefined;
+    }
+  }
+
+  snapshot(): KvSnapshot {
+    const snapshot = this.#database.snapshot();
+    const writes = this.#queue.copy();
+    return {
+      get: (key) => {
+        const pending = writes.get(key);
+        if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
+        return this.#getStored(keyToBytes(key), snapshot);
+      },
+      scan: (range, limit, reverse) =>
+        limit <= 0 ? [] : this.#scanDisk(range, limit, reverse, writes.collect(range, limit, reverse), snapshot),
+      release: () => {
+        snapshot.close().catch(() => {});
+      },
+    };
+  }
+
+  write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
+    if (this.#state !== 'open') {
+      if (options.keep === true && this.#state !== 'closed') this.#queue.add(operations, false);
+      return Promise.reject(this.#refusal());
+    }
+    if (operations.length === 0) return Promise.resolve();
+    const { done } = this.#queue.add(operations, options.sync);
+    if (operations[0]!.kind === 'run') this.#bursts.noteRun();
+    if (options.sync) this.#bursts.release();
+    this.#pumpSoon();
+    return done;
+  }
+
+  async flush(): Promise<void> {
+    if (this.#state !== 'open') throw this.#refusal();
+    await this.#writtenSoFar();
+    try {
+      const before = await this.#writeAheadLogs();
+      await this.#database.compactRange(BELOW_ALL, BELOW_ALL);
+      const after = new Set(await this.#writeAheadLogs());
+      const kept = before.filter((name) => after.has(name));
+      this.#loggedBytes = 0;
+      await this.#guard.reads.refresh();
+      this.#guard.requireSound();
+      if (kept.length > 0)
+        throw new DiskError('EIO', `LevelDB could not write its memtable: ${kept.join(', ')} remains`);
+    } catch (error) {
+      throw this.#fail(error);
+    }
+  }
+
+  /** LevelDB removes such a file once a table holds its contents durably. */
+  async #writeAheadLogs(): Promise<readonly string[]> {
+    const names = await this.#options.disk.list(this.#options.directory);
+    return names.filter((name) => name.endsWith('.log'));
+  }
+
+  async recover(): Promise<boolean> {
+    if (this.#state !== 'refusing') return this.#state === 'open';
+    try {
+      await this.#reopen();
+      await this.flush();
+      return true;
+    } catch {
+      return false;
+    }
+  }
+
+  async destroyRange(range: KeyRange): Promise<void> {
+    if (this.#state !== 'open') throw this.#refusal();
+    await this.#alone(async () => {
+      this.#queue.removeRange(range);
+      this.#forgetFiles();
+      // Written and deleted in one log, it would all go into one table and stay there.
+      if (this.#loggedBytes > MAX_LOGGED_AT_DESTROY_BYTES) {
+        await this.#database.compactRange(BELOW_ALL, BELOW_ALL);
+        this.#loggedBytes = 0;
+      }
+      const { start, end } = range;
+      const sizeBytes = end === undefined ? 0 : await this.approximateSizeBytes(range);
+      await this.#database.clear({ gte: keyToBytes(start), ...(end === undefined ? {} : { lt: keyToBytes(end) }) });
+      if (end !== undefined) this.#deletions.noteDestroyed({ start, end }, sizeBytes);
+    });
+    if (this.#failure !== undefined) throw this.#failure;
+    await this.#compact(this.#deletions.takeDestroyed());
+  }
+
+  /** Reads and writes go on meanwhile. */
+  async #compact(ranges: readonly CompactedRange[]): Promise<void> {
+    try {
+      for (const { start, end } of ranges) {
+        if (this.#state !== 'open') return;
+        this.#care.wake();
+        await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
+        await this.#guard.reads.refresh();
+      }
+    } catch (error) {
+      if (this.state !== 'closed') throw this.#fail(error);
+    }
+  }
+
+  async approximateSizeBytes(range: KeyRange): Promise<number> {
+    const end = range.end === undefined ? Buffer.alloc(16, 0xff) : keyToBytes(range.end);
+    return this.#database.approximateSize(keyToBytes(range.start), end);
+  }
+
+  /** LevelDB's own numbers, for humans. */
+  statistics(): string {
+    return this.#database.getProperty('leveldb.stats');
+  }
+
+  async close(): Promise<void> {
+    if (this.#state === 'closed') return;
+    if (this.#state === 'open') await this.#writtenSoFar().catch(() => {});
+    this.#compaction?.cancel();
+    await this.#guard.scrub.close();
+    this.#state = 'closed';
+    for (const work of this.#exclusive.splice(0)) work.done();
+    this.#queue.fail(this.#refusal());
+    await this.#scansFinished();
+    await this.#care.sleep();
+    await this.#files.close();
+    await this.#database.close();
+    await this.#guard.release();
+  }
+
+  async #writtenSoFar(): Promise<void> {
+    const newest = this.#queue.newest;
+    if (newest === undefined) return;
+    this.#pump();
+    await newest.done;
+  }
+
+  /** Small unsynced writes wait a moment for company, as long as it can join them. */
+  #pumpSoon(): void {
+    const { waiting } = this.#queue;
+    if (waiting === undefined || this.#bursts.holds(this.#queue)) return;
+    if (waiting.sync || waiting !== this.#queue.newest || waiting.writes.sizeBytes >= LINGER_MAX_BYTES) {
+      this.#pump();
+      return;
+    }
+    if (this.#isLingering) return;
+    this.#isLingering = true;
+    this.#options.timers.after(LINGER_MS, () => {
+      this.#isLingering = false;
+      this.#pump();
+    });
+  }
+
+  #pump(): void {
+    if (this.#queue.isFlying || this.#isExclusive || this.#state !== 'open') return;
+    const work = this.#exclusive.shift();
+    if (work !== undefined) {
+      this.#isExclusive = true;
+      this.#runExclusive(work).catch(() => {});
+      return;
+    }
+    if (this.#queue.waiting === undefined) return;
+    this.#writeBatch(this.#queue.takeOff()).then(
+      () => {
+        this.#queue.landed();
+        if (this.#state === 'damaged') this.#queue.fail(this.#refusal());
+        if (this.#compaction === undefined && this.#deletions.areMany) this.#compactSoon();
+        if (this.#exclusive.length > 0) this.#pump();
+        else this.#pumpSoon();
+      },
+      (error: unknown) => {
+        this.#queue.fail(this.#fail(error));
+      },
+    );
+  }
+
+  async #writeBatch({ writes, sync }: Generation): Promise<void> {
+    const { writeBufferBytes = WRITE_BUFFER_BYTES } = this.#options;
+    this.#loggedBytes = Math.min(writeBufferBytes, this.#loggedBytes + writes.sizeBytes);
+    this.#care.written(writes.sizeBytes);
+    this.#guard.reads.noteActivity();
+    return new LevelBatch(this.#database, this.#deletions).write(writes, sync, this.#options.timers);
+  }
+
+  #compactSoon(): void {
+    this.#compaction = this.#options.timers.after(COMPACT_DELETIONS_AFTER_MS, () => {
+      const done = (): void => {
+        this.#compaction = undefined;
+      };
+      // Should it fail, the next write tells.
+      this.#compactDeletions().then(done, done);
+    });
+  }
+
+  async #compactDeletions(): Promise<void> {
+    if (this.#state === 'open')
+      await this.#compact(await this.#deletions.take((range) => this.approximateSizeBytes(range)));
+  }
+
+  async #runExclusive(work: ExclusiveWork): Promise<void> {
+    try {
+      await work.run();
+    } catch (error) {
+      this.#fail(error);
+    }
+    this.#isExclusive = false;
+    work.done();
+    this.#pump();
+  }
+
+  /** Runs `run` with no batch in flight and keeps batches back until it ends; a failure makes the engine refuse. */
+  #alone(run: () => Promise<void>): Promise<void> {
+    return new Promise((done) => {
+      this.#exclusive.push({ run, done });
+      this.#pump();
+    });
+  }
+
+  #fail(error: unknown): DiskError {
+    this.#failure ??= toDiskError(error, this.#options.directory);
+    if (this.#state === 'open') this.#state = 'refusing';
+    for (const work of this.#exclusive.splice(0)) work.done();
+    return this.#failure;
+  }
+
+  #refusal(): DiskError {
+    return this.#failure ?? new DiskError('EIO', `${this.#options.directory}: the engine is ${this.#state}`);
+  }
+
+  async #reopen(): Promise<void> {
+    this.#state = 'reopening';
+    await this.#scansFinished();
+    this.#forgetFiles();
+    await this.#care.sleep();
+    await this.#files.close();
+    try {
+      await this.#database.close();
+    } catch {
+      // A database in background error may fail to close; opening tells whether its files are usable.
+    }
+    try {
+      await this.#guard.release();
+      await this.#openDatabase();
+    } catch (error) {
+      if (this.state === 'reopening') this.#state = 'refusing';
+      throw error;
+    }
+  }
+
+  async #scanDisk(
+    range: KeyRange,
+    limit: number,
+    reverse: boolean,
+    overlay: readonly PendingPair[],
+    snapshot: Snapshot | undefined,
+  ): Promise<readonly KvPair[]> {
+    assert(this.#state !== 'reopening' && this.#state !== 'closed', `scan on an engine that is ${this.#state}`);
+    const wanted = Math.min(limit + overlay.length, MAX_SCAN_PAIRS);
+    const iterator = this.#database.iterator<Buffer, Buffer>({
+      gte: keyToBytes(range.start),
+      ...(range.end === undefined ? {} : { lt: keyToBytes(range.end) }),
+      ...(snapshot === undefined ? {} : { snapshot }),
+      reverse,
+      limit: wanted,
+      highWaterMarkBytes: ITERATOR_PAGE_BYTES,
+      keyEncoding: 'buffer',
+      valueEncoding: 'buffer',
+    });
+    this.#openScans++;
+    try {
+      const base: KvPair[] = [];
+      while (base.length < wanted) {
+        const pairs = await iterator.nextv(Math.min(wanted - base.length, ITERATOR_PAGE_PAIRS));
+        if (pairs.length === 0) break;
+        for (const [key, value] of pairs) base.push({ key: keyFromBytes(key), value });
+      }
+      const stoppedAt = base.length < wanted ? undefined : base.at(-1)?.key;
+      const returnedBytes = base.reduce((sum, { value }) => sum + value.length, 0);
+      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), returnedBytes, this.#pace);
+      this.#guard.requireSound();
+      return mergePage(base, overlay, limit, reverse);
+    } catch (error) {
+      throw this.#guard.explain(error);
+    } finally {
+      await iterator.close();
+      this.#endScan();
+    }
+  }
+
+  #endScan(): void {
+    this.#openScans--;
+    if (this.#openScans === 0) this.#scansDone?.();
+  }
+
+  #scansFinished(): Promise<void> {
+    if (this.#openScans === 0) return Promise.resolve();
+    return new Promise((resolve) => {
+      this.#scansDone = resolve;
+    });
+  }
+}

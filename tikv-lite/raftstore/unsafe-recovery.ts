@@ -1,0 +1,133 @@
+/**
+ * What a store does after others were lost for good, as the placement driver orders it: tells what it holds, lets replicas lead
+ * without the lost majority, ends those that others have replaced, and begins empty regions where nobody has anything left.
+ *
+ * An order that cannot be carried out in time is left: the next inventory shows it, and it is given again.
+ */
+
+import type { Logger, PeerId, RegionId, StoreId } from '../../base/index.ts';
+import type { Inventory, RecoveryOrders, Region, ReplicaReport } from '../../pd/index.ts';
+import { newMessage } from '../../raft/index.ts';
+import { confStateOf } from './membership.ts';
+import type { Peer } from './peer/peer.ts';
+import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
+import { BlockWriter, encodeDescription } from './snapshot/format.ts';
+import type { RegionMessage } from './transport.ts';
+
+export interface RecoveringStore {
+  readonly storeId: StoreId;
+  readonly logger: Logger | undefined;
+  replicas(): Iterable<Peer>;
+  replica(regionId: RegionId): Peer | undefined;
+  /** A replica that knows its name only. */
+  createBlank(regionId: RegionId, own: Region['peers'][number]): Peer;
+  /** See `Store.receiveSnapshot`. */
+  install(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
+  remove(peer: Peer): void;
+  wake(peer: Peer): void;
+  monotonicMs(): number;
+  pause(ms: number): Promise<void>;
+  isOver(): boolean;
+}
+
+/** For elections, and for changes of members; the placement driver repeats what took longer. */
+const PATIENCE_MS = 10_000;
+const LOOK_MS = 20;
+const AGAIN_MS = 200;
+
+export class StoreRecovery {
+  readonly #store: RecoveringStore;
+
+  constructor(store: RecoveringStore) {
+    this.#store = store;
+  }
+
+  async carryOut(orders: RecoveryOrders): Promise<Inventory> {
+    const untilMs = this.#store.monotonicMs() + PATIENCE_MS;
+    const lost = new Set(orders.lost);
+    const leading = this.#each(orders.lead, (peer) => this.#lead(peer, lost, untilMs));
+    const shrinking = this.#each(orders.shrink, (peer) => peer.survivor.removeLost());
+    await Promise.all([...leading, ...shrinking]);
+    await Promise.all(this.#each(orders.remove, async (peer) => this.#store.remove(peer)));
+    for (const region of orders.create) await this.#create(region, untilMs);
+    return { round: orders.round, replicas: [...this.#store.replicas()].map(reportOf) };
+  }
+
+  #each(regionIds: readonly RegionId[], act: (peer: Peer) => Promise<void>): readonly Promise<void>[] {
+    return regionIds.map(async (regionId) => {
+      const peer = this.#store.replica(regionId);
+      try {
+        if (peer !== undefined) await act(peer);
+      } catch (error) {
+        this.#store.logger?.warn({ regionId, error: String(error) }, 'a region cannot be recovered yet');
+      }
+    });
+  }
+
+  async #lead(peer: Peer, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
+    this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'a region goes on without its majority');
+    peer.stir();
+    peer.survivor.leadWithout(lost);
+    this.#store.wake(peer);
+    await this.#until(() => peer.isServing || peer.isRemoved, untilMs);
+  }
+
+  async #until(isDone: () => boolean, untilMs: number): Promise<boolean> {
+    while (!isDone() && !this.#store.isOver() && this.#store.monotonicMs() < untilMs) await this.#store.pause(LOOK_MS);
+    return isDone();
+  }
+
+  /** It comes as a snapshot without contents, by the way that survives a crash. */
+  async #create(region: Region, untilMs: number): Promise<void> {
+    const { regionId } = region;
+    const own = region.peers.find(({ storeId }) => storeId === this.#store.storeId);
+    if (own === undefined || this.#store.replica(regionId) !== undefined) return;
+    const peer = this.#store.createBlank(regionId, own);
+    for (;;) {
+      try {
+        await this.#store.install(snapshotOf(region, own.peerId), emptyContents());
+        break;
+      } catch (error) {
+        this.#store.logger?.warn({ regionId, error: String(error) }, 'an empty region has to wait');
+        if (this.#store.isOver() || this.#store.monotonicMs() >= untilMs) {
+          this.#store.remove(peer);
+          return;
+        }
+        await this.#store.pause(AGAIN_MS);
+      }
+    }
+    await this.#until(() => peer.isInitialised && !peer.isInstalling, untilMs);
+    peer.campaign();
+    this.#store.wake(peer);
+    await this.#until(() => peer.isServing, untilMs);
+  }
+}
+
+function reportOf(peer: Peer): ReplicaReport {
+  const { region, peerId, lastEntry, appliedIndex } = peer;
+  return {
+    region,
+    peerId,
+    lastTerm: lastEntry.term,
+    lastIndex: lastEntry.index,
+    appliedIndex,
+    leadsAlone: peer.survivor.isActive && peer.isServing,
+  };
+}
+
+function snapshotOf(region: Region, own: PeerId): RegionMessage {
+  const peer = region.peers.find(({ peerId }) => peerId === own) as Region['peers'][number];
+  const { regionId, epoch, range } = region;
+  const snapshot = {
+    index: INITIAL_INDEX,
+    term: INITIAL_TERM,
+    confState: confStateOf(region),
+    data: encodeDescription(region),
+  };
+  const message = newMessage('MsgSnap', own, { from: own, term: INITIAL_TERM, snapshot });
+  return { regionId, epoch, range, from: peer, to: peer, message };
+}
+
+async function* emptyContents(): AsyncGenerator<Uint8Array> {
+  yield new BlockWriter().end();
+}

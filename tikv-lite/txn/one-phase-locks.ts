@@ -1,0 +1,92 @@
+/**
+ * Guards of one-phase commits of many keys: one lock for all of them, and the keys in order. A tree of locks would cost
+ * each key as much as its write does.
+ */
+
+import type { Key, KeyRange, Ts } from '../../base/index.ts';
+import { endOf } from '../kv/key-tree.ts';
+import type { Lock } from '../mvcc/lock.ts';
+import { blocksRead } from '../mvcc/read.ts';
+import { hasKey, isAscending, placeOf } from './sorted-keys.ts';
+
+interface Guarded {
+  readonly lock: Lock;
+  /** In order, never empty. */
+  readonly keys: readonly Key[];
+}
+
+export class OnePhaseLocks {
+  /** By start_ts; few at a time. */
+  readonly #commits = new Map<Ts, Guarded>();
+
+  /** Of keys. */
+  get size(): number {
+    let size = 0;
+    for (const { keys } of this.#commits.values()) size += keys.length;
+    return size;
+  }
+
+  get areNone(): boolean {
+    return this.#commits.size === 0;
+  }
+
+  add(keys: readonly Key[], lock: Lock): void {
+    this.#commits.set(lock.startTs, { lock, keys: isAscending(keys) ? keys : [...keys].sort() });
+  }
+
+  remove(startTs: Ts): void {
+    this.#commits.delete(startTs);
+  }
+
+  clear(): void {
+    this.#commits.clear();
+  }
+
+  get(key: Key): Lock | undefined {
+    for (const { lock, keys } of this.#commits.values()) if (hasKey(keys, key)) return lock;
+    return undefined;
+  }
+
+  /** The first key in the range, in scan order, where a read at `ts` has to wait. */
+  firstBlocking(
+    range: KeyRange,
+    ts: Ts,
+    bypass: ReadonlySet<Ts> | undefined,
+    reverse: boolean,
+  ): { readonly key: Key; readonly lock: Lock } | undefined {
+    let first: { readonly key: Key; readonly lock: Lock } | undefined;
+    for (const { lock, keys } of this.#commits.values()) {
+      const from = placeOf(keys, range.start);
+      const to = placeOf(keys, endOf(range));
+      const step = reverse ? -1 : 1;
+      for (let i = reverse ? to - 1 : from; i >= from && i < to; i += step) {
+        const key = keys[i]!;
+        if (!blocksRead(lock, key, ts, bypass)) continue;
+        if (first === undefined || first.key < key === reverse) first = { key, lock };
+        break;
+      }
+    }
+    return first;
+  }
+
+  *entries(range: KeyRange): IterableIterator<readonly [Key, Lock]> {
+    for (const { lock, keys } of this.#commits.values()) {
+      const to = placeOf(keys, endOf(range));
+      for (let i = placeOf(keys, range.start); i < to; i++) yield [keys[i]!, lock];
+    }
+  }
+
+  /** One key of each commit: its latch goes with the others. */
+  *commits(): IterableIterator<readonly [Key, Lock]> {
+    for (const { lock, keys } of this.#commits.values()) yield [keys[0]!, lock];
+  }
+
+  /** Drops everything outside `range`. */
+  retain(range: KeyRange): void {
+    for (const [startTs, { lock, keys }] of this.#commits) {
+      const inside = keys.slice(placeOf(keys, range.start), placeOf(keys, endOf(range)));
+      if (inside.length === 0) this.#commits.delete(startTs);
+      else this.#commits.set(startTs, { lock, keys: inside });
+    }
+  }
+}
