@@ -1,6 +1,7 @@
 /** The embedded cluster: every role in this process, over one durable store and its placement driver. */
 
 import { join } from 'node:path';
+import { LocalHold } from '../backup/index.ts';
 import { type Env, type Logger, MemoryDisk, type Metrics, memoryShares, Opened } from '../base/index.ts';
 import {
   type ChangeFeed,
@@ -15,7 +16,6 @@ import {
   refuseForeignDirectory,
   type Store,
 } from '../tikv-lite/index.ts';
-import { LocalHold } from './backup/garbage-holds.ts';
 import { BinlogPlace, openBinlog, registerBinlogMetrics } from './binlog.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';

@@ -3,7 +3,7 @@
 import { readFileSync } from 'node:fs';
 import { Command, InvalidArgumentError, Option } from 'commander';
 import { ConfigError, loadConfig, version } from '../base/index.ts';
-import { addBackupCommands } from './backup/commands.ts';
+import { addBackupCommands } from './backup-commands.ts';
 import { type Config, configSchema } from './config.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';

@@ -1,6 +1,8 @@
 /** The SQL layer over a storage with its two listeners, the same in the embedded cluster and in a gateway. */
 
 import { join } from 'node:path';
+import type { GarbageHold } from '../backup/index.ts';
+import { BackupService } from '../backup/index.ts';
 import {
   type Disk,
   type Env,
@@ -33,8 +35,6 @@ import {
   serverVersion,
 } from '../sql/index.ts';
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
-import { BackupService } from './backup/backup-service.ts';
-import type { GarbageHold } from './backup/take-backup.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
 import { connectionLimit, mostConnections } from './connection-limit.ts';

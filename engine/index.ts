@@ -39,8 +39,6 @@ export {
   decodeKeyPart,
   encodeKeyDatum,
   encodeKeyPart,
-  MAX_VALUE_KEY,
-  MIN_NOT_NULL_KEY,
   NULL_FLAG,
   needsRestoredData,
   skipKeyPart,
@@ -177,7 +175,6 @@ export { aggregateTypes, castToAggregated, castToResultColumn, withAllDigits } f
 export {
   type Frame,
   type FrameBound,
-  isWindowFunctionName,
   resolveRangeBound,
   resolveWindowFunction,
   type WindowDescriptor,
@@ -282,7 +279,6 @@ export {
 } from './types/field-types.ts';
 export { GtidSet, sourceBytes, sourceText } from './types/gtid-set.ts';
 export {
-  compareJsonKeys,
   isJsonArray,
   isJsonObject,
   Json,
@@ -312,8 +308,6 @@ export {
   emptyVectors,
   gatherBatch,
   MAX_BATCH_ROWS,
-  MIN_BATCH_ROWS,
-  nextBatchSize,
   nullRow,
   plainVector,
   RowStore,

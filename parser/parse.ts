@@ -15,8 +15,6 @@ export interface ParseOptions {
   readonly sqlMode?: ParserMode | undefined;
   /** Literal positions from `normalize` of the same text: literal nodes then carry their slot numbers. */
   readonly literalSlots?: SlotPositions | undefined;
-  /** A reader that is asked first and may decline: `parseWithNodeSqlParser` of `nsp/adapter.ts`. */
-  readonly queryParser?: QueryParserFunction | undefined;
   /** False for a text that is run as it is: a `?` in it is a syntax error. */
   readonly acceptsParameters?: boolean | undefined;
   /** For such a text, too: many rows of literals in an INSERT become trees only when they are asked for. */
@@ -24,12 +22,6 @@ export interface ParseOptions {
   /** What its tree and its plan may take, by an estimate; 3170 beyond. */
   readonly maxMemoryBytes?: number | undefined;
 }
-
-export type QueryParserFunction = (
-  tokens: TokenList,
-  mode: ParserMode,
-  slots: SlotPositions | undefined,
-) => Statement | undefined;
 
 export interface ParsedStatement {
   /** Undefined for nothing but white space and semicolons. */
@@ -113,8 +105,7 @@ function isLeftOver(source: string, from: number): boolean {
 }
 
 function parseTokens(tokens: TokenList, mode: ParserMode, options: ParseOptions): Statement {
-  const answered = options.queryParser?.(tokens, mode, options.literalSlots);
-  return answered ?? new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
+  return new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
 }
 
 /** After a statement MySQL lets pass comments, and white space and semicolons at the end. */

@@ -13,8 +13,9 @@ export const TOP_LEVEL_IMPORTS = {
   parser: ['base', 'engine'],
   sql: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser'],
   binlog: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql'],
+  backup: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
   embedded: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog'],
-  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'embedded'],
+  cli: ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'backup', 'embedded'],
 };
 
 /**

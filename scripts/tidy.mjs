@@ -38,7 +38,7 @@ const impure = [
 ];
 /** What only tests, benchmarks and scripts use; anything else that is imported becomes part of the package. */
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
-const notShipped = ['test/', 'bench/', 'parser/nsp/'];
+const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;
 const problems = [];
 

@@ -108,15 +108,6 @@ export function decodeUint64Int(encoded: string, at = 0): number | bigint {
   return decodeUint64(encoded, at);
 }
 
-/** Newest first: the encoding of 2^64 − 1 − value. */
-export function encodeUint64Desc(value: bigint): string {
-  return encodeUint64(0xffff_ffff_ffff_ffffn - value);
-}
-
-export function decodeUint64Desc(encoded: string, at = 0): bigint {
-  return 0xffff_ffff_ffff_ffffn - decodeUint64(encoded, at);
-}
-
 /** 8 bytes big-endian with the sign bit inverted; −2^63 ≤ value < 2^63. */
 export function encodeInt64(value: number | bigint): string {
   if (typeof value === 'number') {

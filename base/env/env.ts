@@ -29,6 +29,8 @@ export interface Host {
   /** For files that nobody misses after a restart. */
   readonly temporaryDirectory: string;
   readonly processors: number;
+  /** The environment variables of the process. */
+  readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */
   processSpaceId?(): string;
   /** How long the event loop has had nothing to do, since the start; absent where nobody knows. */
@@ -158,4 +160,6 @@ export interface Listener {
 export interface Network {
   listen(address: Address, accept: (connection: Connection) => void): Promise<Listener>;
   connect(address: Address): Promise<Connection>;
+  /** Sends an HTTP request. Redirects are never followed, so credentials go only to `url`. The timeout covers the body, too. */
+  fetch(url: string | URL, request: RequestInit, timeoutMs: number): Promise<Response>;
 }

@@ -1,5 +1,7 @@
 /** `shoal sql`: a MySQL gateway on a cluster. It keeps no data; any number of them work side by side. */
 
+import type { GarbageHold } from '../../backup/index.ts';
+import { barrierHold } from '../../backup/index.ts';
 import { type Env, type Logger, type Metrics, Opened, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
 import { GrpcPdClient } from '../../pd/server/index.ts';
@@ -15,8 +17,6 @@ import {
   untilServed,
 } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
-import { barrierHold } from '../backup/garbage-holds.ts';
-import type { GarbageHold } from '../backup/take-backup.ts';
 import { pdEndpoints, readSecurity } from '../cluster-options.ts';
 import { GrpcNodeLinks, programText } from '../columnar/grpc-links.ts';
 import type { Config } from '../config.ts';

@@ -38,10 +38,6 @@ const DECIMAL_FLAG = '\x06';
 const DURATION_FLAG = '\x07';
 /** A flag and eight bytes. */
 export const INT_PART_BYTES = 9;
-/** Lies behind NULL and before every other value. */
-export const MIN_NOT_NULL_KEY = '\x01';
-/** Lies behind every value. */
-export const MAX_VALUE_KEY = '\xfa';
 
 const NANOS_PER_MICRO = 1000;
 

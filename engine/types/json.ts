@@ -75,18 +75,13 @@ export function isJsonObject(node: JsonNode): node is JsonObject {
   return node instanceof Map;
 }
 
-/** Orders the keys of one object as MySQL stores them: shorter UTF-8 first, then by bytes. */
-export function compareJsonKeys(left: string, right: string): number {
-  return Buffer.byteLength(left) - Buffer.byteLength(right) || compareCodePoints(left, right);
-}
-
 interface SizedMember {
   readonly key: string;
   readonly value: JsonNode;
   readonly bytes: number;
 }
 
-/** `compareJsonKeys`, with each key measured once. */
+/** Orders the keys of one object as MySQL stores them: shorter UTF-8 first, then by bytes. */
 function compareSized(left: SizedMember, right: SizedMember): number {
   return left.bytes - right.bytes || compareCodePoints(left.key, right.key);
 }

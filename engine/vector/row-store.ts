@@ -4,13 +4,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch, Vector } from './batch.ts';
 
-/** Batches start small so that LIMIT and point reads stay cheap, and grow while the consumer keeps pulling. */
-export const MIN_BATCH_ROWS = 32;
 export const MAX_BATCH_ROWS = 1024;
-
-export function nextBatchSize(current: number): number {
-  return Math.min(current * 2, MAX_BATCH_ROWS);
-}
 
 export class RowStore {
   readonly types: readonly FieldType[];

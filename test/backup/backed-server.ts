@@ -1,10 +1,10 @@
 /** A server in this process with its binary log, which makes backups on a disk that several of them share. */
 
 import { join } from 'node:path';
+import { BackupService } from '../../backup/backup-service.ts';
+import { LocalHold } from '../../backup/garbage-holds.ts';
 import { createLogger, type Disk, realEnv, TemporaryFiles } from '../../base/index.ts';
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
-import { BackupService } from '../../cli/backup/backup-service.ts';
-import { LocalHold } from '../../cli/backup/garbage-holds.ts';
 import { openSql } from '../../sql/index.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { SqlHarness } from '../sql/support/sql-harness.ts';

@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as delay } from 'node:timers/promises';
 import { crc32 } from 'node:zlib';
+import { DirectoryTarget } from '../../backup/directory-target.ts';
+import { verifyTarget } from '../../backup/verify.ts';
 import { type Disk, MemoryDisk } from '../../base/index.ts';
-import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
-import { verifyTarget } from '../../cli/backup/verify.ts';
 import { SqlError } from '../../engine/index.ts';
 import { type BackedServer, openBackedServer } from './backed-server.ts';
 

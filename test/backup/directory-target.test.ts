@@ -1,6 +1,6 @@
 import { test } from 'node:test';
+import { DirectoryTarget } from '../../backup/directory-target.ts';
 import { MemoryDisk } from '../../base/index.ts';
-import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
 import { targetContract } from './target-contract.ts';
 
 for (const [name, check] of Object.entries(targetContract))

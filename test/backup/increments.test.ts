@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DirectoryTarget } from '../../backup/directory-target.ts';
+import { manifestsIn } from '../../backup/layout.ts';
+import { verifyTarget } from '../../backup/verify.ts';
 import { MemoryDisk } from '../../base/index.ts';
-import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
-import { manifestsIn } from '../../cli/backup/layout.ts';
-import { verifyTarget } from '../../cli/backup/verify.ts';
 import { openBackedServer } from './backed-server.ts';
 
 const [OLD, NEW] = ['11111111-2222-4333-8444-555555555555', '99999999-2222-4333-8444-555555555555'];

@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { DirectoryTarget } from '../../backup/directory-target.ts';
 import { type Env, MemoryDisk, SimulatedWorld } from '../../base/index.ts';
-import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
 
 function mounted() {
   const world = new SimulatedWorld(1);

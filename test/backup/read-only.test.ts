@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import { promises as fs } from 'node:fs';
 import { test } from 'node:test';
+import { DirectoryTarget } from '../../backup/directory-target.ts';
+import { verifyTarget } from '../../backup/verify.ts';
 import { realEnv } from '../../base/index.ts';
-import { DirectoryTarget } from '../../cli/backup/directory-target.ts';
-import { verifyTarget } from '../../cli/backup/verify.ts';
 import { temporaryDirectory } from '../tikv-lite/kv/temporary-directory.ts';
 import { openBackedServer } from './backed-server.ts';
 

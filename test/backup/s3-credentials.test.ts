@@ -2,11 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
+import { readAccess } from '../../backup/log-record.ts';
+import { containerEndpoint } from '../../backup/s3/credential-sources.ts';
+import { s3LocationOf, type Variables } from '../../backup/s3/s3-location.ts';
+import { S3Target } from '../../backup/s3/s3-target.ts';
 import { type Env, MemoryDisk, realEnv } from '../../base/index.ts';
-import { readAccess } from '../../cli/backup/log-record.ts';
-import { containerEndpoint } from '../../cli/backup/s3/credential-sources.ts';
-import { s3LocationOf, type Variables } from '../../cli/backup/s3/s3-location.ts';
-import { S3Target } from '../../cli/backup/s3/s3-target.ts';
 import { openMemoryStore } from '../sql/support/memory-store.ts';
 import { openBackedServer } from './backed-server.ts';
 import { MockBucket, refusal, serve } from './mock-bucket.ts';

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { s3LocationOf, withVariables } from '../../cli/backup/s3/s3-location.ts';
-import { BackupError } from '../../cli/backup/target.ts';
+import { s3LocationOf, withVariables } from '../../backup/s3/s3-location.ts';
+import { BackupError } from '../../backup/target.ts';
 
 const KEYS = { AWS_ACCESS_KEY_ID: 'AK', AWS_SECRET_ACCESS_KEY: 'hush' };
 

@@ -3,11 +3,11 @@
 import assert from 'node:assert/strict';
 import { createHash } from 'node:crypto';
 import { type TestContext, test } from 'node:test';
+import { S3Client } from '../../backup/s3/s3-client.ts';
+import { s3LocationOf } from '../../backup/s3/s3-location.ts';
+import { S3Target } from '../../backup/s3/s3-target.ts';
+import { growingPartBytes, MAX_PARTS, S3Writer } from '../../backup/s3/s3-writer.ts';
 import { type Env, realEnv } from '../../base/index.ts';
-import { S3Client } from '../../cli/backup/s3/s3-client.ts';
-import { s3LocationOf } from '../../cli/backup/s3/s3-location.ts';
-import { S3Target } from '../../cli/backup/s3/s3-target.ts';
-import { growingPartBytes, MAX_PARTS, S3Writer } from '../../cli/backup/s3/s3-writer.ts';
 import { MockBucket, type MockRequest, type MockResponse, refusal, serve } from './mock-bucket.ts';
 
 /** The pauses between attempts are random, so here they are zero. */

@@ -1,7 +1,7 @@
 /** What every place for backups has to keep, whether it is a directory or a bucket. */
 
 import assert from 'node:assert/strict';
-import { BackupError, type BackupTarget, type TargetReader } from '../../cli/backup/target.ts';
+import { BackupError, type BackupTarget, type TargetReader } from '../../backup/target.ts';
 
 /** Begins empty; each call is another process that names the same place. */
 export type OpenTarget = () => Promise<BackupTarget>;

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import test from 'node:test';
 import { tokenize } from '../../parser/lexer.ts';
-import { parseWithNodeSqlParser } from '../../parser/nsp/adapter.ts';
 import { parse } from '../../parser/parse.ts';
 import { sourceOf } from '../../parser/source.ts';
 import { fc } from '../support/fast-check.ts';
+import { parseWithNodeSqlParser } from './node-sql-parser/adapter.ts';
 import { bare, mode, mysqlStatements } from './support.ts';
 
 const PLAIN = mode({});
@@ -41,7 +41,7 @@ test('what the package alone reads wrongly comes out right', () => {
   }
 });
 
-test('what the adapter does not know goes to the own grammar', () => {
+test('the adapter declines what it does not know', () => {
   for (const sql of [
     'SELECT 1 UNION SELECT 2 INTERSECT SELECT 3',
     'SELECT a <=> b FROM t',
@@ -54,15 +54,15 @@ test('what the adapter does not know goes to the own grammar', () => {
     `SELECT ${'('.repeat(60)}1${')'.repeat(60)}`,
   ]) {
     assert.ok(!agrees(sql), sql);
-    assert.deepEqual(bare(parse(sql, { queryParser: parseWithNodeSqlParser })), bare(parse(sql)));
   }
 });
 
-test('put in front, it gives result names and literal slots as well', () => {
+test('both parsers mark the same literal slots', () => {
   const sql = 'SELECT a + 1 , COUNT(*), (b) FROM t WHERE c = 5 AND d = ?';
   const starts = [sql.indexOf('5')];
   const options = { literalSlots: { count: 1, starts } };
-  assert.deepEqual(bare(parse(sql, { ...options, queryParser: parseWithNodeSqlParser })), bare(parse(sql, options)));
+  const other = parseWithNodeSqlParser(tokenize(sourceOf(sql), 0, PLAIN), PLAIN, options.literalSlots);
+  assert.deepEqual(bare(other), bare(parse(sql, options)));
 });
 
 const atom = fc.constantFrom(

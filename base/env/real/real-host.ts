@@ -52,6 +52,7 @@ export const realHost: Host = {
   memoryBytes: memoryBytes(),
   temporaryDirectory: tmpdir(),
   processors: cpus().length,
+  variables: process.env,
   processSpaceId,
   idleMs: () => performance.nodeTiming.idleTime,
 };

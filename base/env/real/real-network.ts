@@ -45,4 +45,6 @@ export const realNetwork: Network = {
       });
     });
   },
+  fetch: (url, request, timeoutMs) =>
+    fetch(url, { ...request, redirect: 'manual', signal: AbortSignal.timeout(Math.ceil(timeoutMs)) }),
 };

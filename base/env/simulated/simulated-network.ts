@@ -120,6 +120,7 @@ export class SimulatedNetwork {
     return {
       listen: (address, accept) => this.#listen(host, address.port, accept),
       connect: (address) => this.#connect(host, address),
+      fetch: () => Promise.reject(new Error('the simulated network has no HTTP servers')),
     };
   }
 

@@ -22,6 +22,7 @@ const SIMULATED_HOST: Host = {
   memoryBytes: 16 * 1024 ** 3,
   temporaryDirectory: '/tmp',
   processors: 1,
+  variables: {},
 };
 
 export interface SimulatedMachine extends Env {

@@ -37,10 +37,6 @@ const ARGUMENT_COUNTS: Readonly<Record<string, readonly [number, number]>> = {
   nth_value: [2, 2],
 };
 
-export function isWindowFunctionName(name: string): boolean {
-  return name in ARGUMENT_COUNTS;
-}
-
 export function resolveWindowFunction(
   name: string,
   args: readonly Expression[],

@@ -5,13 +5,11 @@ import {
   decodeDouble,
   decodeInt64,
   decodeUint64,
-  decodeUint64Desc,
   decodeUint64Int,
   encodeBytes,
   encodeDouble,
   encodeInt64,
   encodeUint64,
-  encodeUint64Desc,
   invertBytes,
   skipBytes,
 } from '../../../base/index.ts';
@@ -43,7 +41,6 @@ test('integers and doubles, golden', () => {
   assert.equal(hex(encodeInt64(-1)), '7fffffffffffffff');
   assert.equal(hex(encodeInt64(-(2n ** 63n))), '0000000000000000');
   assert.equal(hex(encodeUint64(2n ** 64n - 1n)), 'ffffffffffffffff');
-  assert.equal(hex(encodeUint64Desc(1n)), 'fffffffffffffffe');
   assert.equal(hex(encodeDouble(1)), 'bff0000000000000');
   assert.equal(hex(encodeDouble(-1)), '400fffffffffffff');
   assert.equal(encodeDouble(-0), encodeDouble(0));
@@ -81,7 +78,6 @@ test(`integers keep their order and come back (seed ${seed})`, () => {
       assert.equal(order(encodeUint64(canonical(ua)), encodeUint64(ub)), order(ua, ub));
       assert.equal(decodeUint64(encodeUint64(ua)), ua);
       assert.equal(decodeUint64Int(encodeUint64(ua)), canonical(ua));
-      assert.equal(decodeUint64Desc(encodeUint64Desc(ua)), ua);
     }),
     { seed, numRuns: 1000 },
   );

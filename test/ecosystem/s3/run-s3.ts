@@ -4,11 +4,11 @@
  */
 
 import assert from 'node:assert/strict';
+import { openTarget } from '../../../backup/open-target.ts';
+import { S3Client } from '../../../backup/s3/s3-client.ts';
+import { s3LocationOf } from '../../../backup/s3/s3-location.ts';
+import { BackupError, type BackupTarget } from '../../../backup/target.ts';
 import { realEnv } from '../../../base/index.ts';
-import { openTarget } from '../../../cli/backup/open-target.ts';
-import { S3Client } from '../../../cli/backup/s3/s3-client.ts';
-import { s3LocationOf } from '../../../cli/backup/s3/s3-location.ts';
-import { BackupError, type BackupTarget } from '../../../cli/backup/target.ts';
 import { comesBack } from '../../backup/comes-back.ts';
 import { bytesOf, targetContract } from '../../backup/target-contract.ts';
 import { ACCESS_KEY, type ObjectStore, SECRET_KEY, startObjectStore } from './seaweed.ts';

@@ -3,12 +3,12 @@
  * discard key ranges, and readers and backups that need those ranges much later.
  */
 
+import { pairsOf } from '../../../backup/block-file.ts';
+import { blocksOf } from '../../../backup/copied-file.ts';
+import { DirectoryTarget } from '../../../backup/directory-target.ts';
+import { barrierHold } from '../../../backup/garbage-holds.ts';
+import { type GarbageHold, takeBackup } from '../../../backup/take-backup.ts';
 import { type KeyRange, type KvPair, pause, type Random, type Ts } from '../../../base/index.ts';
-import { pairsOf } from '../../../cli/backup/block-file.ts';
-import { blocksOf } from '../../../cli/backup/copied-file.ts';
-import { DirectoryTarget } from '../../../cli/backup/directory-target.ts';
-import { barrierHold } from '../../../cli/backup/garbage-holds.ts';
-import { type GarbageHold, takeBackup } from '../../../cli/backup/take-backup.ts';
 import { recordRange, SqlError } from '../../../engine/index.ts';
 import type { Session } from '../../../sql/index.ts';
 import { clusterViewOf, type Snapshot } from '../../../tikv-lite/index.ts';

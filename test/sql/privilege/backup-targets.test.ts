@@ -5,9 +5,9 @@ import { mkdir, mkdtemp, realpath, rm, symlink } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { test } from 'node:test';
+import { BackupService } from '../../../backup/backup-service.ts';
+import { LocalHold } from '../../../backup/garbage-holds.ts';
 import { createLogger, realEnv, realOutsideFiles } from '../../../base/index.ts';
-import { BackupService } from '../../../cli/backup/backup-service.ts';
-import { LocalHold } from '../../../cli/backup/garbage-holds.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 

@@ -1,0 +1,234 @@
+/** `Backups`: one piece of work at a time, and what became of those before. */
+
+import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
+import { PdError } from '../pd/index.ts';
+import {
+  type BackupOptions,
+  type BackupRecord,
+  type Backups,
+  type BinaryLog,
+  type ClockHistory,
+  type LogBackupStatus,
+  NO_CLIENT,
+  type RestoreOptions,
+  resultOf,
+  type SkewedPeriod,
+  type SqlLayer,
+  serverUuid,
+} from '../sql/index.ts';
+import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { type Manifest, makeMark, requireMark } from './layout.ts';
+import { LogShipper } from './log-shipper.ts';
+import { openTarget, refuseForeignEndpoint } from './open-target.ts';
+import { adoptGtids, copyFor, logBehind, replayLog } from './replay.ts';
+import { requireEmpty, restoreCopy } from './restore.ts';
+import { wallTimeReached } from './shipped-log.ts';
+import { type GarbageHold, takeBackup } from './take-backup.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+export interface BackupServiceOptions {
+  readonly env: Env;
+  readonly logger: Logger;
+  readonly storage: Storage;
+  readonly cluster: ClusterView;
+  readonly binlog: BinaryLog | undefined;
+  readonly garbage: GarbageHold;
+  /** Tells the gateways of a cluster apart. */
+  readonly owner: string;
+  readonly version: string;
+}
+
+const CONCURRENCY = 4;
+/** A copy gives way to statements until they have run so long. */
+const SHORT_STATEMENT_MS = 20;
+const MAX_RECORDS = 100;
+/** Locks belong to connections, and the server's own ones share a number. No client has this one. */
+const LOCK_CONNECTION = 0xffff_ffff;
+
+type Writable<T> = { -readonly [K in keyof T]: T[K] };
+
+/** What of a failure a person should read. */
+function messageOf(error: unknown): string {
+  return error instanceof Error ? error.message : String(error);
+}
+
+/** What the cluster refuses is no fault of the program. */
+function explained(error: unknown): unknown {
+  const isExpected = error instanceof PdError || error instanceof TransactionError;
+  return isExpected ? new BackupError(`the cluster does not go along: ${error.message}`) : error;
+}
+
+export class BackupService implements Backups {
+  readonly #options: BackupServiceOptions;
+  readonly #records: Writable<BackupRecord>[] = [];
+  #sql: SqlLayer | undefined;
+  readonly #shipper: LogShipper | undefined;
+
+  constructor(options: BackupServiceOptions) {
+    this.#options = options;
+    const { binlog, owner } = options;
+    const skewedPeriods = async (): Promise<readonly SkewedPeriod[]> => {
+      await this.#clockHistory.observe();
+      return this.#clockHistory.periods();
+    };
+    const timestampNowMs = (): number => this.#clockHistory.skew.nowMs();
+    this.#shipper = binlog && new LogShipper({ ...options, binlog, owner, skewedPeriods, timestampNowMs });
+  }
+
+  get #clockHistory(): ClockHistory {
+    return (this.#sql as SqlLayer).context.clockHistory;
+  }
+
+  /** Statements reach it before that, but none runs. */
+  attach(sql: SqlLayer): void {
+    this.#sql = sql;
+    this.#shipper?.start();
+  }
+
+  get records(): readonly BackupRecord[] {
+    return this.#records;
+  }
+
+  backUp(options: BackupOptions): Promise<BackupRecord> {
+    return this.#work('backup', options, async (target, record) => {
+      const { env, storage } = this.#options;
+      await makeMark(target, env.random);
+      const lock = await target.lock();
+      try {
+        const source = { ...this.#options, ...env, serverUuid: await serverUuid(storage, env.random) };
+        return await takeBackup(source, target, {
+          sinceMs: options.sinceMs,
+          concurrency: options.concurrency ?? CONCURRENCY,
+          maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
+          areOthersServed: () => this.#sql?.context.processes.hasYoungStatement(SHORT_STATEMENT_MS) === true,
+          checkInterrupted: () => options.checkInterrupted(),
+          progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
+        });
+      } finally {
+        await lock.release();
+      }
+    });
+  }
+
+  restore(options: RestoreOptions): Promise<BackupRecord> {
+    return this.#work('restore', options, async (target, record) => {
+      const session = (this.#sql as SqlLayer).sessions.openInternal(LOCK_CONNECTION, NO_CLIENT);
+      try {
+        // Of all gateways: another one would take away what this one has written.
+        const [row] = await resultOf(session, "SELECT GET_LOCK('shoal restore', 0) AS isOurs");
+        if (Number(row?.['isOurs']) !== 1)
+          throw new BackupError('another server of the cluster restores: wait until it ends');
+        return await this.#restore(options, target, record);
+      } finally {
+        await session.close();
+      }
+    });
+  }
+
+  async #restore(options: RestoreOptions, target: BackupTarget, record: Writable<BackupRecord>): Promise<Manifest> {
+    const sql = this.#sql as SqlLayer;
+    const place = { ...this.#options, ...this.#options.env, sql };
+    await requireMark(target);
+    const { until } = options;
+    const manifest = await copyFor(target, until);
+    const log = until && (await logBehind(target, manifest, until));
+    await requireEmpty(place);
+    // The new cluster does not inherit timestamps that a clock jump had put ahead.
+    const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);
+    await this.#raiseTimestamps(Math.max(copiedMs, log === undefined ? 0 : wallTimeReached(log.to)) + 1);
+    await restoreCopy(place, target, manifest, {
+      concurrency: options.concurrency ?? CONCURRENCY,
+      checkInterrupted: () => options.checkInterrupted(),
+      progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
+    });
+    const adopted = manifest.log?.gtids ?? '';
+    if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
+    if (log !== undefined && until !== undefined) {
+      record.message = 'the log is replayed';
+      await replayLog(sql, { target, ...log, until }, () => options.checkInterrupted());
+      record.message = '';
+    }
+    return manifest;
+  }
+
+  /** What comes back is older than all that is written from now on. */
+  async #raiseTimestamps(toMs: number): Promise<void> {
+    const { cluster, storage } = this.#options;
+    try {
+      await cluster.ask({ kind: 'raise-timestamps', toMs });
+    } catch (error) {
+      if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
+      // PD goes by its clock alone.
+      if (physicalMsOf(await storage.currentTs()) < toMs)
+        throw new BackupError('the copy is from the future of the placement driver: its clock is behind');
+    }
+  }
+
+  async #work(
+    kind: BackupRecord['kind'],
+    { target: url, connectionId }: BackupOptions | RestoreOptions,
+    work: (target: BackupTarget, record: Writable<BackupRecord>) => Promise<Manifest>,
+  ): Promise<BackupRecord> {
+    const { env } = this.#options;
+    const { clock } = env;
+    const target = await openTarget(env, url);
+    const other = this.#records.find(({ state }) => state === 'Running');
+    if (other !== undefined)
+      throw new BackupError(`a ${other.kind} with ${other.target} is under way on this server: wait until it ends`);
+    const record: Writable<BackupRecord> = {
+      kind,
+      target: target.url,
+      state: 'Running',
+      progress: 0,
+      bytes: 0,
+      ts: 0n,
+      startedMs: clock.nowMs(),
+      finishedMs: undefined,
+      connectionId,
+      message: '',
+    };
+    this.#records.unshift(record);
+    this.#records.splice(MAX_RECORDS);
+    try {
+      const { ts, bytes } = await work(target, record);
+      return Object.assign(record, { state: 'Completed', progress: 1, ts: BigInt(ts), bytes });
+    } catch (error) {
+      const told = explained(error);
+      Object.assign(record, { state: 'Failed', message: messageOf(told) });
+      throw told;
+    } finally {
+      record.finishedMs = clock.nowMs();
+    }
+  }
+
+  refuseForeignEndpoint(target: string, isStored: boolean): void {
+    refuseForeignEndpoint(this.#options.env, target, isStored);
+  }
+
+  shipLog(target: string): Promise<void> {
+    return this.#requireShipper().begin(target);
+  }
+
+  stopLog(): Promise<void> {
+    return this.#requireShipper().end();
+  }
+
+  async logStatus(): Promise<LogBackupStatus | undefined> {
+    return this.#shipper?.status();
+  }
+
+  /** Of the log that this server ships; undefined where it does not. */
+  get shipped(): LogBackupStatus | undefined {
+    return this.#shipper?.own;
+  }
+
+  #requireShipper(): LogShipper {
+    if (this.#shipper === undefined)
+      throw new BackupError('this server writes no binary log: start it with --binlog on');
+    return this.#shipper;
+  }
+
+  async close(): Promise<void> {
+    await this.#shipper?.close();
+  }
+}

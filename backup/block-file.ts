@@ -1,0 +1,306 @@
+/**
+ * Pairs of keys and values in checksummed blocks. `SHOALKV1`, then blocks of kind (1 byte), length (4), CRC32 (4) of kind and
+ * contents, and contents; a pair is the lengths of its key and its value (4 each) and both. The last block counts them all, so that a
+ * file that ends early is known for it. Numbers are big-endian.
+ */
+
+import { createHash } from 'node:crypto';
+import { crc32 } from 'node:zlib';
+import { copyBytes, type Key, type KvPair, keyFromBytes, viewOf } from '../base/index.ts';
+import type { PackedRows } from '../engine/index.ts';
+import type { BaseBlocks, FileIndex, IndexedBlock } from './block-index.ts';
+import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
+
+const MAGIC = Buffer.from('SHOALKV1');
+const KIND = { pairs: 1, end: 2 } as const;
+const HEADER_BYTES = 9;
+const PAIR_HEADER_BYTES = 8;
+const END_BYTES = 16;
+/** In a block of pairs. */
+const FIRST_KEY_AT = HEADER_BYTES + PAIR_HEADER_BYTES;
+const DIGEST_DIGITS = 32;
+const BLOCK_BYTES = 1 << 20;
+/** Of a single large value, and more than anything writes. */
+const MAX_BLOCK_BYTES = 1 << 30;
+
+export interface FileSummary {
+  readonly bytes: number;
+  readonly pairs: number;
+  readonly checksum: string;
+}
+
+export interface BlockWriterOptions {
+  /** The name that the file has in its target. */
+  readonly name: string;
+  /** Blocks that are there already, and need not be written. */
+  readonly base?: BaseBlocks | undefined;
+}
+
+/** Of a block while it fills: those of a whole one at once would keep others waiting for a millisecond. */
+class BlockSums {
+  checksum: number;
+  readonly #hash = createHash('sha256');
+  #taken = HEADER_BYTES;
+
+  constructor(kind: number) {
+    this.checksum = crc32(Buffer.of(kind));
+  }
+
+  takeUpTo(block: Buffer, end: number): void {
+    if (end === this.#taken) return;
+    const bytes = block.subarray(this.#taken, end);
+    this.checksum = crc32(bytes, this.checksum);
+    this.#hash.update(bytes);
+    this.#taken = end;
+  }
+
+  digest(): string {
+    return this.#hash.digest('hex').slice(0, DIGEST_DIGITS);
+  }
+}
+
+export class BlockWriter {
+  readonly #writer: TargetWriter;
+  readonly #name: string;
+  readonly #base: BaseBlocks | undefined;
+  readonly #blocks: IndexedBlock[] = [];
+  #block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  #view = viewOf(this.#block);
+  #used = HEADER_BYTES;
+  #sums = new BlockSums(KIND.pairs);
+  #bytes = 0;
+  #pairs = 0;
+  #added = 0;
+  #checksum = 0;
+
+  constructor(writer: TargetWriter, { name, base }: BlockWriterOptions) {
+    this.#writer = writer;
+    this.#name = name;
+    this.#base = base;
+  }
+
+  /** What was added since the last call. */
+  takeBytes(): number {
+    const added = this.#added;
+    this.#added = 0;
+    return added;
+  }
+
+  async addPacked(rows: PackedRows): Promise<void> {
+    const base = this.#base;
+    for (let from = 0; from < rows.count; ) {
+      if (base !== undefined && passesCutAt(rows, from, base)) await this.#flush(KIND.pairs);
+      const to = base?.cut === undefined ? rows.count : firstBehind(rows, from, base.cut.bytes);
+      await this.#addRows(rows, from, to);
+      from = to;
+    }
+    this.#sums.takeUpTo(this.#block, this.#used);
+  }
+
+  async #addRows({ bytes, places }: PackedRows, from: number, to: number): Promise<void> {
+    const view = viewOf(bytes);
+    for (let row = 4 * from; row < 4 * to; row += 4) {
+      const key = places[row]!;
+      const keyEnd = places[row + 1]!;
+      const value = places[row + 2]!;
+      const valueEnd = places[row + 3]!;
+      const length = keyEnd - key + valueEnd - value;
+      if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      const at = this.#beginPair(keyEnd - key, valueEnd - value);
+      copyBytes(view, key, this.#view, at, keyEnd - key);
+      copyBytes(view, value, this.#view, at + keyEnd - key, valueEnd - value);
+    }
+  }
+
+  async addPairs(pairs: readonly KvPair[]): Promise<void> {
+    for (const { key, value } of pairs) {
+      if (this.#base !== undefined && passesCut(key, this.#base)) await this.#flush(KIND.pairs);
+      const length = key.length + value.length;
+      if (this.#used + PAIR_HEADER_BYTES + length > this.#block.length) await this.#makeRoom(length);
+      const at = this.#beginPair(key.length, value.length);
+      this.#block.write(key, at, 'latin1');
+      this.#block.set(value, at + key.length);
+    }
+  }
+
+  /** Answers where the key goes. */
+  #beginPair(keyLength: number, valueLength: number): number {
+    const at = this.#used;
+    this.#view.setUint32(at, keyLength);
+    this.#view.setUint32(at + 4, valueLength);
+    this.#used = at + PAIR_HEADER_BYTES + keyLength + valueLength;
+    this.#pairs++;
+    this.#added += PAIR_HEADER_BYTES + keyLength + valueLength;
+    return at + PAIR_HEADER_BYTES;
+  }
+
+  async #makeRoom(length: number): Promise<void> {
+    await this.#flush(KIND.pairs);
+    const needed = HEADER_BYTES + PAIR_HEADER_BYTES + length;
+    if (needed > this.#block.length) this.#block = Buffer.allocUnsafeSlow(needed);
+    else if (this.#block.length > BLOCK_BYTES) this.#block = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+    this.#view = viewOf(this.#block);
+  }
+
+  async #flush(kind: number): Promise<void> {
+    if (this.#bytes === 0) await this.#append(MAGIC);
+    if (this.#used === HEADER_BYTES) return;
+    const block = this.#block.subarray(0, this.#used);
+    block[0] = kind;
+    block.writeUInt32BE(this.#used - HEADER_BYTES, 1);
+    const sums = kind === KIND.pairs ? this.#sums : new BlockSums(kind);
+    sums.takeUpTo(block, block.length);
+    block.writeUInt32BE(sums.checksum, 5);
+    this.#used = HEADER_BYTES;
+    this.#sums = new BlockSums(KIND.pairs);
+    if (kind === KIND.pairs && this.#isThere(block, sums.digest())) return;
+    this.#checksum = crc32(block.subarray(0, HEADER_BYTES), this.#checksum);
+    await this.#append(block);
+  }
+
+  #isThere(block: Buffer, digest: string): boolean {
+    const key = block.toString('hex', FIRST_KEY_AT, FIRST_KEY_AT + block.readUInt32BE(HEADER_BYTES));
+    const same = this.#base?.same(key, digest, block.length);
+    const own = { file: this.#name, at: this.#bytes, bytes: block.length, checksum: block.readUInt32BE(5) };
+    this.#blocks.push(same ?? { key, digest, ...own });
+    return same !== undefined;
+  }
+
+  async #append(bytes: Buffer): Promise<void> {
+    await this.#writer.append(bytes);
+    this.#bytes += bytes.length;
+  }
+
+  /** The file is there once it resolves. */
+  async finish(): Promise<FileIndex> {
+    await this.#flush(KIND.pairs);
+    this.#block.writeBigUInt64BE(BigInt(this.#pairs), HEADER_BYTES);
+    this.#block.writeBigUInt64BE(BigInt(this.#bytes), HEADER_BYTES + 8);
+    this.#used = HEADER_BYTES + END_BYTES;
+    await this.#flush(KIND.end);
+    await this.#writer.commit();
+    return { bytes: this.#bytes, pairs: this.#pairs, checksum: hex(this.#checksum), blocks: this.#blocks };
+  }
+}
+
+function isBehind({ bytes, places }: PackedRows, row: number, cut: Buffer): boolean {
+  return bytes.compare(cut, 0, cut.length, places[4 * row], places[4 * row + 1]) >= 0;
+}
+
+/** The first row, behind `from`, that stands behind the cut; their count where none does. */
+function firstBehind(rows: PackedRows, from: number, cut: Buffer): number {
+  if (!isBehind(rows, rows.count - 1, cut)) return rows.count;
+  let [before, behind] = [from, rows.count - 1];
+  while (behind - before > 1) {
+    const middle = (before + behind) >> 1;
+    if (isBehind(rows, middle, cut)) behind = middle;
+    else before = middle;
+  }
+  return behind;
+}
+
+/** Where whole blocks were deleted, several cuts are passed at once. */
+function passesCutAt(rows: PackedRows, row: number, base: BaseBlocks): boolean {
+  let isPassed = false;
+  for (; base.cut !== undefined && isBehind(rows, row, base.cut.bytes); base.pass()) isPassed = true;
+  return isPassed;
+}
+
+function passesCut(key: Key, base: BaseBlocks): boolean {
+  let isPassed = false;
+  for (; base.cut !== undefined && key >= base.cut.key; base.pass()) isPassed = true;
+  return isPassed;
+}
+
+function hex(checksum: number): string {
+  return checksum.toString(16).padStart(8, '0');
+}
+
+/** Reads blocks one behind the other, each held against its checksum first. `name` is for messages. */
+export class BlockReader {
+  readonly #reader: TargetReader;
+  readonly #name: string;
+  #at = 0;
+  #pairs = 0;
+  #checksum = 0;
+  #buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
+  /** Of the block that was read last. */
+  last = { at: 0, checksum: 0 };
+
+  constructor(reader: TargetReader, name: string) {
+    this.#reader = reader;
+    this.#name = name;
+  }
+
+  #damaged(what: string): BackupError {
+    return new BackupError(`${this.#name} is damaged (${what} at byte ${this.#at}): use another backup`);
+  }
+
+  /** Contents of the next block, valid until the next call; undefined behind the last one. Throws BackupError. */
+  async next(): Promise<Buffer | undefined> {
+    if (this.#at === 0) {
+      const magic = await this.#reader.read(0, MAGIC.length);
+      if (!magic.equals(MAGIC)) throw this.#damaged('no data file');
+      this.#at = MAGIC.length;
+    }
+    const { header, contents } = await this.#read();
+    this.#checksum = crc32(header, this.#checksum);
+    if (header[0] === KIND.end) return this.#end(contents);
+    this.last = { at: this.#at, checksum: header.readUInt32BE(5) };
+    this.#at += HEADER_BYTES + contents.length;
+    return contents;
+  }
+
+  /** One of another place in the file. Throws BackupError where it is not the one with that checksum. */
+  async blockAt(at: number, checksum: number): Promise<Buffer> {
+    this.#at = at;
+    const { header, contents } = await this.#read();
+    if (header.readUInt32BE(5) !== checksum) throw this.#damaged('another block is expected');
+    return contents;
+  }
+
+  async #read(): Promise<{ readonly header: Buffer; readonly contents: Buffer }> {
+    const header = await this.#reader.read(this.#at, HEADER_BYTES);
+    if (header.length < HEADER_BYTES) throw this.#damaged('it ends early');
+    const length = header.readUInt32BE(1);
+    if (length > MAX_BLOCK_BYTES || this.#at + HEADER_BYTES + length > this.#reader.bytes)
+      throw this.#damaged('it ends early');
+    if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(length);
+    const contents = await this.#reader.read(this.#at + HEADER_BYTES, length, this.#buffer);
+    if (contents.length < length) throw this.#damaged('it ends early');
+    if (header.readUInt32BE(5) !== crc32(contents, crc32(header.subarray(0, 1))))
+      throw this.#damaged('a block does not match its checksum');
+    return { header, contents };
+  }
+
+  #end(contents: Buffer): undefined {
+    const isWhole =
+      contents.length === END_BYTES &&
+      contents.readBigUInt64BE(8) === BigInt(this.#at) &&
+      this.#at + HEADER_BYTES + END_BYTES === this.#reader.bytes;
+    if (!isWhole) throw this.#damaged('blocks are missing');
+    this.#pairs = Number(contents.readBigUInt64BE(0));
+    return undefined;
+  }
+
+  /** Once `next` has answered undefined. */
+  get summary(): FileSummary {
+    return { bytes: this.#reader.bytes, pairs: this.#pairs, checksum: hex(this.#checksum) };
+  }
+}
+
+/** The pairs of a block, with values of their own. */
+export function pairsOf(contents: Buffer): KvPair[] {
+  const pairs: KvPair[] = [];
+  for (let at = 0; at < contents.length; ) {
+    const key = at + PAIR_HEADER_BYTES;
+    const value = key + contents.readUInt32BE(at);
+    const end = value + contents.readUInt32BE(at + 4);
+    pairs.push({
+      key: keyFromBytes(contents.subarray(key, value)) as Key,
+      value: Uint8Array.prototype.slice.call(contents, value, end),
+    });
+    at = end;
+  }
+  return pairs;
+}

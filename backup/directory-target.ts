@@ -1,0 +1,204 @@
+/** A directory of the machine, or one that several of them have mounted. */
+
+import { isAbsolute, join } from 'node:path';
+import { type Disk, DiskError, type DiskFile, type Env, realEnv } from '../base/index.ts';
+import { LeaseLock, type LeaseSurroundings, lockedError } from './lease-lock.ts';
+import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
+
+const PARTIAL = '.part';
+/** Space that a backup leaves to whatever else is on the disk. */
+const RESERVED_BYTES = 64 << 20;
+/** How often the space is looked at. */
+const BYTES_PER_LOOK = 64 << 20;
+/** What is not on the disk yet: whoever syncs a commit beside it may have to wait for all of that. */
+const UNSYNCED_BYTES = 4 << 20;
+
+const LOCAL = /^(?:local|file):\/\//i;
+
+/** The directory that a URL or a plain path names. Throws BackupError. */
+export function directoryOf(url: string): string {
+  const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1];
+  if (scheme !== undefined && !LOCAL.test(url))
+    throw new BackupError(
+      `${scheme}:// is not supported: use s3://BUCKET/FOLDER or local:///DIRECTORY, which may be a mounted one`,
+    );
+  const path = url.replace(LOCAL, '');
+  if (!isAbsolute(path))
+    throw new BackupError(
+      `'${url}' names no directory: write local:/// and its whole path, as in local:///backup/shop`,
+    );
+  return path;
+}
+
+function explained(error: unknown, url: string): unknown {
+  if (!(error instanceof DiskError)) return error;
+  if (error.code === 'ENOSPC') return new BackupError(`there is no space left in ${url}: make room and try again`);
+  if (error.code === 'EACCES') return new BackupError(`${url} may not be accessed by this process (${error.message})`);
+  return new BackupError(`${url} does not work: ${error.message}`);
+}
+
+export class DirectoryTarget implements BackupTarget {
+  readonly url: string;
+  readonly #disk: Disk;
+  readonly #env: LeaseSurroundings & Pick<Env, 'host'>;
+  readonly #directory: string;
+
+  /** Throws BackupError for a URL of another kind. */
+  constructor(disk: Disk, url: string, env: LeaseSurroundings & Pick<Env, 'host'> = realEnv) {
+    this.#disk = disk;
+    this.#env = env;
+    this.#directory = directoryOf(url);
+    this.url = `local://${this.#directory}`;
+  }
+
+  async #try<T>(work: () => Promise<T>): Promise<T> {
+    try {
+      return await work();
+    } catch (error) {
+      throw explained(error, this.url);
+    }
+  }
+
+  #path(name: string): string {
+    return join(this.#directory, name);
+  }
+
+  async #makeFolderOf(name: string): Promise<string> {
+    const path = this.#path(name);
+    await this.#disk.makeDirectory(join(path, '..'));
+    return path;
+  }
+
+  list(folder: string): Promise<readonly string[]> {
+    return this.#try(async () => {
+      try {
+        const names = await this.#disk.list(this.#path(folder));
+        return names.filter((name) => !name.endsWith(PARTIAL));
+      } catch (error) {
+        if (error instanceof DiskError && error.code === 'ENOENT') return [];
+        throw error;
+      }
+    });
+  }
+
+  get(name: string): Promise<Buffer | undefined> {
+    return this.#try(async () => {
+      const bytes = await this.#disk.readFile(this.#path(name));
+      return bytes && Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
+    });
+  }
+
+  put(name: string, contents: Uint8Array): Promise<void> {
+    return this.#try(async () => this.#disk.replaceFile(await this.#makeFolderOf(name), contents));
+  }
+
+  open(name: string): Promise<TargetReader | undefined> {
+    return this.#try(async () => {
+      let file: DiskFile;
+      try {
+        file = await this.#disk.open(this.#path(name), { create: false, isReadOnly: true });
+      } catch (error) {
+        if (error instanceof DiskError && error.code === 'ENOENT') return undefined;
+        throw error;
+      }
+      const bytes = await file.size();
+      return {
+        bytes,
+        read: (at, length, into) =>
+          this.#try(async () => {
+            const read = await file.read(at, length, into);
+            return Buffer.from(read.buffer, read.byteOffset, read.byteLength);
+          }),
+        close: () => file.close(),
+      };
+    });
+  }
+
+  create(name: string): Promise<TargetWriter> {
+    return this.#try(async () => {
+      const path = await this.#makeFolderOf(name);
+      const partial = `${path}${PARTIAL}`;
+      await this.#disk.remove(partial);
+      const file = await this.#disk.open(partial, { create: true, isStreamed: true });
+      let at = 0;
+      let lookAt = 0;
+      let syncedTo = 0;
+      return {
+        append: (bytes) =>
+          this.#try(async () => {
+            if (at >= lookAt) {
+              lookAt = at + BYTES_PER_LOOK;
+              if ((await this.#disk.freeBytes(this.#directory)) < RESERVED_BYTES)
+                throw new DiskError('ENOSPC', `${partial}: the disk is nearly full`);
+            }
+            await file.write(at, [bytes]);
+            at += bytes.length;
+            if (at - syncedTo < UNSYNCED_BYTES) return;
+            await file.sync();
+            syncedTo = at;
+          }),
+        commit: () =>
+          this.#try(async () => {
+            await file.sync();
+            await file.close();
+            await this.#disk.rename(partial, path);
+            await this.#disk.syncDirectory(join(path, '..'));
+          }),
+        abandon: () =>
+          this.#try(async () => {
+            await file.close();
+            await this.#disk.remove(partial);
+          }),
+      };
+    });
+  }
+
+  extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void> {
+    return this.#try(async () => {
+      const file = await this.#disk.open(await this.#makeFolderOf(name), { create: true });
+      try {
+        await file.writeDurably(at, bytes);
+      } finally {
+        await file.close();
+      }
+    });
+  }
+
+  remove(name: string): Promise<void> {
+    return this.#try(() => this.#disk.remove(this.#path(name)));
+  }
+
+  /**
+   * Processes of one machine exclude each other by a lock file, and machines by a lease. A process that follows a crashed one on the same
+   * machine therefore takes over its lease at once.
+   */
+  async lock(): Promise<{ release(): Promise<void> }> {
+    const machine = this.#env.host.processSpaceId?.();
+    const local = await this.#lockLocally(`LOCK.${machine ?? 'local'}.pid`);
+    try {
+      const lease = await LeaseLock.take(this.#env, this, machine);
+      return {
+        release: async () => {
+          try {
+            await lease.release();
+          } finally {
+            await local.release();
+          }
+        },
+      };
+    } catch (error) {
+      await local.release();
+      throw error;
+    }
+  }
+
+  #lockLocally(name: string): Promise<{ release(): Promise<void> }> {
+    return this.#try(async () => {
+      try {
+        return await this.#disk.lock(await this.#makeFolderOf(name));
+      } catch (error) {
+        throw error instanceof DiskError && error.code === 'ELOCKED' ? lockedError(this.url, error.message) : error;
+      }
+    });
+  }
+}

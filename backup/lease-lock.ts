@@ -1,0 +1,122 @@
+/**
+ * A lock on a backup target that works across machines, and needs neither conditional writes nor synchronized clocks.
+ *
+ * A process first writes a lease file of its own, `LOCK.<owner>`, and then lists the others. Of two processes that do so, at least one
+ * sees the other. A live process rewrites its file every few seconds, so a file that stops changing belongs to a dead one.
+ */
+
+import { type Env, pause, type TimerHandle } from '../base/index.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+export type LeaseSurroundings = Pick<Env, 'clock' | 'timers' | 'random'>;
+type LeaseFiles = Pick<BackupTarget, 'url' | 'list' | 'get' | 'put' | 'remove'>;
+
+const RENEW_MS = 4000;
+const POLL_MS = 500;
+/** A lease that has not changed for so long has expired. */
+const EXPIRY_MS = 15_000;
+/** Earlier versions wrote a single file, `LOCK`. */
+const LEASE_NAME = /^LOCK(\.[0-9a-f]+)?$/;
+const WAITING = 'waiting';
+
+export function lockedError(url: string, holder: string): BackupError {
+  return new BackupError(`another process is writing a copy to ${url} (${holder}): wait until it ends`);
+}
+
+export class LeaseLock {
+  readonly #env: LeaseSurroundings;
+  readonly #files: LeaseFiles;
+  readonly #name: string;
+  #state: typeof WAITING | 'held' = WAITING;
+  #timer: TimerHandle | undefined;
+  #renewed: Promise<void> = Promise.resolve();
+  #isLost = false;
+
+  private constructor(env: LeaseSurroundings, files: LeaseFiles, owner: string) {
+    this.#env = env;
+    this.#files = files;
+    this.#name = `LOCK.${owner}`;
+  }
+
+  /** `owner` is hexadecimal, and no other live process may use it. Throws BackupError if another process holds the lock. */
+  static async take(env: LeaseSurroundings, files: LeaseFiles, owner = randomHex(env)): Promise<LeaseLock> {
+    const lock = new LeaseLock(env, files, owner);
+    await lock.#write();
+    try {
+      await lock.#waitForOthers();
+      if (!(await lock.#exists())) throw lockedError(files.url, 'it has taken over the lock');
+      lock.#state = 'held';
+      await lock.#write();
+    } catch (error) {
+      // A lease that cannot be removed expires.
+      await files.remove(lock.#name).catch(() => undefined);
+      throw error;
+    }
+    lock.#renewLater();
+    return lock;
+  }
+
+  /** Throws BackupError if another process has taken the lock over meanwhile. */
+  async release(): Promise<void> {
+    this.#timer?.cancel();
+    this.#timer = undefined;
+    await this.#renewed;
+    if (this.#isLost || !(await this.#exists())) throw lockedError(this.#files.url, 'it has taken over the lock');
+    await this.#files.remove(this.#name);
+  }
+
+  #write(): Promise<void> {
+    return this.#files.put(this.#name, Buffer.from(`${this.#state} ${randomHex(this.#env)}\n`));
+  }
+
+  async #exists(): Promise<boolean> {
+    return (await this.#files.get(this.#name)) !== undefined;
+  }
+
+  /** Returns when every other lease is gone or has expired. Of two waiting processes, the one with the greater name gives up. */
+  async #waitForOthers(): Promise<void> {
+    const { clock, timers } = this.#env;
+    const names = (await this.#files.list('')).filter((name) => LEASE_NAME.test(name) && name !== this.#name);
+    const others = new Map<string, { readonly text: string; readonly sinceMs: number } | undefined>();
+    for (const name of names) others.set(name, undefined);
+    while (others.size > 0) {
+      for (const [name, seen] of others) {
+        const text = (await this.#files.get(name))?.toString();
+        if (text === undefined) others.delete(name);
+        else if (text !== seen?.text) {
+          const hasPriority = !text.startsWith(WAITING) || name < this.#name;
+          if (seen !== undefined && hasPriority) throw lockedError(this.#files.url, `it renews ${name}`);
+          others.set(name, { text, sinceMs: clock.monotonicMs() });
+        } else if (clock.monotonicMs() - seen.sinceMs >= EXPIRY_MS) {
+          await this.#files.remove(name);
+          others.delete(name);
+        }
+      }
+      if (others.size === 0) return;
+      await pause(timers, POLL_MS);
+      if (!(await this.#exists())) return;
+      await this.#write();
+    }
+  }
+
+  #renewLater(): void {
+    this.#timer = this.#env.timers.after(RENEW_MS, () => {
+      this.#renewed = this.#renew();
+    });
+  }
+
+  async #renew(): Promise<void> {
+    try {
+      if (await this.#exists()) await this.#write();
+      else this.#isLost = true;
+    } catch (error) {
+      // The target is unreachable, which the backup notices by itself.
+      if (!(error instanceof BackupError)) throw error;
+    }
+    if (this.#timer !== undefined && !this.#isLost) this.#renewLater();
+  }
+}
+
+function randomHex({ random }: LeaseSurroundings): string {
+  return Buffer.from(random.bytes(8)).toString('hex');
+}

@@ -1,0 +1,54 @@
+/** The log's files as a target has them: their names, and their events in pieces. */
+
+import { DamagedLog, EVENT, MAGIC, readEvents } from '../binlog/index.ts';
+import { GtidSet } from '../engine/index.ts';
+import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
+
+const PIECE_BYTES = 1 << 20;
+const HEADER_BYTES = 19;
+/** In an event. */
+const LENGTH_AT = 9;
+
+/** Whole events of a file, piece by piece. */
+export async function* eventsOf(reader: TargetReader, from: number, end: number, name: string): AsyncGenerator<Buffer> {
+  for (let at = from; at < end; ) {
+    let piece = await reader.read(at, Math.min(PIECE_BYTES, end - at));
+    const first = piece.length < HEADER_BYTES ? 0 : piece.readUInt32LE(LENGTH_AT);
+    if (first > piece.length && at + first <= end) piece = await reader.read(at, first);
+    let whole = 0;
+    while (whole + HEADER_BYTES <= piece.length) {
+      const length = piece.readUInt32LE(whole + LENGTH_AT);
+      if (length < HEADER_BYTES || whole + length > piece.length) break;
+      whole += length;
+    }
+    if (whole === 0) throw new BackupError(`${name} is damaged at byte ${at}: use another backup`);
+    yield piece.subarray(0, whole);
+    at += whole;
+  }
+}
+
+/** All that the files in front of this one hold, as it says at its beginning; undefined where it does not. */
+export async function gtidsBefore(target: BackupTarget, name: string): Promise<string | undefined> {
+  const reader = await target.open(name);
+  if (reader === undefined) return undefined;
+  try {
+    for (const { type, body } of readEvents(await reader.read(0, Math.min(PIECE_BYTES, reader.bytes)), MAGIC.length))
+      if (type === EVENT.previousGtids) return GtidSet.fromBytes(body).toString();
+    return undefined;
+  } catch (error) {
+    if (error instanceof DamagedLog) return undefined;
+    throw error;
+  } finally {
+    await reader.close();
+  }
+}
+
+/** The names of the files from one to the other. */
+export function filesBetween(first: string, last: string): readonly string[] {
+  const [log = '', digits = ''] = first.split('.');
+  const to = Number(last.split('.')[1]);
+  const names: string[] = [];
+  for (let number = Number(digits); number <= to; number++)
+    names.push(`${log}.${String(number).padStart(digits.length, '0')}`);
+  return names;
+}

@@ -1,0 +1,29 @@
+/** From what users name to where it is. */
+
+import type { Env } from '../base/index.ts';
+import { DirectoryTarget } from './directory-target.ts';
+import { isS3, s3LocationOf, withoutTemporaryCredentials } from './s3/s3-location.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+/** Throws BackupError for an URL that names no target. Nothing is asked of the place yet. */
+export async function openTarget(env: Env, url: string): Promise<BackupTarget> {
+  if (!isS3(url)) return new DirectoryTarget(env.disk, url, env);
+  const location = s3LocationOf(url, env.host.variables);
+  const { S3Target } = await import('./s3/s3-target.ts');
+  return new S3Target(env, location);
+}
+
+/**
+ * Throws BackupError if the server would sign requests to an endpoint of the client's choice with its own credentials.
+ * `isStored`: the URL is kept for later, without credentials that are temporary.
+ */
+export function refuseForeignEndpoint(env: Env, url: string, isStored: boolean): void {
+  if (!isS3(url)) return;
+  const { credentials, endpoint, shown } = s3LocationOf(
+    isStored ? withoutTemporaryCredentials(url) : url,
+    env.host.variables,
+  );
+  if (credentials !== undefined || endpoint === s3LocationOf(shown, env.host.variables).endpoint) return;
+  const remedy = 'add a lasting access-key and secret-access-key to the URL, or use an account with SUPER';
+  throw new BackupError(`${shown}: the server uses its own credentials only with its own endpoint: ${remedy}`);
+}

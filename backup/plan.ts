@@ -1,0 +1,46 @@
+/** Cuts the key space into ranges of about the same size, one for each data file, where regions begin. */
+
+import { type Key, type KeyRange, keyFromBytes, keyToBytes } from '../base/index.ts';
+import type { RegionStatus } from '../tikv-lite/index.ts';
+import type { PlannedRange } from './layout.ts';
+
+/** Small regions share a file. */
+const FILE_BYTES = 128 << 20;
+
+export function hexOf(key: Key | undefined): string {
+  return key === undefined ? '' : keyToBytes(key).toString('hex');
+}
+
+export function rangeOf({ start, end }: PlannedRange): KeyRange {
+  const [from, to] = [start, end].map((hex) => keyFromBytes(Buffer.from(hex, 'hex')));
+  return end === '' ? { start: from as Key } : { start: from as Key, end: to };
+}
+
+/** What of a range is left without another one. */
+export function rangesWithout(range: KeyRange, other: KeyRange & { readonly end: Key }): readonly KeyRange[] {
+  const { start, end } = range;
+  if (other.end <= start || (end !== undefined && other.start >= end)) return [range];
+  const parts: KeyRange[] = [];
+  if (other.start > start) parts.push({ start, end: other.start });
+  if (end === undefined || other.end < end) parts.push({ start: other.end, end });
+  return parts;
+}
+
+/** `regions` in key order; together they are the key space, whatever has split or merged while they were listed. */
+export function planRanges(regions: readonly Pick<RegionStatus, 'keys' | 'statistics'>[]): readonly PlannedRange[] {
+  const starts: Key[] = ['' as Key];
+  let bytes = 0;
+  for (const { keys, statistics } of regions) {
+    const last = starts.at(-1) as Key;
+    if (bytes > 0 && bytes + statistics.approximateBytes > FILE_BYTES && keys.start > last) {
+      starts.push(keys.start);
+      bytes = 0;
+    }
+    bytes += statistics.approximateBytes;
+  }
+  return starts.map((start, i) => ({
+    file: `${String(i + 1).padStart(6, '0')}.data`,
+    start: hexOf(start),
+    end: hexOf(starts[i + 1]),
+  }));
+}

@@ -1,0 +1,169 @@
+/** A copy on its way back into a cluster without tables. Nobody sees any of it before all of it is there. */
+
+import { type KeyRange, type KvPair, type TableId, type Timers, untilNextTurn } from '../base/index.ts';
+import { tablePrefix } from '../engine/index.ts';
+import { isSchemaKey, lastIdIn, reserveTables, restoreSchema, type SqlLayer, whyNotEmpty } from '../sql/index.ts';
+import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { pairsOf } from './block-file.ts';
+import { blocksOf } from './copied-file.ts';
+import type { CopiedFile, Manifest } from './layout.ts';
+import { rangeOf } from './plan.ts';
+import { SideBySide } from './side-by-side.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+export interface RestorePlace {
+  readonly timers: Timers;
+  readonly storage: Storage;
+  readonly cluster: ClusterView;
+  readonly sql: SqlLayer;
+}
+
+export interface RestoreProgress {
+  readonly concurrency: number;
+  checkInterrupted(): void;
+  /** `share` of the whole. */
+  progress(bytes: number, share: number): void;
+}
+
+/** What one transaction writes: in a cluster it has to fit the messages between stores. */
+const TRANSACTION_BYTES = 1 << 20;
+const TRANSACTION_PAIRS = 4096;
+const MAX_TRANSACTION_BYTES = 1 << 30;
+
+/** Throws BackupError for a cluster that has something already. */
+export async function requireEmpty({ sql }: RestorePlace): Promise<void> {
+  await sql.context.accounts.refresh();
+  const reason = await whyNotEmpty(sql.catalog, sql.context.accounts.all());
+  if (reason !== undefined) throw notEmpty(reason);
+}
+
+function notEmpty(reason: string): BackupError {
+  return new BackupError(`the cluster is not empty, ${reason}: restore into one with new directories`);
+}
+
+export async function restoreCopy(
+  place: RestorePlace,
+  target: BackupTarget,
+  manifest: Manifest,
+  options: RestoreProgress,
+): Promise<void> {
+  const { storage, sql } = place;
+  const last = await lastIdOf(target, manifest);
+  if (!(await reserveTables(sql.catalog, last))) throw notEmpty('somebody has created a database');
+  // Nobody else has tables there: only an attempt that was cut off may have left something.
+  const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
+  await storage.destroyRange(rows);
+  const schema: KvPair[] = [];
+  try {
+    await spread(place, manifest);
+    await new Filling(place, target, manifest, options, schema).run();
+    schema.sort((left, right) => (left.key < right.key ? -1 : 1));
+    if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('somebody has created a database');
+  } catch (error) {
+    // Whether the schema came is not known where its commit has no answer.
+    if (!(error instanceof TransactionError)) await storage.destroyRange(rows).catch(() => undefined);
+    throw error;
+  }
+  await sql.reload();
+}
+
+/** The schema lies in front of all rows, so this reads little. */
+async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigint> {
+  for (const file of manifest.files) {
+    for await (const block of blocksOf(target, manifest, file)) {
+      const last = lastIdIn(pairsOf(block));
+      if (last !== undefined) return last;
+    }
+  }
+  return 0n;
+}
+
+/** All stores take part from the beginning. */
+async function spread({ storage, cluster }: RestorePlace, { files }: Manifest): Promise<void> {
+  if (storage.isRemote !== true || files.length < 2) return;
+  const { regionIds } = await cluster.split(files.slice(1).map((file) => rangeOf(file).start));
+  await cluster.scatter(regionIds);
+}
+
+/** Reads the files of a copy, several at a time, and writes their rows; the schema goes into `schema`. */
+class Filling {
+  readonly #place: RestorePlace;
+  readonly #target: BackupTarget;
+  readonly #manifest: Manifest;
+  readonly #options: RestoreProgress;
+  readonly #schema: KvPair[];
+  #bytes = 0;
+  #pairs = 0;
+  readonly #workers = new SideBySide();
+
+  constructor(
+    place: RestorePlace,
+    target: BackupTarget,
+    manifest: Manifest,
+    options: RestoreProgress,
+    schema: KvPair[],
+  ) {
+    this.#place = place;
+    this.#target = target;
+    this.#manifest = manifest;
+    this.#options = options;
+    this.#schema = schema;
+  }
+
+  run(): Promise<void> {
+    return this.#workers.run(this.#manifest.files, this.#options.concurrency, (file) => this.#fill(file));
+  }
+
+  async #fill(file: CopiedFile): Promise<void> {
+    const { timers } = this.#place;
+    for await (const block of blocksOf(this.#target, this.#manifest, file)) {
+      let rows: KvPair[] = [];
+      let bytes = 0;
+      const pairs = pairsOf(block);
+      for (const pair of pairs) {
+        if (isSchemaKey(pair.key)) {
+          this.#schema.push(pair);
+          continue;
+        }
+        rows.push(pair);
+        bytes += pair.key.length + pair.value.length;
+        if (bytes < TRANSACTION_BYTES && rows.length < TRANSACTION_PAIRS) continue;
+        await this.#write(rows);
+        [rows, bytes] = [[], 0];
+      }
+      if (rows.length > 0) await this.#write(rows);
+      this.#bytes += block.length;
+      this.#pairs += pairs.length;
+      this.#options.progress(this.#bytes, this.#pairs / Math.max(1, this.#manifest.pairs));
+      this.#options.checkInterrupted();
+      this.#workers.checkOthers();
+      await untilNextTurn(timers);
+    }
+  }
+
+  async #write(rows: readonly KvPair[]): Promise<void> {
+    const { storage } = this.#place;
+    const ts = await storage.currentTs();
+    if (storage.ingest !== undefined) {
+      const release = storage.snapshot(ts).hold();
+      try {
+        await storage.ingest(rows, { asOf: ts, areDistinct: false });
+      } finally {
+        release();
+      }
+      return;
+    }
+    const transaction = storage.begin(ts, {
+      mode: 'optimistic',
+      maxMemoryBytes: MAX_TRANSACTION_BYTES,
+      writesNewKeys: true,
+    });
+    try {
+      for (const { key, value } of rows) transaction.put(key, value);
+      await transaction.commit();
+    } catch (error) {
+      await transaction.rollback();
+      throw error;
+    }
+  }
+}

@@ -1,0 +1,230 @@
+/**
+ * Signed requests to an S3-compatible store. What fails by chance is asked again, with longer and longer pauses and not for ever; what
+ * somebody has to mend is told as BackupError.
+ */
+
+import { createHash } from 'node:crypto';
+import { AwsV4Signer } from 'aws4fetch';
+import { type Env, pause } from '../../base/index.ts';
+import { BackupError } from '../target.ts';
+import { SourceUnavailableError } from './credential-sources.ts';
+import { RenewedCredentials } from './renewed-credentials.ts';
+import { isWholeWith, textIn } from './s3-answers.ts';
+import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
+
+export interface S3Request {
+  readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
+  /** Below the bucket; default: the bucket itself. */
+  readonly key?: string;
+  readonly query?: Readonly<Record<string, string>>;
+  readonly headers?: Readonly<Record<string, string>>;
+  readonly body?: Uint8Array;
+  /** Those of `body`, where the caller has computed them already. */
+  readonly digests?: Digests;
+  /** An XML element that a successful response must have. S3 may send status 200 and then break off; the request is repeated then. */
+  readonly result?: string;
+  /** The size of the response, where it is large. It extends the timeout. */
+  readonly responseBytes?: number;
+  /** Replaces the default of 30 seconds. */
+  readonly timeoutMs?: number;
+  /** Statuses that the caller understands, beside those of success. */
+  readonly expected?: readonly number[];
+}
+
+export interface Digests {
+  readonly sha256: Buffer;
+  readonly md5: Buffer;
+}
+
+export interface S3Answer {
+  readonly status: number;
+  readonly headers: Headers;
+  readonly body: Buffer;
+}
+
+interface Failure {
+  readonly error: BackupError;
+  readonly retry: 'now' | 'later' | 'never';
+}
+
+export type S3Surroundings = Pick<Env, 'clock' | 'timers' | 'random' | 'disk' | 'network'>;
+
+const MAX_ATTEMPTS = 10;
+const FIRST_PAUSE_MS = 100;
+const MAX_PAUSE_MS = 10_000;
+/** For a request and its answer, and besides for each megabyte of them. */
+const TIMEOUT_MS = 30_000;
+const TIMEOUT_MS_PER_MEGABYTE = 5_000;
+const MAX_SKEW_MS = 60_000;
+const PASSING_CODES = [
+  'SlowDown',
+  'InternalError',
+  'RequestTimeout',
+  'ServiceUnavailable',
+  'OperationAborted',
+  'BadDigest',
+];
+/** Other credentials may help. A response to HEAD has no code at all. */
+const CREDENTIAL_CODES = [
+  'ExpiredToken',
+  'InvalidToken',
+  'TokenRefreshRequired',
+  'InvalidAccessKeyId',
+  'SignatureDoesNotMatch',
+  '',
+];
+const REMEDIES: Readonly<Record<string, string>> = {
+  NoSuchBucket: 'make the bucket first',
+  AccessDenied: 'its access key needs the rights to list, read, write and delete objects there',
+  InvalidAccessKeyId: 'the store does not know the access key',
+  SignatureDoesNotMatch: 'the secret access key is not the one of the access key',
+  ExpiredToken: 'the credentials have expired',
+  QuotaExceeded: 'make room and try again',
+  XMinioStorageFull: 'make room and try again',
+};
+
+function encodedPath(key: string): string {
+  return key
+    .split('/')
+    .map(encodeURIComponent)
+    .join('/')
+    .replace(/[!'()*]/g, hexOf);
+}
+
+function hexOf(character: string): string {
+  return `%${character.charCodeAt(0).toString(16).toUpperCase()}`;
+}
+
+function digestsOf(body: Uint8Array = new Uint8Array(0)): Digests {
+  return { sha256: createHash('sha256').update(body).digest(), md5: createHash('md5').update(body).digest() };
+}
+
+const MAX_SIGNING_KEYS = 16;
+
+export class S3Client {
+  readonly location: S3Location;
+  readonly #env: S3Surroundings;
+  readonly #credentials: RenewedCredentials;
+  #region: string;
+  /** What the store's clock is ahead of ours: signatures have a time. */
+  #skewMs = 0;
+  /** Keys made of the secret for a day. */
+  readonly #signingKeys = new Map<string, ArrayBuffer>();
+
+  constructor(env: S3Surroundings, location: S3Location) {
+    this.#env = env;
+    this.location = location;
+    this.#region = location.region;
+    this.#credentials = new RenewedCredentials(env, location);
+  }
+
+  /** Rejects with BackupError for every other status. */
+  async ask(request: S3Request): Promise<S3Answer> {
+    const digests = request.digests ?? digestsOf(request.body);
+    for (let attempt = 1; ; attempt++) {
+      const outcome = await this.#attempt(request, digests).catch((error: unknown) => {
+        if (!(error instanceof SourceUnavailableError)) throw error;
+        return { error, retry: 'later' } as const;
+      });
+      if (!('error' in outcome)) return outcome;
+      if (outcome.retry === 'never' || attempt === MAX_ATTEMPTS) throw outcome.error;
+      const { timers, random } = this.#env;
+      if (outcome.retry === 'later')
+        await pause(timers, random.float() * Math.min(MAX_PAUSE_MS, FIRST_PAUSE_MS * 2 ** attempt));
+    }
+  }
+
+  async #attempt(request: S3Request, digests: Digests): Promise<S3Answer | Failure> {
+    const credentials = await this.#credentials.current();
+    const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#brokenOff(error));
+    if (answer instanceof BackupError) return { error: answer, retry: 'later' };
+    const { status } = answer;
+    if (request.expected?.includes(status) === true) return answer;
+    const isObject = status < 300 && request.method === 'GET' && request.result === undefined;
+    const text = isObject ? '' : answer.body.toString();
+    if (status < 300 && !text.includes('<Error>')) {
+      if (request.result === undefined || isWholeWith(text, request.result)) return answer;
+      const message = `${this.location.shown} does not work: its response ends without ${request.result}`;
+      return { error: new BackupError(message), retry: 'later' };
+    }
+    const code = textIn(text, 'Code');
+    const error = this.#refused(status, code, text);
+    if (this.#learns(answer, code, text)) return { error, retry: 'now' };
+    const isRejected = (status === 400 || status === 403) && CREDENTIAL_CODES.includes(code);
+    if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
+    const isPassing = (status >= 500 && status !== 501) || status === 429 || PASSING_CODES.includes(code);
+    return { error, retry: isPassing ? 'later' : 'never' };
+  }
+
+  async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Answer> {
+    const { method, key = '', query, headers, body, responseBytes = 0 } = request;
+    const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
+    for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
+    if (this.#signingKeys.size > MAX_SIGNING_KEYS) this.#signingKeys.clear();
+    const time = new Date(this.#env.clock.nowMs() + this.#skewMs).toISOString();
+    const signed = await new AwsV4Signer({
+      ...credentials,
+      method,
+      url: url.href,
+      headers: {
+        ...headers,
+        'X-Amz-Content-Sha256': sha256.toString('hex'),
+        // Buckets with Object Lock require it.
+        ...(body !== undefined && { 'Content-MD5': md5.toString('base64') }),
+      },
+      service: 's3',
+      region: this.#region,
+      cache: this.#signingKeys,
+      datetime: time.replace(/[:-]|\.\d{3}/g, ''),
+    }).sign();
+    const megabytes = ((body?.length ?? 0) + responseBytes) / (1 << 20);
+    const timeoutMs = (request.timeoutMs ?? TIMEOUT_MS) + megabytes * TIMEOUT_MS_PER_MEGABYTE;
+    const init = {
+      method,
+      headers: signed.headers,
+      ...(body !== undefined && { body: body as Uint8Array<ArrayBuffer> }),
+    };
+    const response = await this.#env.network.fetch(signed.url, init, timeoutMs);
+    return { status: response.status, headers: response.headers, body: Buffer.from(await response.arrayBuffer()) };
+  }
+
+  #bucketUrl(): string {
+    const { bucket, endpoint, isPathStyle } = this.location;
+    const base = endpoint ?? amazonUrl('s3', this.#region);
+    return isPathStyle ? `${base}/${bucket}` : base.replace('://', `://${bucket}.`);
+  }
+
+  /** Whether the store has said what was wrong, so that the next attempt may succeed: the region, or the time. */
+  #learns({ headers }: S3Answer, code: string, text: string): boolean {
+    const region = headers.get('x-amz-bucket-region') ?? textIn(text, 'Region');
+    const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
+    if (isElsewhere && /^[a-z0-9-]+$/.test(region) && region !== this.#region) {
+      this.#region = region;
+      return true;
+    }
+    if (code !== 'RequestTimeTooSkewed') return false;
+    const skewMs = Date.parse(headers.get('date') ?? '') - this.#env.clock.nowMs();
+    if (Number.isNaN(skewMs) || Math.abs(skewMs - this.#skewMs) < MAX_SKEW_MS) return false;
+    this.#skewMs = skewMs;
+    return true;
+  }
+
+  #brokenOff(error: unknown): BackupError {
+    if (!(error instanceof Error)) throw error;
+    const { cause } = error as { readonly cause?: { readonly code?: string; readonly message?: string } };
+    const reason = error.name === 'TimeoutError' ? 'no answer in time' : (cause?.code ?? cause?.message);
+    // Only what fetch fails with: the rest is a fault of ours.
+    if (reason === undefined && !(error instanceof TypeError)) throw error;
+    const { origin } = new URL(this.#bucketUrl());
+    return new BackupError(`${this.location.shown} cannot be reached at ${origin}: ${reason ?? error.message}`);
+  }
+
+  #refused(status: number, code: string, text: string): BackupError {
+    const { shown } = this.location;
+    const said = [code, textIn(text, 'Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
+    const remedy = REMEDIES[code] ?? (status === 403 ? REMEDIES['AccessDenied'] : undefined);
+    return new BackupError(
+      `${shown} does not work: ${said.slice(0, 300)}${remedy === undefined ? '' : ` (${remedy})`}`,
+    );
+  }
+}

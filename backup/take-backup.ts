@@ -1,0 +1,291 @@
+/**
+ * A copy of the whole key space at one timestamp. What of it stands when it is cut off is not read again: the next one goes on with
+ * the same timestamp, as long as that can still be read.
+ */
+
+import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../base/index.ts';
+import { PdError } from '../pd/index.ts';
+import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS } from '../sql/index.ts';
+import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
+import { BlockReader, BlockWriter } from './block-file.ts';
+import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
+import { GivingWay } from './giving-way.ts';
+import {
+  type CopiedFile,
+  type CopyPlan,
+  copiesIn,
+  encodeRecord,
+  FORMAT,
+  folderOf,
+  isIncrement,
+  type LogPlace,
+  type Manifest,
+  manifestName,
+  manifestsIn,
+  type PlannedRange,
+  planName,
+  readRecord,
+} from './layout.ts';
+import { secretRange } from './log-record.ts';
+import { planRanges, rangeOf, rangesWithout } from './plan.ts';
+import { SideBySide } from './side-by-side.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+/** Keeps what a timestamp reads from garbage collection. */
+export interface GarbageHold {
+  /** Rejects where it may be gone already. Called again, it goes on; whoever does not call for an hour is forgotten. */
+  hold(ts: Ts): Promise<void>;
+  /** The copy is done. */
+  release(): Promise<void>;
+  /** It was cut off, and may be gone on with soon. */
+  leave(): void;
+}
+
+export interface CopySource {
+  readonly clock: Clock;
+  readonly timers: Timers;
+  readonly storage: Storage;
+  readonly cluster: ClusterView;
+  readonly binlog: BinaryLog | undefined;
+  readonly garbage: GarbageHold;
+  /** @@server_uuid of the cluster. */
+  readonly serverUuid: string;
+  readonly version: string;
+}
+
+export interface CopyOptions {
+  /** Whether only what the newest copy up to then does not have is to be written. */
+  readonly sinceMs?: number | undefined;
+  readonly concurrency: number;
+  readonly maxBytesPerSecond: number;
+  checkInterrupted(): void;
+  /** Whether a short statement of a client is under way. */
+  areOthersServed(): boolean;
+  /** `share` of the whole, as far as its size is known. */
+  progress(bytes: number, share: number): void;
+}
+
+const HOLD_AGAIN_MS = 60_000;
+/** Pairs read at a time, while nobody else has a turn. */
+const PAGE_PAIRS = 256;
+
+export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
+  try {
+    const base = await baseFor(target, options);
+    const plan = (await planToGoOnWith(source, target, base)) ?? (await newPlan(source, target, base));
+    const { ranges, ...rest } = plan;
+    const copying = new Copying(source, target, plan, base, options);
+    const files = await copying.run();
+    const sum = (of: (file: CopiedFile) => number): number => files.reduce((total, file) => total + of(file), 0);
+    const manifest: Manifest = {
+      ...rest,
+      version: source.version,
+      bytes: sum(({ bytes }) => bytes),
+      pairs: sum(({ pairs }) => pairs),
+      files,
+      ...(base !== undefined && { needs: copying.needs }),
+    };
+    await target.put(manifestName(folderOf(plan)), encodeRecord(manifest));
+    await source.garbage.release();
+    return manifest;
+  } catch (error) {
+    source.garbage.leave();
+    throw error;
+  }
+}
+
+/** Without any copy that is old enough the new one is whole. */
+async function baseFor(target: BackupTarget, { sinceMs }: CopyOptions): Promise<Manifest | undefined> {
+  return sinceMs === undefined ? undefined : (await manifestsIn(target)).findLast(({ timeMs }) => timeMs <= sinceMs);
+}
+
+async function newPlan(source: CopySource, target: BackupTarget, base: Manifest | undefined): Promise<CopyPlan> {
+  const { storage, cluster, binlog, garbage, serverUuid } = source;
+  const ts = await storage.currentTs();
+  const clockSkewMs = physicalMsOf(ts) - source.clock.nowMs();
+  await garbage.hold(ts);
+  const plan: CopyPlan = {
+    format: FORMAT,
+    serverUuid,
+    ts: String(ts),
+    timeMs: physicalMsOf(ts),
+    ...(clockSkewMs > MAX_SKEW_MS && { clockSkewMs }),
+    log: binlog && (await logPlaceAt(storage, binlog, ts)),
+    base: base?.ts,
+    ranges: planRanges(await cluster.regions({ start: MIN_KEY })),
+  };
+  await target.put(planName(folderOf(plan)), encodeRecord(plan));
+  return plan;
+}
+
+async function logPlaceAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<LogPlace | undefined> {
+  const { file, position, executed } = await binlog.status(ts);
+  const start = await storage.snapshot(ts).get(binlogStartKey);
+  if (file === '' || start === undefined) return undefined;
+  return { start: decodeBinlogStart(start).after, file, position, gtids: executed.toString() };
+}
+
+/** Of the newest copy that was cut off; those that cannot be completed any more go. */
+async function planToGoOnWith(
+  source: CopySource,
+  target: BackupTarget,
+  base: Manifest | undefined,
+): Promise<CopyPlan | undefined> {
+  let found: CopyPlan | undefined;
+  for (const folder of [...(await copiesIn(target))].reverse()) {
+    if ((await target.get(manifestName(folder))) !== undefined) continue;
+    const isWanted = found === undefined && isIncrement(folder) === (base !== undefined);
+    const plan = isWanted ? await readRecord<CopyPlan>(target, planName(folder)) : undefined;
+    const isOurs = plan?.serverUuid === source.serverUuid && plan.base === base?.ts;
+    if (isOurs && (await isReadable(source, BigInt(plan.ts) as Ts))) found = plan;
+    else await target.remove(folder);
+  }
+  return found;
+}
+
+/** Whether everything is still there that could be read at `ts`; it stays then. */
+async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boolean> {
+  try {
+    await garbage.hold(ts);
+    await storage.snapshot(ts).get(binlogStartKey);
+    return true;
+  } catch (error) {
+    const isGone = error instanceof TransactionError && error.kind === 'snapshot-too-old';
+    if (isGone || (error instanceof PdError && error.kind !== 'unavailable')) return false;
+    throw error;
+  }
+}
+
+/** Writes the files of a plan, several at a time. */
+class Copying {
+  readonly #source: CopySource;
+  readonly #target: BackupTarget;
+  readonly #plan: CopyPlan;
+  readonly #base: Manifest | undefined;
+  readonly #needs = new Set<string>();
+  readonly #options: CopyOptions;
+  readonly #snapshot: Snapshot;
+  readonly #sinceMs: number;
+  readonly #workers = new SideBySide();
+  readonly #way: GivingWay;
+  #heldMs: number;
+  #bytes = 0;
+  #done = 0;
+
+  constructor(
+    source: CopySource,
+    target: BackupTarget,
+    plan: CopyPlan,
+    base: Manifest | undefined,
+    options: CopyOptions,
+  ) {
+    this.#source = source;
+    this.#target = target;
+    this.#plan = plan;
+    this.#base = base;
+    this.#options = options;
+    const { checkInterrupted } = options;
+    this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
+    this.#sinceMs = source.clock.monotonicMs();
+    this.#heldMs = this.#sinceMs;
+    this.#way = new GivingWay(source.timers, options.areOthersServed);
+  }
+
+  async run(): Promise<readonly CopiedFile[]> {
+    const { ranges } = this.#plan;
+    const files: CopiedFile[] = [];
+    const release = this.#snapshot.hold();
+    try {
+      await this.#workers.run(ranges, this.#options.concurrency, async (range, at) => {
+        const { blocks, ...summary } = (await this.#written(range)) ?? (await this.#write(range));
+        files[at] = { ...range, ...summary };
+        for (const { file } of blocks) this.#needs.add(file.slice(0, file.lastIndexOf('/')));
+        this.#done++;
+      });
+    } finally {
+      release();
+    }
+    return files;
+  }
+
+  /** Folders of other copies with blocks of this one. */
+  get needs(): readonly string[] {
+    return [...this.#needs].filter((folder) => folder !== folderOf(this.#plan)).sort();
+  }
+
+  #nameOf({ file }: PlannedRange): string {
+    return `${folderOf(this.#plan)}/${file}`;
+  }
+
+  /** By an attempt that was cut off. It is read: what lies there longer may have been damaged meanwhile. */
+  async #written(range: PlannedRange): Promise<FileIndex | undefined> {
+    const name = this.#nameOf(range);
+    const reader = await this.#target.open(name);
+    if (reader === undefined) return undefined;
+    try {
+      const blocks = new BlockReader(reader, name);
+      while ((await blocks.next()) !== undefined) await this.#pace(0);
+      const index = await readIndex(this.#target, name);
+      return index?.checksum === blocks.summary.checksum ? index : undefined;
+    } catch (error) {
+      if (error instanceof BackupError) return undefined;
+      throw error;
+    } finally {
+      await reader.close();
+    }
+  }
+
+  async #write(range: PlannedRange): Promise<FileIndex> {
+    const name = this.#nameOf(range);
+    const base = this.#base && (await baseBlocksIn(this.#target, this.#base, range));
+    const writer = await this.#target.create(name);
+    try {
+      const file = new BlockWriter(writer, { name, base });
+      for (const part of rangesWithout(rangeOf(range), secretRange)) await this.#writePart(file, part);
+      const index = await file.finish();
+      await writeIndex(this.#target, name, index);
+      return index;
+    } catch (error) {
+      await writer.abandon().catch(() => undefined);
+      throw error;
+    }
+  }
+
+  async #writePart(file: BlockWriter, range: KeyRange): Promise<void> {
+    const scanner = this.#snapshot.scan(range, {});
+    try {
+      for (;;) {
+        // What no cache knows comes as bytes in large pages only; small ones would fill the cache, at three times the cost.
+        const packed = (await scanner.nextPacked?.(PAGE_PAIRS)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
+        if (packed !== undefined && packed.count > 0) {
+          await file.addPacked(packed);
+          packed.release?.();
+        } else {
+          const pairs = await scanner.next(PAGE_PAIRS);
+          if (pairs.length === 0) return;
+          await file.addPairs(pairs);
+        }
+        await this.#pace(file.takeBytes());
+      }
+    } finally {
+      scanner.close();
+    }
+  }
+
+  /** Others have their turn after every page, and more of them where a limit is set. */
+  async #pace(bytes: number): Promise<void> {
+    const { clock, timers, garbage } = this.#source;
+    const { maxBytesPerSecond, checkInterrupted, progress } = this.#options;
+    this.#bytes += bytes;
+    progress(this.#bytes, this.#done / this.#plan.ranges.length);
+    checkInterrupted();
+    this.#workers.checkOthers();
+    const nowMs = clock.monotonicMs();
+    if (nowMs - this.#heldMs > HOLD_AGAIN_MS) {
+      this.#heldMs = nowMs;
+      await garbage.hold(this.#snapshot.ts);
+    }
+    const aheadMs = (this.#bytes / maxBytesPerSecond) * 1000 - (nowMs - this.#sinceMs);
+    await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#way.turn());
+  }
+}

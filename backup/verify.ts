@@ -1,0 +1,113 @@
+/** Every byte of a target held against its checksum, without a server. */
+
+import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
+import { readIndex } from './block-index.ts';
+import { ownBlocks } from './copied-file.ts';
+import { type CopiedFile, copiesIn, folderOf, type Manifest, manifestName, readRecord, requireMark } from './layout.ts';
+import { eventsOf, filesBetween } from './log-events.ts';
+import { logFolder, logsIn, readSettings, readShipped, type ShippedTo } from './shipped-log.ts';
+import { BackupError, type BackupTarget } from './target.ts';
+
+export interface Verified {
+  /** Copies that are whole. */
+  readonly copies: readonly Manifest[];
+  /** What is wrong, a sentence each. */
+  readonly faults: readonly string[];
+  /** Copies that were cut off, or are being made. */
+  readonly unfinished: readonly string[];
+  /** Logs that are whole as far as they were shipped. */
+  readonly logs: readonly { readonly first: string; readonly to: ShippedTo }[];
+}
+
+/** Throws BackupError where there is no backup at all. */
+export async function verifyTarget(target: BackupTarget): Promise<Verified> {
+  await requireMark(target);
+  const [copies, faults, unfinished]: [Manifest[], string[], string[]] = [[], [], []];
+  const sound: SoundBlocks = new Map();
+  for (const folder of await copiesIn(target)) {
+    try {
+      const manifest = await readRecord<Manifest>(target, manifestName(folder));
+      if (manifest === undefined) {
+        unfinished.push(folder);
+        continue;
+      }
+      const before = faults.length;
+      for (const file of manifest.files) faults.push(...(await told(() => verifyFile(target, manifest, file, sound))));
+      if (faults.length === before) copies.push(manifest);
+    } catch (error) {
+      if (!(error instanceof BackupError)) throw error;
+      faults.push(error.message);
+    }
+  }
+  const logs: Verified['logs'][number][] = [];
+  for (const start of await logsIn(target)) {
+    faults.push(
+      ...(await told(async () => {
+        const log = await verifyLog(target, start);
+        if (log !== undefined) logs.push(log);
+      })),
+    );
+  }
+  return { copies, faults, unfinished, logs };
+}
+
+/** Every event of the log up to where it was shipped. */
+async function verifyLog(target: BackupTarget, start: string): Promise<Verified['logs'][number] | undefined> {
+  const to = await readShipped(target, start);
+  if (to === undefined) return undefined;
+  await readSettings(target, start);
+  const names = (await target.list(logFolder(start))).filter((name) => /\.\d+$/.test(name) && name <= to.file);
+  for (const file of names) {
+    const name = `${logFolder(start)}/${file}`;
+    const reader = await target.open(name);
+    if (reader === undefined) continue;
+    const shown = `${target.url}/${name}`;
+    const end = file === to.file ? to.position : reader.bytes;
+    try {
+      if (reader.bytes < end) throw new BackupError(`${shown} ends early, at byte ${reader.bytes}: use another backup`);
+      for await (const events of eventsOf(reader, MAGIC.length, end, shown)) for (const _ of readEvents(events, 0));
+    } catch (error) {
+      if (!(error instanceof DamagedLog)) throw error;
+      throw new BackupError(`${shown} is damaged, ${error.message}: use another backup`);
+    } finally {
+      await reader.close();
+    }
+  }
+  const [first = to.file] = names;
+  const missing = filesBetween(first, to.file).find((name) => !names.includes(name));
+  if (missing !== undefined) throw new BackupError(`${target.url}/${logFolder(start)}/${missing} is missing`);
+  return { first, to };
+}
+
+async function told(check: () => Promise<void>): Promise<readonly string[]> {
+  try {
+    await check();
+    return [];
+  } catch (error) {
+    if (error instanceof BackupError) return [error.message];
+    throw error;
+  }
+}
+
+/** By data file: where sound blocks lie, and their checksums. */
+type SoundBlocks = Map<string, Map<number, number>>;
+
+/** Older copies come first, so that what a file rests on has been read. */
+async function verifyFile(
+  target: BackupTarget,
+  manifest: Manifest,
+  file: CopiedFile,
+  sound: SoundBlocks,
+): Promise<void> {
+  const name = `${folderOf(manifest)}/${file.file}`;
+  const own = new Map<number, number>();
+  sound.set(name, own);
+  for await (const _ of ownBlocks(target, name, file, ({ at, checksum }) => own.set(at, checksum)));
+  if (manifest.base === undefined) return;
+  const index = await readIndex(target, name);
+  if (index === undefined) throw new BackupError(`the index of ${target.url}/${name} is missing: use another backup`);
+  const lost = index.blocks.find((block) => sound.get(block.file)?.get(block.at) !== block.checksum);
+  if (lost === undefined) return;
+  const what = sound.has(lost.file) ? 'damaged' : 'missing';
+  throw new BackupError(`${target.url}/${name} rests on ${lost.file}, which is ${what}: use another backup`);
+}

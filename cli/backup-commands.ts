@@ -1,0 +1,72 @@
+/** `shoal backup` and `restore` are statements to a server, which does the work; `verify` reads a target by itself. */
+
+import { type Command, InvalidArgumentError } from 'commander';
+import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
+
+interface BackupFlags extends LoginFlags {
+  readonly log?: boolean;
+  readonly incremental?: boolean;
+  readonly rateLimit?: number;
+}
+
+interface RestoreFlags extends LoginFlags {
+  readonly until?: string;
+}
+
+const TEMPORARY_CREDENTIALS =
+  'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the log needs credentials of the server\n';
+const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/i;
+
+function positive(text: string): number {
+  if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
+  throw new InvalidArgumentError('it is a positive number.');
+}
+
+function quote(text: string): string {
+  return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
+}
+
+async function ask(login: LoginFlags, statements: readonly string[]): Promise<void> {
+  const { runShell } = await import('./shell/shell.ts');
+  const execute = statements.join('; ');
+  process.exitCode = await runShell({ ...login, database: undefined, execute, table: false });
+}
+
+export function addBackupCommands(program: Command, portOf: (text: string) => number): void {
+  const withServer = (command: Command): Command => withLoginFlags(command, portOf);
+
+  withServer(program.command('backup').description('copy everything that a server has to a directory or a bucket'))
+    .argument('[target]', 'a directory of the server, or s3://BUCKET/FOLDER; without one: what was done lately')
+    .option('--log', 'from now on the binary log goes there, too, for `restore --until`')
+    .option('--incremental', 'write only what the newest copy there does not have')
+    .option('--rate-limit <MB/s>', 'no faster than that', positive)
+    .action(async (target: string | undefined, flags: BackupFlags) => {
+      if (target === undefined) return ask(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
+      const { urlFor } = await import('./backup-targets.ts');
+      const url = quote(urlFor(flags, target));
+      const limit = flags.rateLimit === undefined ? '' : ` RATE_LIMIT = ${flags.rateLimit} MB/SECOND`;
+      const last = flags.incremental === true ? " LAST_BACKUP = 'newest'" : '';
+      const copy = `BACKUP DATABASE * TO ${url}${limit}${last}`;
+      if (flags.log === true && /[?&]session[-_]token=/i.test(url)) process.stderr.write(TEMPORARY_CREDENTIALS);
+      await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}`, copy] : [copy]);
+    });
+
+  withServer(program.command('restore').description('bring a backup into a server that has no data yet'))
+    .argument('<target>', 'where the backup is')
+    .option('--until <moment>', "replay the log up to '2026-03-01 12:00:00', with a GTID, or to its end")
+    .action(async (target: string, { until, ...server }: RestoreFlags) => {
+      const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
+      const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
+      const { urlFor } = await import('./backup-targets.ts');
+      await ask(server, [`RESTORE DATABASE * FROM ${quote(urlFor(server, target))}${option}`]);
+    });
+
+  program
+    .command('verify')
+    .description('read a backup and compare everything with its checksums; needs no server')
+    .argument('<target>', 'where the backup is')
+    .action(async (target: string) => {
+      const { printVerified } = await import('./backup-targets.ts');
+      process.exitCode = await printVerified(target);
+    });
+}
