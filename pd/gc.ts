@@ -1,22 +1,23 @@
 /**
- * How far garbage may be collected: gcSafePoint ≤ txnSafePoint ≤ every barrier. A pure function of its state.
+ * The safe points of MVCC garbage collection (GC), as pure functions. The invariant is gcSafePoint ≤ txnSafePoint ≤
+ * every barrier.
  *
- * No transaction below the transaction safe point may go on reading, and no version that a reader at or above the garbage
- * safe point needs is removed. A barrier holds both back for whoever set it (a backup, a change feed), until it is
- * deleted or its time is over; TiDB's older name for it is service safe point.
+ * Transactions that started before the transaction safe point may no longer read. GC keeps every version that a reader
+ * at or after the GC safe point needs. A barrier, set for example by a backup or a change feed, holds both safe points
+ * back until it is deleted or expires. TiDB's older name for a barrier is "service safe point".
  */
 
 import type { Ts } from '../base/index.ts';
 
-/** The service that stands for the transaction safe point itself, where barriers are services. */
+/** The service id that represents the transaction safe point in the older service safe point API. */
 export const GC_WORKER = 'gc_worker';
-/** Where clients of TiKV read the transaction safe point, in the etcd of a placement driver. */
+/** The key in PD's etcd from which TiKV clients read the transaction safe point. */
 export const SAVED_SAFE_POINT = '/tidb/store/gcworker/saved_safe_point';
 
 export interface GcBarrier {
   readonly barrierId: string;
   readonly ts: Ts;
-  /** Wall clock; undefined when it holds for good. */
+  /** The wall-clock time of expiry, or undefined if the barrier never expires. */
   readonly expiresAtMs: number | undefined;
 }
 
@@ -30,7 +31,7 @@ export function liveBarriers({ barriers }: FullGcState, nowMs: number): readonly
   return barriers.filter(({ expiresAtMs }) => expiresAtMs === undefined || expiresAtMs > nowMs);
 }
 
-/** The transaction safe point moves up to `target`, but never beyond a barrier and never back. */
+/** Advances the transaction safe point to `target`, but not past any barrier. It never moves back. */
 export function advanceTxnSafePoint(state: FullGcState, target: Ts, nowMs: number): FullGcState {
   const barriers = liveBarriers(state, nowMs);
   let reached = target;
@@ -38,13 +39,16 @@ export function advanceTxnSafePoint(state: FullGcState, target: Ts, nowMs: numbe
   return { ...state, barriers, txnSafePoint: reached > state.txnSafePoint ? reached : state.txnSafePoint };
 }
 
-/** The garbage safe point moves up to `target`, but never beyond the transaction safe point and never back. */
+/** Advances the GC safe point to `target`, but not past the transaction safe point. It never moves back. */
 export function advanceGcSafePoint(state: FullGcState, target: Ts): FullGcState {
   const reached = target < state.txnSafePoint ? target : state.txnSafePoint;
   return { ...state, gcSafePoint: reached > state.gcSafePoint ? reached : state.gcSafePoint };
 }
 
-/** undefined when the barrier would lie below the transaction safe point: it could hold back nothing any more. */
+/**
+ * Sets a barrier. Returns undefined if it is below the transaction safe point, where it could no longer protect
+ * anything.
+ */
 export function setBarrier(state: FullGcState, barrier: GcBarrier, nowMs: number): FullGcState | undefined {
   if (barrier.ts < state.txnSafePoint) return undefined;
   return { ...state, barriers: [...liveBarriers(withoutBarrier(state, barrier.barrierId), nowMs), barrier] };

@@ -1,4 +1,4 @@
-/** The public face of `pd`. */
+/** The public API of the placement driver (PD). */
 export { LocalPdClient } from './client/local-pd-client.ts';
 export type {
   AdminAnswer,

@@ -1,23 +1,26 @@
 /**
- * What a cluster is made of, as the placement driver, the stores and the clients speak of it (kvproto's metapb).
+ * The cluster metadata that PD, stores and clients share: regions, peers and stores (kvproto's metapb).
  *
- * The range of a region lies in the space of *region keys*, which nobody but their owner interprets: a transactional key
- * has its place there in memcomparable form (`encodeBytes`), a raw key as it is. So both kinds of clients can find their
- * regions with one comparison of bytes.
+ * Region ranges are expressed in *region keys*, which are opaque to PD. The region key of a transactional key is its
+ * memcomparable encoding (`encodeBytes`), and that of a raw key is the key itself. Both kinds of client therefore find
+ * their regions by comparing bytes.
  */
 
 import type { KeyRange, PeerId, RegionId, StoreId } from '../base/index.ts';
 
 /**
- * `version` grows when the range changes, `confVer` when the membership does. Of two descriptions of a region the one
- * with the larger version is newer, with equal versions the one with the larger confVer.
+ * `version` increases when the range changes, and `confVer` when the membership changes. Descriptors of a region are
+ * ordered by version first and then by confVer.
  */
 export interface RegionEpoch {
   readonly confVer: number;
   readonly version: number;
 }
 
-/** The last two only while a membership change runs by joint consensus: voters of the new or of the old half alone. */
+/**
+ * 'incoming-voter' and 'demoting-voter' occur only in a joint state. They vote only in the new and only in the old
+ * configuration, respectively.
+ */
 export type PeerRole = 'voter' | 'learner' | 'incoming-voter' | 'demoting-voter';
 
 export interface PeerDescriptor {
@@ -34,7 +37,7 @@ export interface Region {
   readonly peers: readonly PeerDescriptor[];
 }
 
-/** 'offline': is being emptied; 'tombstone': is gone for good and its id is never used again. */
+/** An 'offline' store is being drained. A 'tombstone' store is permanently removed, and its id is never reused. */
 export type StoreState = 'up' | 'offline' | 'tombstone';
 
 export interface StoreDescriptor {
@@ -46,16 +49,16 @@ export interface StoreDescriptor {
   readonly state: StoreState;
   /** The version of TiKV whose behaviour the store implements, as clients and PD compare it. */
   readonly version: string;
-  /** Which build of TiKV it is. TiKV always says so, our own stores are none. */
+  /** The TiKV build identifier. TiKV always sets it, and Shoal's own stores never do. */
   readonly tikvBuild?: string | undefined;
   readonly labels: readonly { readonly key: string; readonly value: string }[];
   /** Milliseconds since the epoch; 0 when unknown. */
   readonly startedAtMs: number;
-  /** When the placement driver last heard of it; 0 when never. */
+  /** The time of the last heartbeat that PD received from the store, or 0 if there was none. */
   readonly lastHeartbeatMs: number;
 }
 
-/** Negative when `a` is older than `b`, 0 when they are the same. */
+/** Returns a negative number if `a` is older than `b`, 0 if they are equal, and a positive number otherwise. */
 export function compareEpochs(a: RegionEpoch, b: RegionEpoch): number {
   return a.version - b.version || a.confVer - b.confVer;
 }

@@ -1,34 +1,35 @@
 /**
- * The timestamp oracle: strictly increasing timestamps of physical milliseconds and an 18-bit logical counter.
+ * The timestamp oracle (TSO): strictly increasing timestamps that consist of physical milliseconds and an 18-bit
+ * logical counter.
  *
- * A pure state machine. Every physical value handed out lies below `bound`, which its host has made durable before;
- * after a restart (or a change of leader) the next life starts at the durable bound, so no timestamp is ever handed out
- * twice, whatever the clocks do.
+ * This is a pure state machine. Every physical value issued is below a bound that the caller has already persisted.
+ * After a restart or a change of leader, the oracle starts at that bound, so no timestamp is issued twice, whatever the
+ * clocks do.
  *
- * Leases and lock TTLs are measured in timestamps, so timestamps that are far ahead of the wall clock, which was set back,
- * keep advancing with the monotonic clock. They run 1 % slower than it, so that the wall clock catches up in the end.
+ * Leases and lock TTLs are measured in timestamps. If the wall clock is set far back, timestamps therefore keep
+ * advancing with the monotonic clock, but 1 % slower, so that the wall clock eventually catches up.
  */
 
 import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../base/index.ts';
 
 /** How far ahead of use the durable bound is kept (PD's tso-save-interval). */
 export const SAVE_AHEAD_MS = 3000;
-/** The share of each second that timestamps give up while they are far ahead of the wall clock. */
+/** The fraction by which timestamps slow down while they are far ahead of the wall clock. */
 export const CATCH_UP_SHARE = 0.01;
 /** Timestamps that are ahead by no more than this, as after a restart, wait for the wall clock. */
 const MAX_WAIT_MS = 10_000;
-/** Logical values above which the physical part is pushed on although the clock stands still. */
+/** When the logical counter would exceed this value, the physical part advances even though the clock has not. */
 const LOGICAL_PUSH = LOGICALS_PER_MS - 1;
 
 export class TimestampState {
   #physicalMs: number;
   #logical = 0;
   #boundMs: number;
-  /** The timestamps' time at `#monotonicMs`, with fractions of a millisecond. */
+  /** The physical time of the timestamps at `#monotonicMs`, with fractions of a millisecond. */
   #runningMs: number;
   #monotonicMs: number | undefined;
 
-  /** `durableBoundMs` as read back from disk, 0 for a new cluster. */
+  /** `durableBoundMs` is the bound read from disk, or 0 for a new cluster. */
   constructor(durableBoundMs: number, nowMs: number) {
     this.#physicalMs = Math.max(durableBoundMs, nowMs);
     this.#boundMs = durableBoundMs;
@@ -46,13 +47,13 @@ export class TimestampState {
     return Math.floor(this.#runningMs);
   }
 
-  /** The bound that should be made durable next, or undefined while there is enough room ahead. */
+  /** Returns the next bound to persist, or undefined while the current one is far enough ahead. */
   wantedBoundMs(nowMs: number): number | undefined {
     const needMs = Math.max(this.#physicalMs, nowMs);
     return this.#boundMs - needMs < SAVE_AHEAD_MS / 2 ? needMs + SAVE_AHEAD_MS : undefined;
   }
 
-  /** From now on timestamps lie at or above `physicalMs`, whatever the clock says. */
+  /** Raises all future timestamps to at least `physicalMs`, regardless of the clock. */
   raise(physicalMs: number): void {
     if (physicalMs <= this.#physicalMs) return;
     this.#physicalMs = physicalMs;
@@ -60,13 +61,16 @@ export class TimestampState {
     this.#runningMs = Math.max(this.#runningMs, physicalMs);
   }
 
-  /** The host made `boundMs` durable. */
+  /** Records that `boundMs` has been persisted. */
   boundSaved(boundMs: number): void {
     assert(boundMs >= this.#boundMs, 'the durable bound never goes back');
     this.#boundMs = boundMs;
   }
 
-  /** `count` consecutive timestamps ending with the returned one; undefined when the bound must be saved first. */
+  /**
+   * Allocates `count` consecutive timestamps and returns the last. Returns undefined if a new bound must be persisted
+   * first.
+   */
   take(nowMs: number, count = 1): Ts | undefined {
     assert(count > 0 && count < LOGICALS_PER_MS, 'a batch fits the logical counter');
     let physicalMs = this.#physicalMs;

@@ -1,4 +1,7 @@
-/** The placement driver in this process, or on another simulated machine: calls go straight to it. */
+/**
+ * A PdClient that calls PD directly, without gRPC. It is used when PD runs in this process or on another simulated
+ * machine.
+ */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { Region, StoreDescriptor } from '../meta.ts';
@@ -69,7 +72,7 @@ export class LocalPdClient implements PdClient {
     this.#listeners.push(listener);
   }
 
-  /** Never: both live in one process. */
+  /** The listener is never called, because there is no connection that could break. */
   onReconnect(_listener: () => void): void {}
 
   askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]> {

@@ -1,6 +1,6 @@
 /**
- * What administrators ask of a placement driver and tell it to do, as plain values that are also its JSON: `shoal ctl`,
- * statements and system tables ask the same.
+ * The requests and responses of PD's administration API. They are plain values that also travel as JSON. `shoal ctl`,
+ * SQL statements and system tables all use this API.
  */
 
 import type { PeerRole, RegionEpoch, StoreDescriptor } from '../meta.ts';
@@ -13,7 +13,7 @@ import type { Settings } from '../schedule/settings.ts';
 import type { StoreCondition } from '../schedule/store-condition.ts';
 import { PdError } from './pd-client.ts';
 
-/** Something wrong with the replicas of a region. */
+/** The problems that the replicas of a region can have. */
 export const REGION_FAULTS = [
   'down-peer',
   'pending-peer',
@@ -46,25 +46,25 @@ export interface HexRange {
   readonly end: string;
 }
 
-/** Changes placement rules, all of it or nothing; with `isTrial` it only tells whether it would be refused. */
+/** Changes placement rules atomically. With `isTrial` it is a dry run that only validates the change. */
 export interface RuleChangeQuestion {
   readonly kind: 'change-rules';
-  /** Put in the place of groups of the same id. */
+  /** Each group replaces the group with the same id. */
   readonly groups?: readonly RuleGroupJson[] | undefined;
-  /** Put in the place of rules of the same id, beside the others of their groups. */
+  /** Each rule replaces the rule with the same id. The other rules of its group are kept. */
   readonly rules?: readonly RuleJson[] | undefined;
-  /** Rules, or without an id whole groups. */
+  /** The rules to delete. An entry without `id` deletes a whole group. */
   readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[] | undefined;
   readonly isTrial?: boolean | undefined;
 }
 
 type RulesQuestion =
-  /** Groups whose ids begin so; all with ''. */
+  /** Lists the groups whose id starts with `prefix`; '' lists all groups. */
   { readonly kind: 'rules'; readonly prefix: string } | RuleChangeQuestion;
 
 /**
- * How far the replicas of a range are where the placement rules want them: all of them, some on their way, or at least one
- * that nothing is done for.
+ * Whether the replicas of a range satisfy the placement rules: all do ('scheduled'), the remaining ones are being moved
+ * ('in-progress'), or at least one is misplaced and has no operator ('pending').
  */
 export type PlacementState = 'scheduled' | 'in-progress' | 'pending';
 
@@ -81,7 +81,7 @@ export type AdminQuestion =
     }
   | { readonly kind: 'region' | 'why-region' | 'cancel-operator'; readonly regionId: number }
   | { readonly kind: 'add-operator'; readonly operator: AdminOperator }
-  /** The regions that are read or written much, the hottest first. */
+  /** Lists the hot regions, the hottest first. */
   | { readonly kind: 'hot-regions'; readonly flow: (typeof FLOW_KINDS)[number] }
   | { readonly kind: 'hot-stores' }
   | { readonly kind: 'set'; readonly name: string; readonly value: string }
@@ -89,14 +89,17 @@ export type AdminQuestion =
   | { readonly kind: 'evict-leaders' | 'allow-leaders'; readonly storeId: number }
   | RulesQuestion
   | { readonly kind: 'placement-states'; readonly ranges: readonly HexRange[] }
-  /** What giving stores up would cost, or does it; without any named, those that are silent and missed. */
+  /**
+   * Unsafe recovery: 'losses' reports what abandoning the stores would lose, and 'recover' abandons them. An empty list
+   * selects the unreachable stores that regions need for a quorum.
+   */
   | { readonly kind: 'losses' | 'recover'; readonly storeIds: readonly number[] }
-  /** The last recovery, or the one under way. */
+  /** Returns the running or the most recent unsafe recovery. */
   | { readonly kind: 'recovery' }
-  /** Those that hold the columnar copies, in the order of their shares. */
+  /** Lists the nodes that hold columnar replicas, ordered by share number. */
   | { readonly kind: 'columnar-nodes' }
   | { readonly kind: 'join-columnar-node' | 'remove-columnar-node'; readonly address: string }
-  /** Later timestamps are of this millisecond of the wall clock or after it, for data that came with younger ones. */
+  /** Raises the TSO to at least this wall-clock time. It is needed after importing data that has newer timestamps. */
   | { readonly kind: 'raise-timestamps'; readonly toMs: number };
 
 export interface StoreAnswer
@@ -110,7 +113,7 @@ export interface StoreAnswer
   readonly regionCount: number;
   readonly regionBytes: number;
   readonly pendingPeerCount: number;
-  /** null before the first heartbeat that the placement driver heard. */
+  /** Null until PD has received a heartbeat from the store. */
   readonly capacityBytes: number | null;
   readonly availableBytes: number | null;
 }
@@ -136,13 +139,13 @@ export interface RegionAnswer {
 export interface SchedulerAnswer {
   readonly name: string;
   readonly state: 'running' | 'paused';
-  /** What it may have under way at a time, and has. */
+  /** The maximum number of concurrent operators. `operators` is the current number. */
   readonly limit: number;
   readonly operators: number;
 }
 
 export interface SafePointAnswer {
-  /** Timestamps as text: they do not fit a number. */
+  /** Timestamps are strings because they do not fit in a JavaScript number. */
   readonly gcSafePoint: string;
   readonly txnSafePoint: string;
   readonly barriers: readonly { readonly name: string; readonly ts: string; readonly expiresAtMs: number | null }[];
@@ -152,14 +155,17 @@ export interface HotRegionAnswer {
   readonly regionId: number;
   readonly leaderStoreId: number | null;
   readonly storeIds: readonly number[];
-  /** In so many reports of its store, one after the other, it was hot. */
+  /** The number of consecutive store heartbeats in which the region was hot. */
   readonly hotDegree: number;
   readonly bytesPerSecond: number;
   readonly keysPerSecond: number;
   readonly requestsPerSecond: number;
 }
 
-/** What was read and written in the regions that a store leads, as it told last; and the work of the hot ones among all it has. */
+/**
+ * The traffic of the regions that a store leads, from its last heartbeat. `hotLoad` is the load of all hot regions with
+ * a peer on the store.
+ */
 export interface HotStoreAnswer {
   readonly storeId: number;
   readonly readBytesPerSecond: number;
@@ -172,7 +178,7 @@ export interface HotStoreAnswer {
 }
 
 export interface ColumnarNodeAnswer {
-  /** From 1 on. */
+  /** The share number, starting at 1. */
   readonly share: number;
   readonly address: string;
 }
@@ -198,7 +204,7 @@ interface Answers {
   readonly 'join-columnar-node': readonly ColumnarNodeAnswer[];
 }
 
-/** What was told to do something answers nothing but that it is accepted. */
+/** The response type of a request. A command without a result returns null. */
 export type AdminAnswer<Kind extends AdminQuestion['kind']> = Kind extends keyof Answers ? Answers[Kind] : null;
 
 export interface PdAdmin {
@@ -206,7 +212,7 @@ export interface PdAdmin {
   ask<Question extends AdminQuestion>(question: Question): Promise<AdminAnswer<Question['kind']>>;
 }
 
-/* ------------------------------------------------------------------ from others */
+/* ------------------------------------------------------------------ request validation */
 
 type Check = (value: unknown) => boolean;
 
@@ -285,7 +291,7 @@ function isOneOf(kinds: Readonly<Record<string, Readonly<Record<string, Check>>>
   return fields !== undefined && hasFields(value, fields);
 }
 
-/** Throws PdError 'invalid-value' for what is no question of this version. */
+/** Parses an administration request. Throws PdError 'invalid-value' if it is malformed or unknown to this version. */
 export function parseQuestion(json: string): AdminQuestion {
   let value: unknown;
   try {
@@ -294,5 +300,5 @@ export function parseQuestion(json: string): AdminQuestion {
     value = undefined;
   }
   if (isOneOf(QUESTION_FIELDS, value)) return value as AdminQuestion;
-  throw new PdError('invalid-value', 'this version of the placement driver does not know what it is asked');
+  throw new PdError('invalid-value', 'the administration request is malformed or not supported by this version of PD');
 }

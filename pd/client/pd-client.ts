@@ -1,6 +1,7 @@
 /**
- * The placement driver as stores and clients see it: the same calls whether it lives in this process, behind gRPC
- * (pdpb.PD) or in the simulator. Every call may reject with PdError; a caller backs off and asks again.
+ * The client interface of the placement driver (PD), used by stores and gateways. It is the same whether PD runs in
+ * this process, over gRPC (pdpb.PD) or in the simulator. Every call may reject with PdError, in which case the caller
+ * backs off and retries.
  */
 
 import type { Key, KeyRange, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
@@ -11,44 +12,44 @@ import type { TimestampOracle } from './timestamp-oracle.ts';
 
 export interface RegionWithLeader {
   readonly region: Region;
-  /** undefined while nobody is known to lead. */
+  /** Undefined if the leader is not known. */
   readonly leader: PeerDescriptor | undefined;
-  /** Answered by `scanRegions` alone. */
+  /** Set only by `scanRegions`. */
   readonly statistics?: RegionStatistics;
 }
 
-/** What the last heartbeat of a region told; zeros before the first. */
+/** The statistics from the last heartbeat of a region. They are zero before the first heartbeat. */
 export interface RegionStatistics {
   readonly approximateBytes: number;
   readonly approximateKeys: number;
-  /** Between the last two heartbeats. */
+  /** Measured between the last two heartbeats. */
   readonly bytesWritten: number;
   readonly bytesRead: number;
   readonly downPeers: RegionHeartbeat['downPeers'];
   readonly pendingPeers: readonly PeerDescriptor[];
-  /** The placement driver has something under way with it. */
+  /** True if an operator is running for the region. */
   readonly isScheduling: boolean;
 }
 
-/** What the leader of a region tells, once a minute and whenever epoch or leader changed. */
+/** The report that a region's leader sends once a minute and whenever the epoch or the leader changes. */
 export interface RegionHeartbeat {
   readonly region: Region;
   readonly leader: PeerDescriptor;
   readonly term: number;
-  /** Peers that did not answer for a while. */
+  /** Peers that have not responded to the leader for some time. */
   readonly downPeers: readonly { readonly peer: PeerDescriptor; readonly downMs: number }[];
   /** Peers that lag behind the log of the leader, e.g. because they wait for a snapshot. */
   readonly pendingPeers: readonly PeerDescriptor[];
   readonly approximateBytes: number;
   readonly approximateKeys: number;
-  /** Since the last heartbeat. */
+  /** Counted since the previous heartbeat. */
   readonly bytesWritten: number;
   readonly keysWritten: number;
   readonly bytesRead: number;
   readonly keysRead: number;
 }
 
-/** What was read and written in a while. */
+/** The read and write traffic during an interval. */
 export interface Flow {
   readonly bytesRead: number;
   readonly keysRead: number;
@@ -62,15 +63,15 @@ export interface RegionFlow extends Flow {
   readonly regionId: RegionId;
 }
 
-/** Of the regions that a store leads, since its last heartbeat. */
+/** The traffic of the regions that a store leads, since its previous heartbeat. */
 export interface StoreFlow {
   readonly intervalMs: number;
   readonly total: Flow;
-  /** Those that are worth a word. */
+  /** Only the regions with significant traffic. */
   readonly regions: readonly RegionFlow[];
 }
 
-/** What a store tells every ten seconds. */
+/** The report that a store sends every ten seconds. */
 export interface StoreHeartbeat {
   readonly storeId: StoreId;
   readonly capacityBytes: number;
@@ -80,11 +81,11 @@ export interface StoreHeartbeat {
   readonly leaderCount: number;
   readonly sendingSnapshots: number;
   readonly receivingSnapshots: number;
-  /** It takes less than it is asked to. */
+  /** True if the store is overloaded and throttles requests. */
   readonly isBusy: boolean;
-  /** How slow its disk is, from 1 to 100; 1 when absent. */
+  /** The slowness of the store's disk, from 1 to 100. The default is 1. */
   readonly slowScore?: number;
-  /** Absent from stores that do not measure it. */
+  /** Absent if the store does not measure its traffic. */
   readonly flow?: StoreFlow | undefined;
 }
 
@@ -96,24 +97,28 @@ export interface PeerChange {
 }
 
 /**
- * One step the placement driver wants of the leader of a region. It repeats the step until a heartbeat shows it done; a
- * store ignores a step whose epoch is not its region's.
+ * One operator step that PD sends to the leader of a region. PD repeats the step until a heartbeat shows that it is
+ * done. A store ignores a step whose epoch differs from the region's.
  */
 export type RegionInstruction = {
   readonly regionId: RegionId;
   readonly epoch: RegionEpoch;
-  /** The leader it is meant for. */
+  /** The leader that the instruction is addressed to. */
   readonly target: PeerDescriptor;
 } & (
   | { readonly kind: 'transfer-leader'; readonly to: PeerDescriptor }
-  /** One change is made directly, several together by joint consensus; none at all leaves a joint state. */
+  /**
+   * A single change is applied directly, and several changes use joint consensus. An empty list leaves the joint state.
+   */
   | { readonly kind: 'change-peers'; readonly changes: readonly PeerChange[] }
   | { readonly kind: 'merge'; readonly into: Region }
-  /** Without keys the store finds the middle. */
+  /** If `keys` is empty, the store splits the region in the middle. */
   | { readonly kind: 'split'; readonly keys: readonly Key[] }
 );
 
-/** Ids for one region that is to be split off; as many peers as the parent has, in the order of its peers. */
+/**
+ * The ids for one new region of a split. There is one peer id for each peer of the parent region, in the same order.
+ */
 export interface SplitIds {
   readonly newRegionId: RegionId;
   readonly newPeerIds: readonly PeerId[];
@@ -128,41 +133,47 @@ export interface PdClient extends TimestampOracle, PdAdmin {
   readonly clusterId: bigint;
 
   isBootstrapped(): Promise<boolean>;
-  /** Rejects with PdError 'already-bootstrapped' for all but the first. */
+  /** Only the first call succeeds. Later calls reject with PdError 'already-bootstrapped'. */
   bootstrap(store: StoreDescriptor, region: Region): Promise<void>;
-  /** The first of `count` consecutive ids that are used for nothing else in the cluster. */
+  /** Allocates `count` consecutive ids that are unique in the cluster and returns the first. */
   allocateIds(count: number): Promise<number>;
 
   putStore(store: StoreDescriptor): Promise<void>;
   getStore(storeId: StoreId): Promise<StoreDescriptor | undefined>;
-  /** Tombstones only on request. */
+  /** Returns all stores. Tombstone stores are left out unless `includeTombstones` is set. */
   getAllStores(options?: { readonly includeTombstones: boolean }): Promise<readonly StoreDescriptor[]>;
-  /** Resolves with what the store is to do when others are lost for good; `inventory` answers the last such orders. */
+  /**
+   * Sends a store heartbeat. During unsafe recovery it resolves with the store's next orders, and `inventory` is the
+   * store's response to the previous ones.
+   */
   storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): Promise<RecoveryOrders | undefined>;
-  /** The last figures a store told; undefined when it told none since the placement driver started. */
+  /** Returns the last heartbeat of a store, or undefined if there has been none since PD started. */
   getStoreReport(storeId: StoreId): Promise<StoreHeartbeat | undefined>;
 
-  /** Queued and sent in order; lost when the placement driver cannot be reached. */
+  /** Queues a heartbeat. Heartbeats are sent in order and are dropped if PD is unreachable. */
   regionHeartbeat(heartbeat: RegionHeartbeat): void;
-  /** Instructions for regions this client sent heartbeats of. */
+  /** Registers a listener for instructions about the regions whose heartbeats this client sent. */
   onInstruction(listener: (instruction: RegionInstruction) => void): void;
-  /** The placement driver may have lost what heartbeats told it: the listener tells it again. */
+  /**
+   * Registers a listener that is called when PD may have lost its heartbeat state. The listener must send the
+   * heartbeats again.
+   */
   onReconnect(listener: () => void): void;
 
-  /** Ids for `count` regions that are to be split off `region`. */
+  /** Allocates the ids for `count` regions that will be split off `region`. */
   askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]>;
   reportBatchSplit(regions: readonly Region[]): Promise<void>;
 
-  /** The region that holds a region key. */
+  /** Returns the region that contains a region key. */
   getRegion(regionKey: Key): Promise<RegionWithLeader | undefined>;
-  /** The region in front of the one that holds `regionKey`. */
+  /** Returns the region before the one that contains `regionKey`. */
   getPrevRegion(regionKey: Key): Promise<RegionWithLeader | undefined>;
   getRegionById(regionId: RegionId): Promise<RegionWithLeader | undefined>;
-  /** Regions that meet a range of region keys, in key order. */
+  /** Returns the regions that overlap a range of region keys, in key order. */
   scanRegions(range: KeyRange, limit: number): Promise<readonly RegionWithLeader[]>;
   /**
-   * Splits regions at region keys and waits until it is done, or not longer than some seconds; the regions that begin at
-   * one of the keys then. Keys that are the start of a region already count as done.
+   * Splits regions at the given region keys and waits up to a few seconds for the splits. Returns the regions that then
+   * start at one of the keys. A key that is already a region boundary counts as done.
    */
   splitRegions(
     keys: readonly Key[],
@@ -171,11 +182,14 @@ export interface PdClient extends TimestampOracle, PdAdmin {
   scatterRegions(regionIds: readonly RegionId[]): Promise<void>;
 
   getGcState(): Promise<GcState>;
-  /** Moves the transaction safe point up to at most `target` and every barrier; answers where it stands. */
+  /** Advances the transaction safe point to `target`, but not past any GC barrier. Returns the new value. */
   advanceTxnSafePoint(target: Ts): Promise<Ts>;
-  /** At most the transaction safe point; answers where it stands. */
+  /** Advances the GC safe point to `target`, but not past the transaction safe point. Returns the new value. */
   advanceGcSafePoint(target: Ts): Promise<Ts>;
-  /** Keeps what was committed after `ts`, for `ttlSeconds` unless it is set again; rejects when that may be gone already. */
+  /**
+   * Sets a GC barrier, which keeps the versions needed to read at `ts` or later. It expires after `ttlSeconds` unless
+   * it is set again. Rejects if those versions may already have been collected.
+   */
   setGcBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void>;
 
   close(): Promise<void>;
@@ -192,7 +206,7 @@ export type PdErrorKind =
   | 'store-not-found'
   | 'incompatible-version'
   | 'invalid-value'
-  /** A placement driver of another version or maker, which does not know the call. */
+  /** The server does not implement the call: it is another version or another implementation of PD. */
   | 'unsupported';
 
 export class PdError extends Error {

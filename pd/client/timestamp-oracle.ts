@@ -1,8 +1,8 @@
-/** The part of the placement driver's client that transactions need most. */
+/** The timestamp oracle (TSO) interface: the part of the PD client that transactions use. */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
 
 export interface TimestampOracle {
-  /** A timestamp greater than every one handed out before, by whichever placement driver. */
+  /** Returns a timestamp that is greater than every timestamp that any PD member has issued before. */
   getTs(): ValueOrPromise<Ts>;
 }

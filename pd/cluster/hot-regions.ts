@@ -1,6 +1,6 @@
 /**
- * The regions that are read or written much, with rates that forget (PD's hot cache), and how much of it each store bears. Who
- * leads and who has a peer is kept up with the heartbeats of the regions, so a move shows at once.
+ * Hot region statistics, like PD's hot cache: exponentially decaying read and write rates per region, and the resulting
+ * load per store. Region heartbeats keep leaders and peers up to date, so a move shifts the load immediately.
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import type { Flow, RegionFlow, StoreHeartbeat } from '../client/pd-client.ts';
 import type { RegionInfo } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
 
-/** Per second. */
+/** Rates per second. */
 export interface FlowRate {
   readonly bytes: number;
   readonly keys: number;
@@ -16,7 +16,7 @@ export interface FlowRate {
 }
 
 export interface Heat extends FlowRate {
-  /** In so many reports, one after the other, there was much of it. */
+  /** The number of consecutive store heartbeats in which the rate was above the hot threshold. */
   readonly degree: number;
 }
 
@@ -31,9 +31,9 @@ export interface HotRegion {
 }
 
 const MS_PER_SECOND = 1000;
-/** A rate that ends is half as large after this time. */
+/** The half-life of a rate after the traffic stops. */
 const HALF_LIFE_MS = 20_000;
-/** PD's: what reaches none of them is not hot. */
+/** The hot thresholds, the same as in TiKV's PD. A region is hot if it reaches any of them. */
 const LEAST: Readonly<Record<FlowKind, FlowRate>> = {
   read: { bytes: 8192, keys: 128, requests: 128 },
   write: { bytes: 1024, keys: 32, requests: 32 },
@@ -47,9 +47,9 @@ const NO_FLOW: Flow = {
   keysWritten: 0,
   writeRequests: 0,
 };
-/** What a store tells beyond it is left out. */
+/** Further regions in a store heartbeat are ignored. */
 const MAX_REGIONS_PER_STORE = 1000;
-/** As much work as one request. */
+/** The number of keys, and of bytes, that count as the load of one request. */
 const KEYS_PER_REQUEST = 10;
 const BYTES_PER_REQUEST = 4096;
 
@@ -69,12 +69,12 @@ export class HotRegions {
     return this.#regions.values();
   }
 
-  /** The work that the hot regions are for a store, in requests per second. */
+  /** Returns the load that hot regions put on a store, in requests per second. */
   loadOf(storeId: StoreId): number {
     return this.#loads.get(storeId) ?? 0;
   }
 
-  /** What a store told of the regions it leads; those it does not name have gone quiet. */
+  /** Records the traffic in a store heartbeat. Regions that the store leads but does not report count as idle. */
   heard({ storeId, flow }: StoreHeartbeat, regions: RegionTree): void {
     if (flow === undefined) return;
     const told = new Set<RegionId>();
@@ -91,7 +91,7 @@ export class HotRegions {
     }
   }
 
-  /** Another leads the region, or other stores have it. */
+  /** Updates a hot region after its leader or its peers have changed. */
   moved({ region, leader }: RegionInfo): void {
     const known = this.#regions.get(region.regionId);
     if (known === undefined) return;
@@ -157,12 +157,15 @@ function workOf({ bytes, keys, requests }: FlowRate): number {
   return Math.round(requests + keys / KEYS_PER_REQUEST + bytes / BYTES_PER_REQUEST);
 }
 
-/** What follows the leader of a region when another store takes over. */
+/** Returns the load that moves to another store with a leader transfer. */
 export function leaderWork({ read, write }: HotRegion): number {
   return workOf(read) + workOf(write);
 }
 
-/** What a region is for one of its stores: all of them write, the leader also reads, and checks what is written. */
+/**
+ * Returns the load that a region puts on one of its stores. Every replica applies writes. The leader also serves reads
+ * and validates writes.
+ */
 export function workOn(region: HotRegion, storeId: StoreId): number {
   return workOf(region.write) + (region.leader === storeId ? leaderWork(region) : 0);
 }

@@ -1,22 +1,22 @@
-/** What the placement driver knows of a region: its newest description and what its leader told beside it. */
+/** PD's in-memory record of a region: its newest descriptor and the statistics from its leader's last heartbeat. */
 
 import type { StoreId } from '../../base/index.ts';
 import type { RegionHeartbeat } from '../client/pd-client.ts';
 import type { PeerDescriptor, Region } from '../meta.ts';
 
-/** Flows are those of the last interval between heartbeats; a term is 0 when unknown. */
+/** Traffic is that of the last heartbeat interval. The term is 0 if it is unknown. */
 export interface RegionInfo extends Omit<RegionHeartbeat, 'leader'> {
-  /** undefined while nobody is known to lead; after a restart the last one known. */
+  /** Undefined if the leader is not known. After a restart of PD, this is the last known leader. */
   readonly leader: PeerDescriptor | undefined;
-  /** False while no leader has told of it in this life of the placement driver: nothing is scheduled for it then. */
+  /** False until this PD instance receives a heartbeat for the region. Until then, the region is not scheduled. */
   readonly isHeard: boolean;
-  /** Monotonic: when the heartbeat came; 0 before the first. */
+  /** The monotonic time of the last heartbeat, or 0 before the first. */
   readonly heardAtMs: number;
 }
 
 /**
- * What did not change is taken over from `known`: a million descriptions that each live from one heartbeat to the next would
- * keep the garbage collector busy.
+ * Builds the record for a heartbeat. Unchanged parts are reused from `known`, because replacing a million descriptors
+ * on every heartbeat would overload the garbage collector.
  */
 export function infoOfHeartbeat(heartbeat: RegionHeartbeat, heardAtMs = 0, known?: RegionInfo): RegionInfo {
   const isSame = known !== undefined && isSameRegion(known.region, heartbeat.region);
@@ -51,7 +51,7 @@ function isSameRegion(a: Region, b: Region): boolean {
   return true;
 }
 
-/** A region that is only remembered, or of which a store told that a split made it. */
+/** Builds the record for a region without a heartbeat: one that was loaded from disk or reported by a split. */
 export function unheardInfo(region: Region, leader: PeerDescriptor | undefined): RegionInfo {
   return {
     region,
@@ -74,12 +74,12 @@ export function peerOnStore(region: Region, storeId: StoreId): PeerDescriptor | 
   return region.peers.find((peer) => peer.storeId === storeId);
 }
 
-/** Half-way through a membership change by joint consensus. */
+/** Returns whether the region is in the joint state of a membership change. */
 export function isJoint(region: Region): boolean {
   return region.peers.some(({ role }) => role === 'incoming-voter' || role === 'demoting-voter');
 }
 
-/** Voters of the configuration that stands when a joint state is left. */
+/** Returns whether the peer is a voter once the joint state has been left. */
 export function isFutureVoter({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'incoming-voter';
 }
@@ -92,17 +92,17 @@ function isPending(info: RegionInfo, peer: PeerDescriptor): boolean {
   return info.pendingPeers.some(({ peerId }) => peerId === peer.peerId);
 }
 
-/** The peer answers its leader and does not lag behind. */
+/** Returns whether the peer is neither down nor pending. */
 export function keepsUp(info: RegionInfo, peer: PeerDescriptor): boolean {
   return !isDown(info, peer) && !isPending(info, peer);
 }
 
-/** Every peer answers and none lags behind. */
+/** Returns whether the region has no down or pending peers. */
 export function isHealthy({ downPeers, pendingPeers }: RegionInfo): boolean {
   return downPeers.length === 0 && pendingPeers.length === 0;
 }
 
-/** What a region counts for at least, so that many empty ones are spread, too. */
+/** The minimum size that a region counts for, so that empty regions are balanced too. */
 export const MIN_REGION_BYTES = 1 << 20;
 
 export function weightOf({ approximateBytes }: RegionInfo): number {

@@ -1,7 +1,7 @@
 /**
- * The regions of a cluster by id and by key, as heartbeats tell of them in any order. Of overlapping descriptions the
- * newest stays, so ranges in the tree never overlap; they may have gaps for a moment, between the heartbeat of one half of
- * a split and that of the other.
+ * The index of a cluster's regions by id and by key, built from heartbeats that may arrive in any order. When
+ * descriptors overlap, the newest wins, so ranges in the tree never overlap. There can be short-lived gaps, for example
+ * between the heartbeats of the two halves of a split.
  */
 
 import sortedBtree from 'sorted-btree';
@@ -23,8 +23,8 @@ function isBelowEnd(key: Key, end: Key | undefined): boolean {
 }
 
 /**
- * Every index points to the same entry of a region, so the heartbeat of one that has not changed, as nearly all are, writes
- * one field and touches no index.
+ * All indexes share one entry per region. Nearly all heartbeats report an unchanged region, so they update one field
+ * and no index.
  */
 export class RegionTree {
   readonly #byId = new Map<RegionId, RegionEntry>();
@@ -40,19 +40,19 @@ export class RegionTree {
     return this.#byId.get(regionId)?.info;
   }
 
-  /** The region that holds `key`. */
+  /** Returns the region that contains `key`. */
   find(key: Key): RegionInfo | undefined {
     const info = this.#byStart.getPairOrNextLower(key)?.[1].info;
     return info !== undefined && isBelowEnd(key, info.region.range.end) ? info : undefined;
   }
 
-  /** The region that ends where the one that holds `key` begins. */
+  /** Returns the left neighbour of the region that contains `key`. */
   findPrevious(key: Key): RegionInfo | undefined {
     const current = this.find(key);
     return current === undefined ? undefined : this.neighbours(current).left;
   }
 
-  /** The regions next to it; undefined at the ends of the key space and where the neighbour is not known. */
+  /** Returns the adjacent regions. A side is undefined at the end of the key space or if the neighbour is not known. */
   neighbours({ region }: RegionInfo): {
     readonly left: RegionInfo | undefined;
     readonly right: RegionInfo | undefined;
@@ -63,7 +63,7 @@ export class RegionTree {
     return { left, right: end === undefined ? undefined : this.#byStart.get(end)?.info };
   }
 
-  /** The regions that meet `range`, in key order. */
+  /** Returns the regions that overlap `range`, in key order. */
   scan(range: KeyRange, limit: number): RegionInfo[] {
     const found: RegionInfo[] = [];
     if (limit <= 0) return found;
@@ -77,8 +77,9 @@ export class RegionTree {
   }
 
   /**
-   * Takes a description in unless a newer one is known: an overlapping region of a larger version, or the region itself
-   * with a larger term, version or confVer. Answers whether it did; what it replaces or covers is gone then.
+   * Stores a descriptor and removes those that it replaces or overlaps. Returns false and changes nothing if a newer
+   * one is known: an overlapping region with a higher version, or the same region with a higher term, version or
+   * confVer.
    */
   put(info: RegionInfo): boolean {
     const entry = this.#byId.get(info.region.regionId);
@@ -97,37 +98,43 @@ export class RegionTree {
     return true;
   }
 
-  /** Whatever is told next of the range counts, however old it is: others are lost for good. */
+  /**
+   * Removes the regions in a range, so that the next heartbeat is accepted even if its epoch is older. Unsafe recovery
+   * needs this.
+   */
   forget(range: KeyRange): void {
     for (const info of this.scan(range, Number.MAX_SAFE_INTEGER)) this.#remove(info);
   }
 
-  /** What the regions with a peer on the store add up to. */
+  /** Returns the totals of the regions with a peer on the store. */
   loadOf(storeId: StoreId): StoreLoad {
     return this.#stores.get(storeId) ?? NO_LOAD;
   }
 
-  /** The regions with a peer on the store. */
+  /** Yields the regions with a peer on the store. */
   *peersOn(storeId: StoreId): Iterable<RegionInfo> {
     for (const { info } of this.#stores.get(storeId)?.peers.values() ?? []) yield info;
   }
 
-  /** At most `limit` regions with a peer on the store; each call goes on where the last one ended, so all get their turn. */
+  /**
+   * Returns at most `limit` regions with a peer on the store, round-robin: each call continues where the previous one
+   * stopped.
+   */
   peersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
     return this.#stores.get(storeId)?.peers.inTurn(limit) ?? [];
   }
 
-  /** The same with the regions that are led on the store. */
+  /** Like `peersInTurn`, for the regions that the store leads. */
   leadersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
     return this.#stores.get(storeId)?.leaders.inTurn(limit) ?? [];
   }
 
-  /** Regions whose leaders were heard in this life of the placement driver. */
+  /** The number of regions for which this PD instance has received a heartbeat. */
   get heardCount(): number {
     return this.#heardCount;
   }
 
-  /** Every key lies in a region that is known. */
+  /** True if the known regions cover the whole key space. */
   get isWhole(): boolean {
     let reached: Key | undefined = MIN_KEY;
     for (const { region } of this.values()) {
@@ -208,7 +215,7 @@ function hasSameRange(a: Region, b: Region): boolean {
   );
 }
 
-/** Whether both count on the same stores, as peers, leader and pending peers. */
+/** Returns true if both records are known to add to the same per-store counts of peers, leaders and pending peers. */
 function isSamePlace(a: RegionInfo, b: RegionInfo): boolean {
   if (a.region !== b.region || a.leader?.storeId !== b.leader?.storeId) return false;
   return a.pendingPeers.length === 0 && b.pendingPeers.length === 0;

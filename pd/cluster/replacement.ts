@@ -1,6 +1,7 @@
 /**
- * A store with an empty disk at the address of one that is lost takes its place: the lost one is gone for good, and what it
- * held is made anew. It must be lost, though, and not hold what no majority has besides. Pure.
+ * Decides whether a new, empty store may replace the store that had its address. The former store then becomes a
+ * tombstone, and its replicas are rebuilt. This is allowed only if the former store is unreachable and every region has
+ * a quorum without it.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -10,13 +11,13 @@ import { type ClusterView, isServing } from '../schedule/cluster-view.ts';
 import { durationText } from '../schedule/settings.ts';
 import { isFutureVoter } from './region-info.ts';
 
-/** A heartbeat may have been on its way when the newcomer asked. */
+/** Allows for a heartbeat of the former store that was in flight when the new store first registered. */
 const UNDERWAY_MS = 1000;
 const SHOWN_REGIONS = 3;
 
 /**
- * Throws PdError: 'unavailable' while it cannot be told whether the former store is lost, 'invalid-value' when it lives or is
- * needed. `askedMs` is for how long the newcomer has been asking.
+ * Throws PdError 'unavailable' while it is too early to know whether the former store is lost, and 'invalid-value' if
+ * it is alive or needed for a quorum. `askedMs` is how long the new store has been trying to register.
  */
 export function checkReplacement(view: ClusterView, former: StoreDescriptor, askedMs: number): void {
   const { storeId, address } = former;
@@ -24,13 +25,16 @@ export function checkReplacement(view: ClusterView, former: StoreDescriptor, ask
   const silentMs = known?.silentMs ?? Number.POSITIVE_INFINITY;
   const isSilent = silentMs >= view.config.storeDisconnectedMs || known?.isCutOff === true;
   if (!isSilent && silentMs + UNDERWAY_MS < askedMs) {
-    throw new PdError('invalid-value', `store ${storeId} serves at ${address}: give this one an address of its own`);
+    throw new PdError(
+      'invalid-value',
+      `store ${storeId} is running at ${address}; give the new store a different address`,
+    );
   }
   if (!isSilent) {
     const waitText = durationText(view.config.storeDisconnectedMs);
     throw new PdError(
       'unavailable',
-      `store ${storeId} had the address ${address} a moment ago; this one takes its place when that was silent for ${waitText}`,
+      `store ${storeId} was recently running at ${address}; the new store can replace it after ${waitText} without a heartbeat`,
     );
   }
   const needed = regionsThatNeed(view, storeId);
@@ -38,12 +42,12 @@ export function checkReplacement(view: ClusterView, former: StoreDescriptor, ask
   const shown = needed.slice(0, SHOWN_REGIONS).join(', ');
   throw new PdError(
     'invalid-value',
-    `store ${storeId}, which had the address ${address}, is needed: without it no majority of replicas is there of ` +
+    `store ${storeId}, which had the address ${address}, cannot be replaced: it is needed for the quorum of ` +
       `${needed.length === 1 ? 'region' : `${needed.length} regions, such as`} ${shown}. Start it with its former data directory`,
   );
 }
 
-/** Regions that would have no majority without the store. */
+/** Returns the regions that would have no quorum without the store. */
 function regionsThatNeed(view: ClusterView, storeId: StoreId): readonly number[] {
   const needed: number[] = [];
   for (const { region } of view.regions.peersOn(storeId)) {

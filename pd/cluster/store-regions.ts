@@ -1,20 +1,20 @@
-/** The regions of one store, and what they add up to. */
+/** The per-store index of regions, with the totals that the schedulers use. */
 
 import type { RegionId } from '../../base/index.ts';
 import type { RegionInfo } from './region-info.ts';
 
-/** What is known of a region at the moment; the entry lives as long as the region keeps its range. */
+/** Holds the current record of a region. The entry is kept as long as the region's range does not change. */
 export interface RegionEntry {
   info: RegionInfo;
 }
 
-/** What the regions of one store add up to. */
+/** The totals of the regions on one store. */
 export interface StoreLoad {
   readonly peerCount: number;
   readonly leaderCount: number;
-  /** Peers that lag behind their leaders. */
+  /** The number of peers that lag behind their leaders. */
   readonly pendingCount: number;
-  /** With MIN_REGION_BYTES for each at least, so that empty regions weigh something. */
+  /** The total size. Each region counts as at least MIN_REGION_BYTES. */
   readonly peerBytes: number;
 }
 
@@ -33,12 +33,12 @@ export class StoreRegions implements StoreLoad {
   }
 }
 
-/** Regions that are looked at in turn, a few at a time. */
+/** A map of regions that can be iterated round-robin, a few at a time. */
 export class Rota extends Map<RegionId, RegionEntry> {
-  /** Goes on while the map changes; what comes meanwhile is at its end. */
+  /** The iterator stays valid while the map changes. New entries are added at its end. */
   #turn: IterableIterator<RegionEntry> | undefined;
 
-  /** At most `limit`, none of them twice; the next call goes on where this one is left. */
+  /** Yields at most `limit` distinct regions, continuing where the previous call stopped. */
   *inTurn(limit: number): Generator<RegionInfo> {
     for (let left = Math.min(limit, this.size); left > 0; left--) {
       let next = this.#turn?.next();

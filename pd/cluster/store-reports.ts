@@ -1,23 +1,23 @@
-/** What stores told lately, and for how long each has been silent. */
+/** Tracks the last heartbeat of each store and how long each store has been unreachable. */
 
 import type { StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../client/pd-client.ts';
 
 export interface StoreReport {
-  /** undefined before the first heartbeat in this life of the placement driver. */
+  /** Undefined until this PD instance receives a heartbeat from the store. */
   readonly heartbeat: StoreHeartbeat | undefined;
-  /** Monotonic; of a store that was not heard yet, when it was first looked for. */
+  /** The monotonic time of the last heartbeat. Before the first, it is the time when the store was first looked up. */
   readonly heardAtMs: number;
-  /** Wall clock; 0 when never. */
+  /** The wall-clock time of the last heartbeat, or 0 if there was none. */
   readonly heardAtWallMs: number;
 }
 
-/** A connection that breaks is there again within this time, unless its store is gone. */
+/** A running store reconnects within this time after its connection breaks. */
 const RECONNECT_MS = 2000;
 
 export class StoreReports {
   readonly #reports = new Map<StoreId, StoreReport>();
-  /** Of stores whose connection broke: when. */
+  /** The time at which the connection broke, for each disconnected store. */
   readonly #brokenAtMs = new Map<StoreId, number>();
 
   heard(heartbeat: StoreHeartbeat, heardAtMs: number, heardAtWallMs: number): void {
@@ -25,7 +25,7 @@ export class StoreReports {
     this.#reports.set(heartbeat.storeId, { heartbeat, heardAtMs, heardAtWallMs });
   }
 
-  /** A store that only said it is there counts as heard. */
+  /** Returns the report of a store. For a store without a heartbeat, it creates one that starts the timeout now. */
   expect(storeId: StoreId, nowMs: number): StoreReport {
     let report = this.#reports.get(storeId);
     if (report === undefined) {
@@ -43,13 +43,13 @@ export class StoreReports {
     this.#brokenAtMs.set(storeId, nowMs);
   }
 
-  /** Its connection broke, and nothing came from it since. */
+  /** Returns whether the store's connection broke and the store has not reconnected in time. */
   isCutOff(storeId: StoreId, nowMs: number): boolean {
     const brokenAtMs = this.#brokenAtMs.get(storeId);
     return brokenAtMs !== undefined && nowMs - brokenAtMs >= RECONNECT_MS;
   }
 
-  /** Milliseconds since the store was last heard. */
+  /** Returns the milliseconds since the store's last heartbeat. */
   silentMs(storeId: StoreId, nowMs: number): number {
     return Math.max(0, nowMs - this.expect(storeId, nowMs).heardAtMs);
   }

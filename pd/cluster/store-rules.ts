@@ -1,4 +1,7 @@
-/** Which stores may be part of a cluster, as PD judges them. Pure: each rule answers the new stores or throws PdError. */
+/**
+ * The rules for adding stores to a cluster and removing them, as in TiKV's PD. The functions are pure: they return the
+ * new set of stores or throw PdError.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 import { PdError } from '../client/pd-client.ts';
@@ -7,7 +10,7 @@ import { compareVersions, isCompatible, parseVersion, type StoreVersion } from '
 
 export type Stores = ReadonlyMap<StoreId, StoreDescriptor>;
 
-/** The version every store that is still there understands; undefined without stores. */
+/** Returns the lowest version among the stores that are not tombstones, or undefined if there are none. */
 export function clusterVersion(stores: Stores): StoreVersion | undefined {
   let oldest: StoreVersion | undefined;
   for (const { state, version } of stores.values()) {
@@ -18,9 +21,11 @@ export function clusterVersion(stores: Stores): StoreVersion | undefined {
 }
 
 /**
- * A store tells who it is when it starts. Whether it is being emptied stays as it was decided. A new one takes the place of
- * another at its address, which is gone for good then; `checkReplaced` throws when it must not be. One that has moved there with
- * its data does not: addresses may be handed out anew while all are switched off.
+ * Registers a starting store. A known store keeps its state, such as 'offline'.
+ *
+ * A new store replaces any other store with the same address, which becomes a tombstone; `checkReplaced` throws if that
+ * is not allowed. A known store that moved to the address with its data replaces nothing, because addresses may be
+ * reassigned while the whole cluster is stopped.
  */
 export function withStore(
   stores: Stores,
@@ -30,9 +35,9 @@ export function withStore(
   const { storeId, address } = store;
   if (storeId === 0) throw new PdError('invalid-value', 'store id 0 is not valid');
   const known = stores.get(storeId);
-  if (known?.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was removed for good`);
+  if (known?.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
   const version = parseVersion(store.version);
-  if (version === undefined) throw new PdError('invalid-value', `${store.version} is no semantic version`);
+  if (version === undefined) throw new PdError('invalid-value', `${store.version} is not a semantic version`);
   const oldest = clusterVersion(stores);
   if (oldest !== undefined && !isCompatible(oldest, version)) {
     throw new PdError(
@@ -53,22 +58,25 @@ export function withStore(
   return next.set(storeId, { ...store, state: known?.state ?? 'up' });
 }
 
-/** Whether the store is known at its address and with its labels: nothing else that it says of itself is relied on. */
+/**
+ * Returns whether the store is registered with this address and these labels. PD relies on no other field of the
+ * descriptor.
+ */
 export function isKnownThere(stores: Stores, { storeId, address, labels }: StoreDescriptor): boolean {
   const known = stores.get(storeId);
   return known?.address === address && JSON.stringify(known.labels) === JSON.stringify(labels);
 }
 
-/** `state` of a store that is not gone for good. */
+/** Changes the state of a store. Throws PdError if the store is unknown or a tombstone. */
 export function withStoreState(stores: Stores, storeId: StoreId, state: StoreDescriptor['state']): Stores {
   const store = stores.get(storeId);
   if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
   if (store.state === state) return stores;
-  if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was removed for good`);
+  if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
   return new Map(stores).set(storeId, { ...store, state });
 }
 
-/** The first region covers every key and lies on the store that makes the cluster. */
+/** Checks that the first region covers all keys and has one peer, on the bootstrapping store. */
 export function checkBootstrap(store: StoreDescriptor, region: Region): void {
   const [peer, ...others] = region.peers;
   const isWhole = region.range.start === '' && region.range.end === undefined;
@@ -80,11 +88,11 @@ export function checkBootstrap(store: StoreDescriptor, region: Region): void {
     peer.storeId === store.storeId &&
     others.length === 0;
   if (!isWhole || !isSound) {
-    throw new PdError('invalid-value', 'the first region must cover all keys with one peer on the store that makes it');
+    throw new PdError('invalid-value', 'the first region must cover all keys with one peer on the bootstrapping store');
   }
 }
 
-/** Throws PdError 'invalid-value' when what a store holds could go nowhere. */
+/** Throws PdError 'invalid-value' if too few stores would remain to take over the store's replicas. */
 export function checkRemoval(stores: Stores, storeId: StoreId, maxReplicas: number): void {
   if (stores.get(storeId)?.state !== 'up') return;
   const others = [...stores.values()].filter((store) => store.state === 'up' && store.storeId !== storeId).length;

@@ -1,4 +1,4 @@
-/** Whether enough of a region's members are there to elect a leader. Pure. */
+/** Quorum checks: whether enough voters of a region are reachable to elect a leader. */
 
 import type { StoreId } from '../../base/index.ts';
 import { isFutureVoter, isJoint } from '../cluster/region-info.ts';
@@ -12,7 +12,7 @@ export function hasMajority(region: Region, isThere: IsThere): boolean {
   return !isJoint(region) || isMajority(region.peers.filter(isPresentVoter), isThere);
 }
 
-/** Votes until a joint state is left. */
+/** Returns whether the peer is a voter in the old configuration of a joint state. */
 function isPresentVoter({ role }: PeerDescriptor): boolean {
   return role === 'voter' || role === 'demoting-voter';
 }
@@ -21,13 +21,16 @@ function isMajority(voters: readonly PeerDescriptor[], isThere: IsThere): boolea
   return 2 * voters.filter(({ storeId }) => isThere(storeId)).length > voters.length;
 }
 
-/** Not known, gone for good, or silent, whatever was decided about it. */
+/** Returns whether a store is unknown, removed or unreachable, regardless of its administrative state. */
 export function isMissing({ stores, config }: Pick<ClusterView, 'stores' | 'config'>, storeId: StoreId): boolean {
   const store = stores.get(storeId);
   return store === undefined || store.isCutOff === true || store.silentMs >= config.storeDisconnectedMs;
 }
 
-/** The regions that nobody can lead for want of a majority, in no order; it costs nothing while every store is there. */
+/**
+ * Returns the regions that have lost their quorum, in no particular order. No region is visited while all stores are
+ * reachable.
+ */
 export function regionsWithoutMajority(view: ClusterView, missing: Iterable<StoreId>): readonly Region[] {
   const isThere = (storeId: StoreId): boolean => !isMissing(view, storeId);
   const found = new Map<number, Region>();

@@ -1,41 +1,44 @@
 /**
- * What a placement driver and the stores that are left say to each other after others were lost for good: each store tells
- * what it holds, and is told which of its replicas go on, in rounds. TiKV's messages of online unsafe recovery carry it.
+ * The messages between PD and the surviving stores during unsafe recovery. In each round, a store reports its replicas
+ * and receives orders for them. On the wire, these are the messages of TiKV's online unsafe recovery.
  */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { Region } from '../meta.ts';
 
-/** One replica as it stands on its store. */
+/** The state of one replica on a store. */
 export interface ReplicaReport {
-  /** Without members where the replica knows nothing but its name. */
+  /** The region has no peers if the replica is uninitialized. */
   readonly region: Region;
   readonly peerId: PeerId;
-  /** The last entry of its log. */
+  /** The term and index of the last entry in the replica's Raft log. */
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly appliedIndex: number;
-  /** Leads without the majority that was given up. */
+  /** True if the replica is a force leader, which leads without a quorum. */
   readonly leadsAlone: boolean;
 }
 
 export interface Inventory {
-  /** Of the orders that it answers. */
+  /** The round of the orders to which this inventory responds. */
   readonly round: number;
   readonly replicas: readonly ReplicaReport[];
 }
 
-/** To be carried out in this order, and answered with an inventory; what is done already is passed over. */
+/**
+ * The store executes the orders in the order of these fields, skips those that are already done, and responds with an
+ * inventory.
+ */
 export interface RecoveryOrders {
   readonly round: number;
-  /** Given up: no replica there counts any more. */
+  /** The abandoned stores, whose replicas no longer count for a quorum. */
   readonly lost: readonly StoreId[];
-  /** Regions whose replica here is to lead without those on the lost stores. */
+  /** The regions whose replica on this store must become a force leader. */
   readonly lead: readonly RegionId[];
-  /** Regions led here without a majority, which are to remove their lost members. */
+  /** The regions whose force leader on this store must remove its lost peers. */
   readonly shrink: readonly RegionId[];
-  /** Replicas that others have replaced. */
+  /** The stale replicas to destroy, whose range now belongs to other regions. */
   readonly remove: readonly RegionId[];
-  /** Empty regions where no replica is left. */
+  /** The empty regions to create for ranges without a surviving replica. */
   readonly create: readonly Region[];
 }

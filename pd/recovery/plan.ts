@@ -1,10 +1,11 @@
 /**
- * What the stores that are left have to do next, from what each of them holds: PD's plan of online unsafe recovery. Pure.
+ * Computes the next step of online unsafe recovery from the replicas that the surviving stores report. The function is
+ * pure.
  *
- * The newest description of every range counts. A region without a majority goes on from the replica with the longest log;
- * once that leads, it drops the members that are lost. Then replicas go whose range others have, and at last empty regions fill
- * the ranges of which nothing is left. After each step the stores are asked anew, for leaders may find splits, merges and
- * changes of members in their logs that nobody had committed.
+ * For each range, the newest region descriptor wins. In a region without a quorum, the replica with the most up-to-date
+ * log becomes a force leader and then removes the lost peers. Stale replicas whose range belongs to other regions are
+ * destroyed. Finally, empty regions fill the ranges without any replica. The stores report again after each step,
+ * because a new leader may commit splits, merges and membership changes that were uncommitted in its log.
  */
 
 import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';
@@ -18,16 +19,16 @@ interface Replica extends ReplicaReport {
   readonly storeId: StoreId;
 }
 
-/** A region that lost its majority, and the replica that it goes on from. */
+/** A region that lost its quorum, and the replica from which it is recovered. */
 export interface Survival {
   readonly region: Region;
   readonly from: Replica;
 }
 
-/** A range of which no replica is left. */
+/** A range without a surviving replica. */
 export interface Gap {
   readonly range: KeyRange;
-  /** Where an empty region is to begin: it has the neighbour, or the fewest regions. */
+  /** The store on which to create the empty region, preferably one that holds a neighbouring region. */
   readonly storeId: StoreId;
 }
 
@@ -36,7 +37,7 @@ export interface RecoveryPlan {
   readonly shrink: readonly Survival[];
   readonly remove: readonly Replica[];
   readonly gaps: readonly Gap[];
-  /** Nothing is left to be done, not even to wait. */
+  /** True if there is nothing left to do or to wait for. */
   readonly isDone: boolean;
 }
 
@@ -69,7 +70,7 @@ export function planRecovery(inventories: ReadonlyMap<StoreId, Inventory>): Reco
   return { lead, shrink, remove, gaps, isDone };
 }
 
-/** Of descriptions that overlap the one with the newest epoch. */
+/** Builds a tree of the reported regions. Among overlapping descriptors, the one with the newest epoch wins. */
 function newestRegions(replicas: readonly Replica[]): RegionTree {
   const tree = new RegionTree();
   const known = replicas.filter(({ region }) => region.peers.length > 0);
@@ -81,7 +82,9 @@ function newestRegions(replicas: readonly Replica[]): RegionTree {
   return tree;
 }
 
-/** As raft compares logs; only a member that votes is elected, where one is left. */
+/**
+ * Returns the replica with the most up-to-date log, as Raft compares logs. Only voters are considered if any survive.
+ */
 function mostAdvanced(region: Region, replicas: readonly Replica[]): Replica {
   const votes = (replica: Replica): boolean =>
     region.peers.some(({ peerId, role }) => peerId === replica.peerId && role !== 'learner');
@@ -110,7 +113,7 @@ function gapsBetween(tree: RegionTree, stores: readonly StoreId[]): readonly Gap
   return gaps;
 }
 
-/** Whether a replica that is not gone yet holds a part of the range. */
+/** Returns whether any remaining replica overlaps the range. */
 export function isTaken({ start, end }: KeyRange, inventories: ReadonlyMap<StoreId, Inventory>): boolean {
   for (const { replicas } of inventories.values()) {
     for (const { region } of replicas) {

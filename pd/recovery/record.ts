@@ -1,25 +1,28 @@
-/** What a placement driver remembers of a recovery: it goes on after another driver took over, and its outcome can be read later. */
+/**
+ * The durable record of an unsafe recovery. It lets a new PD leader continue the recovery, and lets an operator read
+ * the outcome later.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 
-/** What of a region may be gone with the lost stores. */
+/** The data that a region may have lost with the abandoned stores. */
 export type Loss =
-  /** The replica that is left led the region: it has all that was acknowledged, as far as the placement driver heard. */
+  /** The surviving replica was the last leader known to PD, so it has all acknowledged writes. */
   | 'nothing'
-  /** It followed: the lost stores may have had more, and nobody can tell. */
+  /** The surviving replica was a follower, so the most recent writes may be lost. */
   | 'last-writes'
-  /** It is known to be older than what the lost stores had. */
+  /** The surviving replica is known to be older than those on the lost stores. */
   | 'later-writes'
-  /** Nothing is left: an empty region takes its place. */
+  /** No replica survives. An empty region replaces the region. */
   | 'everything';
 
 export interface LostRegion {
-  /** null where nothing is left and no name was given yet. */
+  /** Null for a range without a surviving replica, whose new region has no id yet. */
   readonly regionId: number | null;
   /** Region keys in hexadecimal; '' is the end of the key space. */
   readonly startKey: string;
   readonly endKey: string;
-  /** The store whose replica it goes on from, and the last entry of its log. */
+  /** The store of the replica from which the region is recovered, and the last index of its Raft log. */
   readonly storeId: number | null;
   readonly lastIndex: number | null;
   readonly loss: Loss;
@@ -28,19 +31,22 @@ export interface LostRegion {
 export interface RecoveryRecord {
   readonly lostStores: readonly StoreId[];
   readonly startedAtMs: number;
-  /** No region that was known had a greater version: empty ones begin above it, so that nobody takes them for the older ones. */
+  /**
+   * The highest epoch version of any known region. Empty regions start above it, so that they supersede all older
+   * descriptors.
+   */
   readonly lastVersion: number;
-  /** null while it is under way. */
+  /** Null while the recovery is running. */
   readonly endedAtMs: number | null;
-  /** Why it ended before everything was done. */
+  /** The reason why the recovery ended before it was complete. */
   readonly problem: string | null;
   readonly steps: readonly { readonly atMs: number; readonly text: string }[];
   readonly regionCount: number;
-  /** The first of them. */
+  /** The first MAX_NOTED_REGIONS affected regions. */
   readonly regions: readonly LostRegion[];
 }
 
-/** What a driver writes down of one recovery stays small, whatever was lost. */
+/** These limits keep the record small, regardless of how much was lost. */
 export const MAX_NOTED_REGIONS = 1000;
 const MAX_NOTED_STEPS = 100;
 

@@ -1,9 +1,10 @@
 /**
- * Brings regions back that lost their majority for good, as PD's online unsafe recovery does: asks the stores that are left what
- * they hold, says what may be lost, and once that is accepted gives orders in rounds until every key has a region that works.
+ * Online unsafe recovery, as in TiKV's PD: restores regions that have permanently lost their quorum. PD collects the
+ * replicas of the surviving stores and reports what may be lost. Once the administrator accepts that, it sends orders
+ * in rounds until every key belongs to a working region.
  *
- * The stores that are given up are gone for good before the first order: they never come back with their old data. What was
- * accepted and how far it got is durable; another driver that takes over asks the stores anew and goes on.
+ * The abandoned stores become tombstones before the first order, so they can never return with their old data. The
+ * decision and the progress are durable. A new PD leader collects the reports again and continues.
  */
 
 import {
@@ -31,20 +32,20 @@ export interface RecoveringDriver {
   view(): ClusterView;
   change(change: (state: DurableState) => DurableState): Promise<DurableState>;
   allocateIds(count: number): Promise<number>;
-  /** Wall clock. */
+  /** Returns the wall-clock time. */
   nowMs(): number;
 }
 
-/** What a question about losses is answered. */
+/** The response to a 'losses' request. */
 export interface LossAnswer {
   readonly lostStores: readonly { readonly storeId: number; readonly address: string }[];
-  /** Stores that have not told what they hold yet; before all have, no region is listed. */
+  /** The stores that have not reported their replicas yet. No regions are listed until all have. */
   readonly waitingFor: readonly { readonly storeId: number; readonly address: string; readonly isSilent: boolean }[];
   readonly regionCount: number;
   readonly regions: readonly LostRegion[];
 }
 
-/** One question to all stores that are left. */
+/** One round of orders to all surviving stores, with their responses. */
 interface Round {
   readonly number: number;
   readonly orders: ReadonlyMap<StoreId, RecoveryOrders>;
@@ -57,11 +58,11 @@ interface Survey {
   readonly round: Round;
 }
 
-/** A store tells within ten seconds, and takes as long for an order. */
+/** The timeout of a round. A store reports within ten seconds and needs about as long to execute an order. */
 const ROUND_LIMIT_MS = 120_000;
-/** Regions may be waiting for each other; every round that does something begins it anew. */
+/** The timeout for a recovery without progress, such as when regions wait for each other. Each new step restarts it. */
 const STANDSTILL_LIMIT_MS = 300_000;
-/** What was told earlier is asked again before anybody decides by it. */
+/** Reports older than this are collected again before a decision is based on them. */
 const SURVEY_LIFE_MS = 120_000;
 const EVERYTHING: KeyRange = { start: '' as Key };
 
@@ -76,7 +77,7 @@ export class Recovery {
   constructor(driver: RecoveringDriver) {
     this.#driver = driver;
     if (!this.isRunning) return;
-    // What was known of the regions may be newer than what is left of them.
+    // The descriptors known to PD may be newer than the surviving replicas.
     driver.view().regions.forget(EVERYTHING);
     this.#progressAtMs = driver.nowMs();
     this.#round = this.#newRound(this.#live(), () => ({}));
@@ -90,12 +91,12 @@ export class Recovery {
     return this.record?.endedAtMs === null;
   }
 
-  /** Regions that nobody can lead, as stores are now. */
+  /** The regions that currently have no quorum. */
   get regionsWithoutMajority(): readonly Region[] {
     return regionsWithoutMajority(this.#driver.view(), this.#driver.state.stores.keys());
   }
 
-  /** A store was heard: what it is to do, unless it has. */
+  /** Handles a store heartbeat. Returns the store's orders, unless it has already responded in this round. */
   heard(storeId: StoreId, inventory: Inventory | undefined): RecoveryOrders | undefined {
     const round = this.#round ?? this.#survey?.round;
     if (round === undefined || !round.orders.has(storeId)) return undefined;
@@ -110,16 +111,16 @@ export class Recovery {
     if (this.#driver.nowMs() - round.beganAtMs < ROUND_LIMIT_MS) return;
     const silent = [...round.orders.keys()].filter((storeId) => !round.inventories.has(storeId));
     this.#end(`${storesText(silent)} did not answer in time`).catch((error: unknown) => {
-      this.#driver.logger?.warn({ err: error }, 'the end of a recovery could not be written down');
+      this.#driver.logger?.warn({ err: error }, 'unsafe recovery: failed to persist the final state');
     });
   }
 
   /**
-   * What giving up these stores would cost; without any, those that are silent and missed. Throws PdError 'invalid-value' for a
-   * store that lives.
+   * Reports what abandoning these stores would lose. An empty list selects the unreachable stores that regions need for
+   * a quorum. Throws PdError 'invalid-value' if a store is alive.
    */
   losses(storeIds: readonly StoreId[]): LossAnswer {
-    if (this.isRunning) throw new PdError('invalid-value', 'a recovery is under way: `recover --status` shows it');
+    if (this.isRunning) throw new PdError('invalid-value', 'a recovery is in progress: `recover --status` shows it');
     const lost = this.#checked(storeIds);
     const { stores } = this.#driver.state;
     const describe = (storeId: StoreId): { storeId: number; address: string } => ({
@@ -139,17 +140,17 @@ export class Recovery {
     return { ...none, regionCount: regions.length, regions: regions.slice(0, MAX_NOTED_REGIONS) };
   }
 
-  /** Gives the stores up and begins. Throws PdError unless `losses` has answered the same question just before. */
+  /**
+   * Abandons the stores and starts the recovery. Throws PdError unless `losses` has recently completed for the same
+   * stores.
+   */
   async begin(storeIds: readonly StoreId[]): Promise<void> {
     const answer = this.losses(storeIds);
     const lost = answer.lostStores.map(({ storeId }) => storeId as StoreId);
     if (lost.length === 0) throw new PdError('invalid-value', 'no store is lost');
     if (answer.waitingFor.length > 0) {
       const waiting = answer.waitingFor.map(({ storeId }) => storeId);
-      throw new PdError(
-        'unavailable',
-        `${storesText(waiting)} have not told yet what they hold: ask for the losses first`,
-      );
+      throw new PdError('unavailable', `${storesText(waiting)} did not report replicas yet; list the losses first`);
     }
     const startedAtMs = this.#driver.nowMs();
     const { regionCount, regions } = answer;
@@ -159,15 +160,18 @@ export class Recovery {
       lastVersion: this.#lastVersion(),
       endedAtMs: null,
       problem: null,
-      steps: [{ atMs: startedAtMs, text: `${storesText(lost)} are given up` }],
+      steps: [{ atMs: startedAtMs, text: `abandoned ${storesText(lost)}` }],
       regionCount,
       regions,
     };
     await this.#driver.change((state) => {
-      if (state.recovery?.endedAtMs === null) throw new PdError('invalid-value', 'a recovery is under way');
+      if (state.recovery?.endedAtMs === null) throw new PdError('invalid-value', 'a recovery is in progress');
       return { ...state, recovery: record, stores: withoutStores(state.stores, lost) };
     });
-    this.#driver.logger?.warn({ lostStores: lost, regionCount }, 'lost stores are given up');
+    this.#driver.logger?.warn(
+      { lostStores: lost, regionCount },
+      'unsafe recovery started: the lost stores are permanently removed',
+    );
     this.#survey = undefined;
     this.#progressAtMs = startedAtMs;
     this.#round = this.#newRound(this.#live(), () => ({}));
@@ -178,13 +182,13 @@ export class Recovery {
     const view = this.#driver.view();
     const unheard = [...view.stores.keys()].filter((storeId) => isUnheard(view, storeId));
     if (unheard.length > 0) {
-      const text = `it is not known yet whether ${storesText(unheard)} still live: this placement driver has just begun to lead`;
+      const text = `the new PD leader has no heartbeat from ${storesText(unheard)} yet; try again shortly`;
       throw new PdError('unavailable', text);
     }
     for (const storeId of storeIds) {
       if (!stores.has(storeId)) throw new PdError('store-not-found', `store ${storeId} is not known`);
       if (isMissing(view, storeId)) continue;
-      throw new PdError('invalid-value', `store ${storeId} lives: only stores that are lost for good can be given up`);
+      throw new PdError('invalid-value', `store ${storeId} is alive; only permanently lost stores can be abandoned`);
     }
     if (storeIds.length > 0) return [...new Set(storeIds)];
     const missed = new Set(this.regionsWithoutMajority.flatMap(({ peers }) => peers.map(({ storeId }) => storeId)));
@@ -200,7 +204,7 @@ export class Recovery {
     return this.#survey;
   }
 
-  /** Stores that are not gone for good. */
+  /** Returns the stores that are not tombstones. */
   #live(): readonly StoreId[] {
     return [...this.#driver.state.stores.values()].flatMap(({ storeId, state }) =>
       state === 'tombstone' ? [] : [storeId],
@@ -209,7 +213,7 @@ export class Recovery {
 
   #newRound(stores: readonly StoreId[], ordersFor: (storeId: StoreId) => Partial<RecoveryOrders>): Round {
     const beganAtMs = this.#driver.nowMs();
-    // Above those of other drivers, whose orders may still be on their way.
+    // Round numbers must exceed those of earlier PD leaders, whose orders may still be in flight.
     this.#lastRound = Math.max(this.#lastRound + 1, beganAtMs);
     const none = { round: this.#lastRound, lost: [], lead: [], shrink: [], remove: [], create: [] };
     const orders = new Map(stores.map((storeId) => [storeId, { ...none, ...ordersFor(storeId) }]));
@@ -221,8 +225,8 @@ export class Recovery {
     this.#isPlanning = true;
     this.#plan(round)
       .catch((error: unknown) => {
-        // Asked again, the stores answer the same.
-        this.#driver.logger?.warn({ err: error }, 'a step of the recovery could not be planned');
+        // Repeat the round without orders, so that the stores report the same state again.
+        this.#driver.logger?.warn({ err: error }, 'unsafe recovery: failed to plan the next step; will retry');
         this.#round = this.#newRound([...round.orders.keys()], () => ({}));
       })
       .finally(() => {
@@ -241,7 +245,7 @@ export class Recovery {
     const create = isLast ? await this.#emptyRegions(plan.gaps, round.inventories) : [];
     await this.#note(describe(plan, create));
     if (this.#driver.nowMs() - this.#progressAtMs > STANDSTILL_LIMIT_MS) {
-      await this.#end("some regions do not get further; the stores' logs say why");
+      await this.#end('some regions are making no progress; see the logs of the stores');
       return;
     }
     const { regions } = this.#driver.view();
@@ -278,18 +282,18 @@ export class Recovery {
     return last;
   }
 
-  /** What happened, unless it is what happened before. */
+  /** Records a step, unless it is the same as the previous one. */
   async #note(text: string): Promise<void> {
     if (this.record?.steps.at(-1)?.text === text) return;
     this.#progressAtMs = this.#driver.nowMs();
-    this.#driver.logger?.warn({ step: text }, 'lost regions are brought back');
+    this.#driver.logger?.warn({ step: text }, 'unsafe recovery: starting the next step');
     await this.#changeRecord((record) => withStep(record, this.#progressAtMs, text));
   }
 
   async #end(problem: string | null): Promise<void> {
     this.#round = undefined;
     const endedAtMs = this.#driver.nowMs();
-    this.#driver.logger?.warn({ problem }, 'the recovery of lost regions ended');
+    this.#driver.logger?.warn({ problem }, 'unsafe recovery ended');
     await this.#changeRecord((record) => ({ ...record, endedAtMs, problem }));
   }
 
@@ -322,7 +326,7 @@ export class Recovery {
   }
 }
 
-/** Neither heard by this driver nor silent for long enough. */
+/** Returns whether the store has sent no heartbeat to this PD leader but has not timed out yet. */
 function isUnheard(view: ClusterView, storeId: StoreId): boolean {
   return view.stores.get(storeId)?.heartbeat === undefined && !isMissing(view, storeId);
 }
@@ -337,7 +341,7 @@ function withoutStores(stores: Stores, lost: readonly StoreId[]): Stores {
   return left;
 }
 
-/** Whoever is a member and is not left: stores that were given up now or earlier. */
+/** Returns the stores that have a peer in these regions but did not survive, including those abandoned earlier. */
 function lostStoresOf(
   survivals: readonly Survival[],
   inventories: ReadonlyMap<StoreId, Inventory>,
@@ -348,13 +352,13 @@ function lostStoresOf(
 
 function describe({ lead, shrink, remove, gaps }: RecoveryPlan, create: readonly Region[]): string {
   const parts: readonly (readonly [readonly unknown[], string])[] = [
-    [lead, 'get a leader without their majority'],
-    [shrink, 'drop their lost members'],
-    [remove, 'lose a replica that others have replaced'],
-    [create, 'begin empty'],
+    [lead, 'elect a leader without a quorum'],
+    [shrink, 'remove their lost peers'],
+    [remove, 'destroy a stale replica'],
+    [create, 'are created empty'],
   ];
   const texts = parts.flatMap(([list, what]) => (list.length === 0 ? [] : [`${list.length} regions ${what}`]));
-  return texts.length > 0 ? texts.join(', ') : `${gaps.length} ranges wait for the replicas in them`;
+  return texts.length > 0 ? texts.join(', ') : `${gaps.length} ranges wait for stale replicas to be destroyed`;
 }
 
 export function storesText(storeIds: readonly number[]): string {

@@ -1,12 +1,12 @@
 /**
- * The journal of a member: what raft told it to write, round by round. Two files take turns. Each begins with all that is
- * needed (a snapshot, the entries behind it, the promises) and goes on with the rounds since; when it has grown, or the member
- * starts again, the other one is begun, over what it held before. So it needs no room on the disk once both are there, and
- * timestamps go on when there is none left.
+ * The write-ahead log (WAL) of a PD member, with one record for each Raft `Ready`. Two files are used alternately. Each
+ * starts with the full state (a snapshot, the entries after it and the hard state), followed by later records. When the
+ * file is full or the member restarts, the other file is overwritten. Once both files exist, the journal needs no new
+ * disk space, so PD keeps issuing timestamps on a full disk.
  *
- * Every record is durable before the next is written. A file counts from its first record on being whole; the one with the
- * higher number is the newer. Records carry the number of their file in their checksum, so that those of an earlier turn are
- * never taken for its own.
+ * Every record is durable before the next one is written. A file is valid once its first record is complete, and the
+ * file with the higher sequence number is the newer one. Each record's checksum includes that number, so leftover
+ * records from an earlier use of the file are never accepted.
  */
 
 import { crc32 } from 'node:zlib';
@@ -22,10 +22,10 @@ export interface Round {
   readonly entries: readonly Entry[];
 }
 
-/** Magic with the format, number of the file, checksum of both. */
+/** The header holds the magic number with the format version, the file's sequence number, and a checksum of both. */
 const HEADER_BYTES = 16;
 const MAGIC = 0x53504401;
-/** Length and checksum. */
+/** Each record starts with its length and its checksum. */
 const PREFIX_BYTES = 8;
 
 interface StoredFile {
@@ -47,7 +47,10 @@ export class Journal {
     this.#number = number;
   }
 
-  /** The rounds that are there, none in a new directory. Call `begin` before anything is appended. Rejects with DiskError. */
+  /**
+   * Opens the journal and returns its records, which are none in a new directory. Call `begin` before the first
+   * `append`. Rejects with DiskError.
+   */
   static async open(
     disk: Disk,
     directory: string,
@@ -57,12 +60,15 @@ export class Journal {
     return { journal: new Journal(disk, directory, newest?.number ?? 0), rounds: newest?.rounds ?? [] };
   }
 
-  /** It is time to begin anew. */
+  /** True if it is time to switch files with `begin`. */
   get isFull(): boolean {
     return this.#end >= this.#fullBytes;
   }
 
-  /** Begins the other file with all that counts from here on. After a rejection it has to be called again before `append` is. */
+  /**
+   * Switches to the other file and writes `round`, which must hold the full state. After a failure, `begin` must be
+   * called again before `append`.
+   */
   async begin(round: Round): Promise<void> {
     const number = this.#number + 1;
     const path = pathOf(this.#directory, number % 2);
@@ -72,7 +78,7 @@ export class Journal {
     const fullBytes = Math.max(JOURNAL_BYTES, 4 * bytes);
     const file = await this.#disk.open(path, { create: true });
     try {
-      // Later rounds need no room then.
+      // Preallocate the file, so that later appends need no free disk space.
       if ((await file.size()) < fullBytes) await file.allocate(fullBytes).catch(() => undefined);
       await file.writeDurably(0, [header, record]);
       await this.#disk.syncDirectory(this.#directory);
@@ -88,9 +94,9 @@ export class Journal {
     await former?.close();
   }
 
-  /** Resolves when the round is durable. After a rejection the same round may be given again, and no other. */
+  /** Resolves when the record is durable. After a failure, only the same record may be appended next. */
   async append(round: Round): Promise<void> {
-    if (this.#file === undefined) throw new DiskError('EIO', 'the journal is not begun');
+    if (this.#file === undefined) throw new DiskError('EIO', 'the PD journal is not open for writing');
     const record = recordOf(this.#number, round);
     await this.#file.writeDurably(this.#end, [record]);
     this.#end += record.length;
@@ -127,7 +133,7 @@ function recordOf(number: number, { hardState, snapshot, entries }: Round): Buff
   return Buffer.concat([prefix, payload]);
 }
 
-/** undefined for a file that is not there, or was not begun to the end. */
+/** Returns undefined if the file does not exist or its first record is incomplete. */
 async function readFile(disk: Disk, path: string): Promise<StoredFile | undefined> {
   const contents = await disk.readFile(path);
   if (contents === undefined || contents.byteLength < HEADER_BYTES) return undefined;

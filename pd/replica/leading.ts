@@ -1,4 +1,4 @@
-/** What a driver works on while its member leads: the shared state and the bound of timestamps, for one term. */
+/** The state and the timestamp oracle of a PD leader. Both write through Raft and are valid for one term. */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import { BoundedOracle } from '../server/bounded-oracle.ts';
@@ -8,17 +8,18 @@ import { changeBetween, type SharedMap } from './shared-map.ts';
 import { boundInMap, mapOfState, newBound } from './shared-state.ts';
 
 /**
- * The state as this leader changes it. Nobody else does in its term, so each change is made from what the one before led to.
+ * The cluster state as changed by this leader. It is the only writer in its term, so each change is computed from the
+ * result of the previous one.
  */
 export class SharedState implements StateKeeper {
   readonly #replica: Replica;
   readonly #term: number;
   #state: DurableState;
-  /** What this version puts into the map for it; what others put there stays. */
+  /** The entries that this version derives from the state. Entries that other versions added are left untouched. */
   #map: SharedMap;
   #tail: Promise<unknown> = Promise.resolve();
 
-  /** `state` is what the map of `replica` says now. */
+  /** `state` must match the current map of `replica`. */
   constructor(replica: Replica, state: DurableState) {
     this.#replica = replica;
     this.#term = replica.term;
@@ -47,7 +48,7 @@ export class SharedState implements StateKeeper {
   }
 }
 
-/** Answers only while nobody else can lead. */
+/** A timestamp oracle that issues timestamps only while the leader lease is held. */
 export class LeaderOracle extends BoundedOracle {
   readonly #replica: Replica;
   readonly #term: number;

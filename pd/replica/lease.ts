@@ -1,13 +1,14 @@
 /**
- * How long the leader of a group may answer without asking anybody. The lease lasts from the moment a round of heartbeats was
- * sent that a majority then answered, and is over before any of them votes for another. It ends for the whole term when
- * leadership is given away: whom the leader asked may stand at any time.
+ * The leader lease of a PD group, during which the leader serves requests without contacting its followers. The lease
+ * starts when a round of heartbeats is sent that a majority later acknowledges, and it expires before any of them may
+ * vote for another member. A leader transfer revokes the lease for the rest of the term, because the transferee may
+ * campaign at any time.
  */
 
 import type { RawNode } from '../../raft/index.ts';
 import { LEASE_MS } from './limits.ts';
 
-/** Term, number of the round, and when it was sent. */
+/** The read index context holds the term, the round number and the send time. */
 const CONTEXT_BYTES = 24;
 
 export class Lease {
@@ -21,7 +22,7 @@ export class Lease {
   #rounds = 0;
   #handedOverIn = 0;
 
-  /** Who is the only voter (`isAlone`) needs no lease: nobody else can be elected. */
+  /** The only voter of a group (`isAlone`) needs no lease, because no other member can be elected. */
   constructor(node: RawNode, nowMs: () => number, isAlone: () => boolean) {
     this.#node = node;
     this.#nowMs = nowMs;
@@ -33,17 +34,20 @@ export class Lease {
     return isLeader && (this.#isAlone() || (term === this.#term && this.#nowMs() < this.#untilMs));
   }
 
-  /** Before raft's own tick: the heartbeats that are due with it renew the lease. */
+  /** Call this before Raft's tick, so that the heartbeats of that tick renew the lease. */
   tick(): void {
     if (this.#node.beatsNext && !this.#isAlone()) this.#node.readIndexWithHeartbeat(this.#newRound());
   }
 
-  /** The node leads, and is about to tell the others. */
+  /** Call this when the node has become leader, before it sends its first messages. */
   elected(): void {
     this.#electedAtMs = this.#nowMs();
   }
 
-  /** The first entry of the term is committed: a majority heard of the new leader after it was elected. */
+  /**
+   * Starts the lease. Call this when the first entry of the term is committed, which proves that a majority heard from
+   * the leader after its election.
+   */
   begin(): void {
     const { term } = this.#node;
     if (this.#isAlone() || term === this.#handedOverIn) return;
@@ -52,7 +56,7 @@ export class Lease {
     this.#node.readIndex(this.#newRound());
   }
 
-  /** A majority answered a round. */
+  /** Extends the lease after a majority has acknowledged a round of heartbeats. */
   confirmed(context: Uint8Array): void {
     if (context.byteLength !== CONTEXT_BYTES) return;
     const buffer = Buffer.from(context.buffer, context.byteOffset, context.byteLength);

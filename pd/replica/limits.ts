@@ -1,29 +1,32 @@
-/** Times and bounds of the group that placement drivers replicate their state in. */
+/** The timeouts and limits of the Raft group that replicates PD's state. */
 
-/** The unit of raft's time. */
+/** The duration of one Raft tick. */
 export const TICK_MS = 50;
-/** Late ticks come so many at a time, that what the leader said meanwhile is read between them. */
+/** Overdue ticks run at most this many at a time, so that messages from the leader are processed in between. */
 export const MAX_TICKS_AT_ONCE = 2;
-/** So many late ticks are made up for in the end; the others are forgotten. */
+/** The maximum number of overdue ticks that are made up for. Any others are dropped. */
 export const MAX_LATE_TICKS = 10;
-/** Between the heartbeats of a leader. */
+/** The interval between the leader's heartbeats. */
 export const HEARTBEAT_TICKS = 2;
-/** Nobody votes against a leader that it heard within so long. */
+/** A member grants no vote for this long after it last heard from the leader. */
 export const ELECTION_TICKS = 20;
-/** A follower stands for election at any of so many ticks behind that, so that few stand together. */
+/** A follower campaigns after a random further delay of up to this many ticks, which makes split votes rare. */
 export const ELECTION_SPREAD_TICKS = 6;
-/** Who stands for election asks again after so long at the earliest. */
+/** The minimum time before a candidate repeats its vote requests. */
 export const ASK_AGAIN_TICKS = 4;
-/** How long a leader answers after it sent the last heartbeat that a majority answered; ends well before anybody may vote. */
+/**
+ * The duration of the leader lease, from sending the last heartbeat that a majority acknowledged. It is well below the
+ * election timeout.
+ */
 export const LEASE_MS = 800;
 
-/** A journal file is written anew once it has grown so far beyond what it began with. */
+/** The minimum size at which the journal switches to its other file. */
 export const JOURNAL_BYTES = 1 << 20;
-/** Entries that stay behind a snapshot, for members that are a little late. */
+/** The number of entries kept after log compaction, so that a slightly lagging member needs no snapshot. */
 export const KEPT_ENTRIES = 500;
-/** Between attempts to write what the disk refused. */
+/** The delay before a failed journal write is retried. */
 export const WRITE_RETRY_MS = 200;
-/** Changes that wait to be applied; more are refused. */
+/** The maximum number of proposals waiting to be applied. Further proposals are rejected. */
 export const MAX_WAITING_CHANGES = 10_000;
-/** Members of one group; each change waits for most of them. */
+/** The maximum size of a group. Every change waits for a majority of the members. */
 export const MAX_MEMBERS = 9;

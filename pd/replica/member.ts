@@ -1,4 +1,4 @@
-/** The members of a group of placement drivers, and the group that `--initial-cluster` describes. */
+/** The members of a PD group, and the parser of `--initial-cluster`. */
 
 import { createHash } from 'node:crypto';
 import { ConfigError, type Random } from '../../base/index.ts';
@@ -11,23 +11,23 @@ export interface Member {
   readonly address: string;
 }
 
-/** `http://host:port` and `host:port` are the same. */
+/** Converts `http://host:port` to `host:port`, which is accepted too. */
 export function addressOfUrl(url: string): string {
   return url.replace(/^https?:\/\//, '').replace(/\/$/, '');
 }
 
 /**
- * `pd1=host:port,pd2=host:port,…`, as PD has it. All who are given the same text get the same ids, and members of different
- * groups have different ones. Throws ConfigError.
+ * Parses `pd1=host:port,pd2=host:port,…`, the syntax of TiKV's PD. Member ids are hashed from the whole list, so all
+ * members compute the same ids and different groups get different ids. Throws ConfigError.
  */
 export function parseInitialCluster(text: string): readonly Member[] {
   const pairs = text.split(',').map((pair) => {
     const [, name, url] = /^\s*([^=\s]+)=(\S+)\s*$/.exec(pair) ?? [];
     if (name === undefined || url === undefined)
-      throw new ConfigError(`initial-cluster: "${pair.trim()}" is not written NAME=HOST:PORT`);
+      throw new ConfigError(`initial-cluster: "${pair.trim()}" must have the form NAME=HOST:PORT`);
     const address = addressOfUrl(url);
     if (!/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/.test(address))
-      throw new ConfigError(`initial-cluster: ${url} is not written HOST:PORT`);
+      throw new ConfigError(`initial-cluster: ${url} must have the form HOST:PORT`);
     return { name, address };
   });
   if (pairs.length > MAX_MEMBERS)
@@ -43,12 +43,12 @@ export function parseInitialCluster(text: string): readonly Member[] {
 
 const ID_BYTES = 6;
 
-/** Of a member that nobody else can work out. */
+/** Returns a random id for a member that joins an existing group. */
 export function newMemberId(random: Random): number {
   return Buffer.from(random.bytes(ID_BYTES)).readUIntBE(0, ID_BYTES) + 1;
 }
 
-/** Never 0, and exact as a number. */
+/** Hashes a string to a nonzero id that is a safe integer. */
 function idOf(text: string): number {
   return createHash('sha256').update(text).digest().readUIntBE(0, ID_BYTES) + 1;
 }

@@ -1,9 +1,10 @@
 /**
- * Who a placement driver is in its group, and what its journal begins with: a new group, a place in one that is there, or the
- * cluster of a driver that was alone.
+ * Opens or initializes the data directory of a PD member: its identity and its journal. A new member bootstraps a
+ * group, joins an existing one, or takes over the state of a standalone PD.
  *
- * Its files are written in this order: the journal, `member`, and last the mark in `cluster` that the state lies elsewhere. A
- * crash on the way starts over, since nobody has heard of the member yet.
+ * The files are written in this order: the journal, `member`, and the marker in `cluster` that says that the state has
+ * moved. After a crash in between, initialization starts over, which is safe because the member has not sent any Raft
+ * message yet.
  */
 
 import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';
@@ -20,28 +21,36 @@ const FORMAT = 1;
 
 interface MemberRecord extends Member {
   readonly format: number;
-  /** Of what it was made anew, so that this happens once. */
+  /** Identifies the recovery that rebuilt this member, so that the same recovery does not run twice. */
   readonly source?: string | undefined;
 }
 
-/** How a driver without files becomes a member. */
+/** How a PD with an empty directory becomes a member. */
 export type Beginning =
-  /** All who are given the same members begin one group. A driver that was alone begins its own. */
+  /**
+   * All members that are given the same list bootstrap one group. A former standalone PD bootstraps a group of its own.
+   */
   | {
       readonly kind: 'group';
       readonly members: readonly Member[];
-      /** Whether the others know this member already: then its directory was lost, and with it what it promised them. */
+      /**
+       * Returns whether the group already knows this member. If so, the member has lost its directory, including its
+       * votes and acknowledged entries.
+       */
       readonly isKnown?: (self: Member) => Promise<boolean>;
     }
-  /** Most of a group is lost for good: this member begins another one with what it has and what `rebuild` makes of that. */
+  /**
+   * A majority of the group is permanently lost. This member starts a new group with the state that `rebuild` computes
+   * from its own.
+   */
   | {
       readonly kind: 'rebuild';
       readonly self: Member;
-      /** Names the occasion: a member that was made anew at it just starts. */
+      /** Identifies this recovery. A member that was already rebuilt with the same value starts normally. */
       readonly source: string;
       readonly rebuild: (known: SharedMap) => Promise<SharedMap>;
     }
-  /** Asks a group for a place. */
+  /** Joins an existing group. */
   | { readonly kind: 'join'; readonly join: () => Promise<Member> };
 
 export interface OpenedMember {
@@ -50,7 +59,9 @@ export interface OpenedMember {
   readonly rounds: readonly Round[];
 }
 
-/** Rejects with ConfigError when the directory does not fit what is wanted, with DiskError when it cannot be read. */
+/**
+ * Rejects with ConfigError if the directory does not match the configuration, and with DiskError if it cannot be read.
+ */
 export async function openMember(
   disk: Disk,
   directory: string,
@@ -65,11 +76,11 @@ export async function openMember(
     return await rebuiltMember(disk, directory, beginning, { journal, rounds }, lone);
   if (lone === undefined && record !== undefined) {
     if (rounds.length === 0)
-      throw new DiskError('EIO', `the journal in ${directory} cannot be read; remove the member and let it join anew`);
+      throw new DiskError('EIO', `the journal in ${directory} cannot be read; remove the member and let it join again`);
     await leaveLoneState(disk, statePath);
     return { self: memberOf(record), journal, rounds };
   }
-  assert(beginning.kind !== 'rebuild', 'who was made anew has a record of it');
+  assert(beginning.kind !== 'rebuild', 'a rebuilt member must have a member record');
   if (lone !== undefined && (beginning.kind === 'join' || beginning.members.length > 1)) {
     throw new ConfigError(
       `${directory} holds cluster ${lone.clusterId}: start its placement driver alone, and let the others join it`,
@@ -78,7 +89,7 @@ export async function openMember(
   const self = beginning.kind === 'join' ? await beginning.join() : memberNamed(beginning.members, name);
   if (lone === undefined && beginning.kind === 'group' && (await beginning.isKnown?.(self)) === true) {
     throw new ConfigError(
-      `${name} is a member of a cluster that is there, but ${directory} is empty: remove the member, then start it with --join`,
+      `${name} is a member of an existing cluster, but ${directory} is empty: remove the member, then start it with --join`,
     );
   }
   const state = lone === undefined ? new Map<string, string>() : await mapOfLoneDriver(disk, directory, lone);
@@ -116,10 +127,10 @@ async function rebuiltMember(
   return await begin(disk, directory, self, journal, firstRound([self], await rebuild(known)), source);
 }
 
-/** Nothing: the leader sends what there is. */
+/** A joining member starts with an empty log and receives the state from the leader. */
 const EMPTY_ROUND: Round = { hardState: { term: 0, vote: 0, commit: 0 }, entries: [] };
 
-/** The same for all members of the group. */
+/** Returns the initial snapshot, which is identical on all members of the group. */
 function firstRound(members: readonly Member[], state: SharedMap): Round {
   const put = Object.assign({}, ...members.map((member) => newMember(member).put)) as MapChange['put'] & object;
   const voters = members.map(({ memberId }) => memberId).sort((a, b) => a - b);
@@ -134,7 +145,7 @@ function firstRound(members: readonly Member[], state: SharedMap): Round {
 function memberNamed(members: readonly Member[], name: string): Member {
   const self = members.find((member) => member.name === name);
   if (self !== undefined) return self;
-  throw new ConfigError(`initial-cluster: no member is called ${name}, as --name has it`);
+  throw new ConfigError(`initial-cluster: no member is called ${name}, the value of --name`);
 }
 
 function memberOf({ memberId, name, address }: MemberRecord): Member {
@@ -149,6 +160,6 @@ async function readRecord(disk: Disk, path: string): Promise<MemberRecord | unde
     if (record.format === FORMAT) return record;
     throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
   } catch (error) {
-    throw new DiskError('EIO', `${path} cannot be read as who a placement driver is: ${String(error)}`);
+    throw new DiskError('EIO', `${path} is not a valid PD member file: ${String(error)}`);
   }
 }

@@ -1,6 +1,7 @@
 /**
- * The state of a placement driver that is made anew because most of them, or their directories, are lost: what a surviving
- * directory holds, raised above all that stores have seen. Pure.
+ * Rebuilds PD's state after a majority of its members or their directories are lost. It starts from what a surviving
+ * directory holds, and raises ids, timestamps and safe points to cover everything that the stores have seen. The
+ * functions are pure.
  */
 
 import {
@@ -21,22 +22,22 @@ import type { Round } from './journal.ts';
 import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map.ts';
 import { boundInMap, mapOfState, newBound, stateInMap, withoutMembers } from './shared-state.ts';
 
-/** What one store tells. */
+/** What one store reports for the rebuild. */
 export interface StoreWitness {
   readonly clusterId: bigint;
   readonly store: StoreDescriptor;
-  /** No region, peer or store that it knows has a greater id. */
+  /** The highest region, peer or store id that the store knows. */
   readonly maxId: number;
-  /** No timestamp that it has seen is greater. */
+  /** The highest timestamp that the store has seen. */
   readonly maxTs: Ts;
   readonly gcSafePoint: Ts;
 }
 
-/** What the lost drivers handed out last may not have come to any store. */
+/** Safety margins, because the last timestamps and ids that the lost PD issued may not have reached any store. */
 const TIME_MARGIN_MS = 10_000;
 const ID_MARGIN = 1_000_000_000;
 
-/** Everything that stands in the journal of a member, whether or not it was committed: more was never promised. */
+/** Applies all entries in a member's journal, including uncommitted ones, and returns the resulting map. */
 export function mapInJournal(rounds: readonly Round[]): SharedMap {
   let map: SharedMap = new Map();
   for (const { snapshot, entries } of rounds) {
@@ -49,11 +50,13 @@ export function mapInJournal(rounds: readonly Round[]): SharedMap {
   return map;
 }
 
-/** Throws PdError 'invalid-value' when the witnesses do not belong together. */
+/**
+ * Returns the rebuilt state. Throws PdError 'invalid-value' if the stores and the directory belong to different
+ * clusters.
+ */
 export function rebuiltMap(known: SharedMap, witnesses: readonly StoreWitness[]): SharedMap {
   const [first] = witnesses;
-  if (first === undefined)
-    throw new PdError('invalid-value', 'a placement driver is made anew from one store at least');
+  if (first === undefined) throw new PdError('invalid-value', 'at least one store is needed to rebuild PD');
   const { clusterId } = first;
   const before = stateInMap(known) ?? newClusterState(clusterId, 0);
   const stranger = [...witnesses, { clusterId: before.clusterId, store: undefined }].find(
@@ -81,7 +84,10 @@ export function rebuiltMap(known: SharedMap, witnesses: readonly StoreWitness[])
   return withChange(new Map([...kept, ...mapOfState(state)]), newBound(boundMs));
 }
 
-/** Stands for all regions until the first heartbeat; its epoch is older than any. */
+/**
+ * Returns a placeholder that covers all keys until the first heartbeat. Its epoch is older than that of any real
+ * region.
+ */
 function anyRegion(storeId: StoreId): DurableState['bootstrapRegion'] {
   return {
     regionId: 1 as RegionId,

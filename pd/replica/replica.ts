@@ -1,9 +1,9 @@
 /**
- * One member of the group in which placement drivers replicate their state: raft's node with its journal, its messages and the
- * map that the log's entries make. Who leads may change the map; everybody sees it change.
+ * One member of the Raft group that replicates PD's state. It drives the Raft node, writes the journal, sends messages,
+ * and applies committed entries to a key-value map. Only the leader may propose changes.
  *
- * Rounds run one after the other: what raft asks for is written, sent and applied, then it is asked again. While the disk refuses
- * a write the member waits with it, takes part in nothing, and so loses the leadership.
+ * Each `Ready` is persisted, sent and applied before the next one is fetched. While a journal write keeps failing, the
+ * member retries it and takes no part in the group, so it loses its leadership.
  */
 
 import { type Clock, type Logger, pause, type Random, Rounds, type Timers } from '../../base/index.ts';
@@ -39,10 +39,10 @@ import {
 } from './limits.ts';
 import { applyChange, decodeMap, encodeChange, encodeMap, type MapChange, type SharedMap } from './shared-map.ts';
 
-/** Messages may be lost, repeated and late. */
+/** Messages may be lost, duplicated or delayed. */
 export interface MemberTransport {
   send(messages: readonly Message[]): void;
-  /** A member said something, so it can be reached. */
+  /** Called when a message arrives from a member, which shows that the member is reachable. */
   heard?(memberId: number): void;
 }
 
@@ -51,7 +51,7 @@ export interface ReplicaOptions {
   readonly timers: Timers;
   readonly random: Random;
   readonly memberId: number;
-  /** With the rounds that it holds: at least the snapshot that the group began with, unless the member joins one. */
+  /** The journal and its records. They include at least the group's initial snapshot, unless the member is joining. */
   readonly journal: Journal;
   readonly rounds: readonly Round[];
   readonly transport: MemberTransport;
@@ -65,7 +65,7 @@ interface Waiter {
 }
 
 const ELECTION_MS = ELECTION_TICKS * TICK_MS;
-/** Of the patience of who stands for election. */
+/** Limits the exponential backoff between a candidate's vote requests. */
 const MAX_DOUBLINGS = 4;
 
 export class Replica {
@@ -77,16 +77,18 @@ export class Replica {
   readonly #ticks: Rounds;
   readonly #waiters = new Map<number, Waiter>();
   readonly #listeners: (() => void)[] = [];
-  /** Nobody is voted for before: what was promised to a leader in an earlier life is forgotten. */
+  /**
+   * No vote is granted before this time, because a lease that was acknowledged before the restart may still be valid.
+   */
   readonly #votesFromMs: number;
   #map: SharedMap = new Map();
   #confState: ConfState = EMPTY_CONF_STATE;
   #hardState: HardState;
   #applied: number;
-  /** The last term whose leader's first entry is applied. */
+  /** The term of the last applied entry. */
   #appliedTerm = 0;
   #tickedAtMs: number;
-  /** Until the next question of who stands for election, and how many there were. */
+  /** The ticks until a candidate repeats its vote requests, and the number of attempts so far. */
   #askingTicks = 0;
   #questions = 0;
   #isRunning = false;
@@ -125,7 +127,7 @@ export class Replica {
     this.#ticks = new Rounds({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
   }
 
-  /** Begins the journal anew and takes part from then on. Rejects with DiskError. */
+  /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */
   static async start(options: ReplicaOptions): Promise<Replica> {
     const replica = new Replica(options);
     await options.journal.begin(replica.#everything());
@@ -133,7 +135,7 @@ export class Replica {
     return replica;
   }
 
-  /** What the entries that were applied here made. */
+  /** The state that results from the entries applied on this member. */
   get map(): SharedMap {
     return this.#map;
   }
@@ -146,7 +148,7 @@ export class Replica {
     return this.#node.term;
   }
 
-  /** Its term may be over without its knowing; see `leads`. */
+  /** True if Raft considers this member the leader. It may have been deposed without knowing; see `leads`. */
   get isLeader(): boolean {
     return this.#node.isLeader;
   }
@@ -155,40 +157,46 @@ export class Replica {
     return this.#applied;
   }
 
-  /** The member that leads as far as is known here; 0 for none. */
+  /** The id of the leader known to this member, or 0 if there is none. */
   get leaderId(): number {
     const { lead } = this.#node;
     return lead === this.memberId && !this.leads ? 0 : lead;
   }
 
-  /** This member leads, has applied what was committed before, and nobody else can lead at this moment. */
+  /** True if this member is the leader, has applied all entries of earlier terms, and holds the lease. */
   get leads(): boolean {
     return !this.#isClosed && this.#appliedTerm === this.#node.term && this.#lease.isHeld;
   }
 
-  /** Told, in a turn of its own or between two rounds, when the map, the term or a role may have changed. */
+  /**
+   * Registers a listener that is called when the map, the term or a role may have changed. It is never called while a
+   * `Ready` is being processed.
+   */
   onChange(listener: () => void): void {
     this.#listeners.push(listener);
   }
 
   /**
-   * Changes the map. Resolves once the change is applied here. Rejects with PdError 'unavailable' for who does not lead, or no
-   * longer does; then it may still come about.
+   * Proposes a change to the map and resolves once it is applied on this member. Rejects with PdError 'unavailable' if
+   * this member is not the leader or loses its leadership, in which case the change may still be committed.
    */
   write(change: MapChange): Promise<void> {
     return this.#propose(() => this.#node.propose(encodeChange(change)));
   }
 
-  /** Adds a member (as a learner before it becomes a voter), or removes one, and changes the map with it. As `write`. */
+  /**
+   * Adds a learner, promotes it to a voter, or removes a member, and changes the map in the same entry. Resolves and
+   * rejects like `write`.
+   */
   changeMember(type: ConfChange['type'], nodeId: number, change: MapChange): Promise<void> {
     if (this.#node.hasPendingConfChange)
-      return Promise.reject(new PdError('unavailable', 'another change of the members is under way'));
+      return Promise.reject(new PdError('unavailable', 'another membership change is in progress'));
     return this.#propose(() =>
       this.#node.proposeConfChange({ kind: 'ConfChange', type, nodeId, context: encodeChange(change) }),
     );
   }
 
-  /** Learners that have the log and may become voters. */
+  /** The learners that have caught up and may be promoted to voters. */
   get readyLearners(): readonly number[] {
     if (!this.leads || this.#node.hasPendingConfChange) return [];
     const { progress } = this.#node.status();
@@ -198,7 +206,7 @@ export class Replica {
     });
   }
 
-  /** Members that answer this leader, itself included. */
+  /** The members that have recently responded to this leader, including itself. */
   get activeMembers(): readonly number[] {
     if (!this.leads) return [];
     const { progress } = this.#node.status();
@@ -222,7 +230,10 @@ export class Replica {
     this.#run();
   }
 
-  /** Leadership goes to `memberId`, or to whoever has the most of the log. Resolves when it is gone, or did not go in time. */
+  /**
+   * Transfers the leadership to `memberId`, by default to the most up-to-date voter. Resolves when the transfer has
+   * completed or timed out.
+   */
   async handOver(memberId?: number): Promise<void> {
     if (!this.#node.isLeader || this.#isAlone) return;
     const { progress } = this.#node.status();
@@ -239,7 +250,7 @@ export class Replica {
     const { clock, timers } = this.#options;
     const untilMs = clock.monotonicMs() + ELECTION_MS;
     while (this.#node.isLeader && clock.monotonicMs() < untilMs) await pause(timers, TICK_MS);
-    // Who did not take it in time might still: only another term is free of that.
+    // The transferee might still campaign after the timeout, so only a new term can have a lease again.
     if (this.#node.isLeader) this.#node.standAgain();
     this.#run();
   }
@@ -267,13 +278,19 @@ export class Replica {
     this.#run();
   }
 
-  /** Raft judges by its ticks for how long the leader was silent: who is late with them would refuse a vote that is due. */
+  /**
+   * Runs overdue ticks. Raft measures the leader's silence in ticks, so a member that is late with them would wrongly
+   * reject a vote.
+   */
   #catchUp(): void {
     if (this.#node.isLeader) return;
     for (let due = this.#dueTicks(MAX_LATE_TICKS); due > 0; due--) this.#node.tickQuiesced();
   }
 
-  /** Ticks follow the time since the leader was heard, so that members on busy machines agree about how long it was silent. */
+  /**
+   * Returns the number of ticks that are due. Ticks follow the real time since the leader's last message, so that
+   * members on busy machines agree on how long it has been silent.
+   */
   #dueTicks(most: number): number {
     const nowMs = this.#options.clock.monotonicMs();
     this.#tickedAtMs = Math.max(this.#tickedAtMs, nowMs - MAX_LATE_TICKS * TICK_MS);
@@ -283,8 +300,9 @@ export class Replica {
   }
 
   /**
-   * Who stands for election asks again soon: the question may have met a connection that was not there yet, or somebody who had heard
-   * of the leader a moment longer; or two asked at once and nobody won. Each time it waits a little longer, and by chance.
+   * Makes a candidate repeat its campaign early, with randomized exponential backoff. The previous attempt may have
+   * failed because a connection was not open yet, a voter had heard from the leader slightly later, or the vote was
+   * split.
    */
   #askAgain(): void {
     const { raftState } = this.#node.status().softState;
@@ -310,7 +328,7 @@ export class Replica {
     });
   }
 
-  /** Does what raft asks for, unless that is under way. */
+  /** Starts processing Raft's `Ready` batches, unless that is already running. */
   #run(): void {
     if (this.#isRunning || this.#isClosed || !this.#node.hasReady()) return;
     this.#isRunning = true;
@@ -334,14 +352,19 @@ export class Replica {
     }
   }
 
-  /** A snapshot travels like any message: whether it came the next append shows. */
+  /**
+   * Sends messages. A snapshot is reported as finished immediately, because the next append reveals whether it arrived.
+   */
   #send(messages: readonly Message[]): void {
     if (messages.length === 0) return;
     this.#options.transport.send(messages);
     for (const { type, to } of messages) if (type === 'MsgSnap') this.#node.reportSnapshot(to, 'finished');
   }
 
-  /** A moved commit index alone is not worth a write: it is learnt again. False when the member was closed meanwhile. */
+  /**
+   * Persists a `Ready`. A change of only the commit index is not written, because it can be learned again. Returns
+   * false if the member was closed in the meantime.
+   */
   async #write({ hardState = this.#hardState, snapshot, entries, mustSync }: Ready): Promise<boolean> {
     this.#hardState = hardState;
     if (!mustSync && snapshot === undefined) return true;
@@ -357,7 +380,7 @@ export class Replica {
     await this.#untilWritten(() => this.#options.journal.begin(this.#everything()));
   }
 
-  /** Of what is applied now: an older one would not name the members that it is for. */
+  /** Returns a snapshot at the applied index. An older one might not include the member that needs it. */
   #newestSnapshot(): Snapshot {
     if (this.#applied > this.#storage.snapshot().index) {
       this.#storage.createSnapshot(this.#applied, encodeMap(this.#map), this.#confState);
@@ -377,7 +400,7 @@ export class Replica {
     };
   }
 
-  /** What a start needs. */
+  /** Returns the full state needed for a restart. */
   #everything(): Round {
     const snapshot = this.#storage.snapshot();
     const from = snapshot.index + 1;
@@ -392,7 +415,7 @@ export class Replica {
         await write();
         return true;
       } catch (error) {
-        if (tries === 0) this.#options.logger?.error({ err: error }, 'the journal cannot be written; trying again');
+        if (tries === 0) this.#options.logger?.error({ err: error }, 'failed to write the PD journal; will retry');
         await pause(this.#options.timers, WRITE_RETRY_MS);
       }
     }
@@ -407,7 +430,7 @@ export class Replica {
     }
     for (const entry of committedEntries) this.#applyEntry(entry);
     for (const { requestContext } of readStates) this.#lease.confirmed(requestContext);
-    if (!this.#node.isLeader && this.#waiters.size > 0) this.#refuseAll('another one leads now');
+    if (!this.#node.isLeader && this.#waiters.size > 0) this.#refuseAll('the leader has changed');
   }
 
   #applyEntry(entry: Entry): void {
@@ -442,7 +465,7 @@ function isFromLeader({ type }: Message): boolean {
   return type === 'MsgHeartbeat' || type === 'MsgApp' || type === 'MsgSnap';
 }
 
-/** What raft itself says is for who looks closely. */
+/** Adapts the logger for Raft, whose messages are logged at debug level except for errors. */
 function raftLog(logger: Logger): NonNullable<ConstructorParameters<typeof RawNode>[0]['logger']> {
   const debug = (message: string): void => logger.debug(message);
   return { debug, info: debug, warning: debug, error: (message) => logger.error(message) };
@@ -452,7 +475,7 @@ export function notLeading(): PdError {
   return new PdError('unavailable', 'not leader');
 }
 
-/** Puts what the journal holds into raft's storage; answers the last promises. */
+/** Loads the journal's records into Raft's storage and returns the last hard state. */
 function restore(storage: MemoryStorage, rounds: readonly Round[]): HardState {
   let hardState: HardState = { term: 0, vote: 0, commit: 0 };
   for (const round of rounds) {

@@ -1,8 +1,8 @@
 /**
- * A placement driver as one of several: the member of their group, and the driver itself while this member leads.
+ * A highly available PD: a member of PD's Raft group, which runs a PlacementDriver while it is the leader.
  *
- * A new leader waits for nothing but the bound of its timestamps. It begins with the regions it knew, and hears of them from the
- * stores.
+ * A new leader only has to persist a new timestamp bound before it serves requests. It starts with the regions that it
+ * last knew and updates them from heartbeats.
  */
 
 import { type Env, type Logger, Rounds } from '../../base/index.ts';
@@ -33,25 +33,25 @@ import {
 
 export interface ReplicatedDriverOptions {
   readonly env: Env;
-  /** Made when absent. */
+  /** The directory is created if it does not exist. */
   readonly directory: string;
   readonly name: string;
-  /** Of a directory that holds no driver yet. */
+  /** How to initialize a directory that does not hold a member yet. */
   readonly beginning: Beginning;
-  /** How the others are reached; `addressOf` knows where they are. */
+  /** Creates the transport to the other members. `addressOf` resolves their addresses. */
   readonly connect: (addressOf: (memberId: number) => string | undefined) => MemberTransport;
   readonly logger?: Logger | undefined;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
 }
 
 export interface MemberState extends Member {
-  /** It has no vote: it joins, and does not have the log yet. */
+  /** True while the member is joining and has not caught up, so that it has no vote. */
   readonly isLearner: boolean;
-  /** False before it was ever heard. */
+  /** False until the member has first responded to a leader. */
   readonly hasStarted: boolean;
 }
 
-/** Cluster ids stay exact as numbers. */
+/** Keeps cluster ids within the safe integer range. */
 const ID_BITS = 47;
 const LOOK_MS = 500;
 
@@ -59,15 +59,15 @@ export class ReplicatedDriver {
   readonly self: Member;
   readonly #options: ReplicatedDriverOptions;
   readonly #replica: Replica;
-  /** Where members are whose joining has not reached the log here. */
+  /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
   readonly #looks: Rounds;
   readonly #listeners: ((driver: PlacementDriver | undefined) => void)[] = [];
   #driver: PlacementDriver | undefined;
-  /** Of the driver, or of one that is being made. */
+  /** The term of the running or starting PlacementDriver, or 0. */
   #term = 0;
   #ending: Promise<void> = Promise.resolve();
-  /** Where this member can be reached now. */
+  /** The current address of this member. */
   #address: string;
   #isClosed = false;
 
@@ -83,7 +83,7 @@ export class ReplicatedDriver {
     this.#look();
   }
 
-  /** Rejects with ConfigError, DiskError, or as `beginning` does. */
+  /** Rejects with ConfigError, DiskError, or an error thrown by a callback of `beginning`. */
   static async open(options: ReplicatedDriverOptions): Promise<ReplicatedDriver> {
     const { env, directory, name, beginning, connect, logger } = options;
     const { clock, timers, random, disk } = env;
@@ -103,31 +103,31 @@ export class ReplicatedDriver {
     return this.#replica;
   }
 
-  /** undefined until the group's first leader has made the cluster, and this member heard of it. */
+  /** Undefined until the group's first leader has created the cluster and this member has applied that entry. */
   get clusterId(): bigint | undefined {
     return clusterIdInMap(this.#replica.map);
   }
 
-  /** While this member leads. */
+  /** The PlacementDriver, or undefined if this member is not the leader. */
   get driver(): PlacementDriver | undefined {
     return this.#driver !== undefined && this.#replica.term === this.#term && this.#replica.leads
       ? this.#driver
       : undefined;
   }
 
-  /** Messages of the member at `address`. */
+  /** Handles Raft messages from the member at `address`. */
   receive(messages: readonly Message[], address: string): void {
     const [first] = messages;
     if (first !== undefined) this.#heardAt.set(first.from, address);
     this.#replica.receive(messages);
   }
 
-  /** Others reach this member there from now on. They hear of it when it leads. */
+  /** Sets this member's address. The change is replicated when this member is the leader. */
   reachableAt(address: string): void {
     this.#address = address;
   }
 
-  /** Told when this member begins to lead, and when it ends. */
+  /** Registers a listener that is called when this member gains or loses the leadership. */
   onLeading(listener: (driver: PlacementDriver | undefined) => void): void {
     this.#listeners.push(listener);
   }
@@ -141,20 +141,20 @@ export class ReplicatedDriver {
     });
   }
 
-  /** Who leads, as far as is known here. */
+  /** The leader known to this member. */
   get leader(): MemberState | undefined {
     const { leaderId } = this.#replica;
     return leaderId === 0 ? undefined : this.members.find(({ memberId }) => memberId === leaderId);
   }
 
-  /** Whether a member was removed for good. */
+  /** Returns whether a member was permanently removed. */
   isRemoved(memberId: number): boolean {
     return isRemoved(this.#replica.map, memberId);
   }
 
   /**
-   * Gives a new member a place. One of the same name that never got as far as to vote makes room. Rejects with PdError:
-   * 'unavailable' where this member does not lead, 'invalid-value' for a name or an address that is taken.
+   * Adds a member as a learner, replacing any learner with the same name or address. Rejects with PdError 'unavailable'
+   * if this member is not the leader, and 'invalid-value' if a voter has the name or address.
    */
   async addMember(name: string, address: string): Promise<Member> {
     if (this.driver === undefined) throw notLeading();
@@ -169,11 +169,14 @@ export class ReplicatedDriver {
       throw new PdError('invalid-value', `there are ${members.length} members already`);
     const member = { memberId: newMemberId(this.#options.env.random), name, address };
     await this.#replica.changeMember('AddLearnerNode', member.memberId, newMember(member));
-    this.#options.logger?.info(member, 'a placement driver joins');
+    this.#options.logger?.info(member, 'added a PD member as a learner');
     return member;
   }
 
-  /** Rejects with PdError as `addMember`; a leader that is to go hands over first and refuses. */
+  /**
+   * Removes a member. Rejects with PdError like `addMember`. If the leader itself is to be removed, it transfers the
+   * leadership and rejects, so that the caller retries on the new leader.
+   */
   async removeMember(memberId: number): Promise<void> {
     if (this.driver === undefined) throw notLeading();
     const { members } = this;
@@ -186,10 +189,10 @@ export class ReplicatedDriver {
       throw notLeading();
     }
     await this.#replica.changeMember('RemoveNode', memberId, goneMember(memberId));
-    this.#options.logger?.info(member, 'a placement driver was removed');
+    this.#options.logger?.info(member, 'removed a PD member');
   }
 
-  /** Another member leads from then on, if it takes over in time. Rejects with PdError 'invalid-value'. */
+  /** Tries to transfer the leadership. Rejects with PdError 'invalid-value' if `memberId` is not a voter. */
   async handOver(memberId?: number): Promise<void> {
     const isFit = ({ memberId: id, isLearner }: MemberState): boolean => id === memberId && !isLearner;
     if (memberId !== undefined && !this.members.some(isFit))
@@ -197,7 +200,7 @@ export class ReplicatedDriver {
     await this.#replica.handOver(memberId);
   }
 
-  /** Hands over first. */
+  /** Transfers the leadership, if this member has it, and stops the member. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -214,7 +217,7 @@ export class ReplicatedDriver {
     if (!leads || this.#term !== 0 || this.#isClosed) return;
     this.#term = term;
     this.#begin(term).catch((error: unknown) => {
-      this.#options.logger?.warn({ err: error }, 'a placement driver could not begin to lead');
+      this.#options.logger?.warn({ err: error }, 'failed to start serving as PD leader; will retry');
       if (this.#term === term) this.#term = 0;
     });
   }
@@ -246,11 +249,11 @@ export class ReplicatedDriver {
       closed: () => file.close(),
     });
     this.#driver = driver;
-    logger?.info({ name: this.self.name, term }, 'this placement driver leads');
+    logger?.info({ name: this.self.name, term }, 'this member is now the PD leader');
     for (const listener of this.#listeners) listener(driver);
-    // Only a hint: the stores tell of them.
+    // The file is only a cache. Heartbeats report the regions again.
     await file.load().catch((error: unknown) => {
-      logger?.warn({ err: error }, 'the regions as last known cannot be read');
+      logger?.warn({ err: error }, 'failed to load the region cache file; waiting for region heartbeats');
     });
   }
 
@@ -259,14 +262,17 @@ export class ReplicatedDriver {
     this.#driver = undefined;
     this.#term = 0;
     if (driver === undefined) return;
-    this.#options.logger?.info({ name: this.self.name }, 'this placement driver leads no longer');
+    this.#options.logger?.info({ name: this.self.name }, 'this member is no longer the PD leader');
     for (const listener of this.#listeners) listener(undefined);
     this.#ending = driver.close().catch((error: unknown) => {
-      this.#options.logger?.warn({ err: error }, 'a placement driver could not end in order');
+      this.#options.logger?.warn({ err: error }, 'failed to shut down cleanly after losing the PD leadership');
     });
   }
 
-  /** Members that have the log get their vote, one after the other; and the others hear where this one is. */
+  /**
+   * The leader's periodic task: promotes one learner that has caught up, marks active members as started, and
+   * replicates a change of its own address.
+   */
   async #mind(): Promise<void> {
     this.#look();
     if (this.driver === undefined) return;

@@ -1,6 +1,6 @@
 /**
- * The state that placement drivers share: names and values, the values as JSON text. Entries of the log say which names to put
- * and which to drop, so that every member follows, whatever it knows of them. Pure.
+ * The replicated state machine of a PD group: a map from names to JSON strings. Each Raft entry lists the names to put
+ * and to delete, so a member can apply it without understanding the values. The functions are pure.
  */
 
 export type SharedMap = ReadonlyMap<string, string>;
@@ -14,7 +14,7 @@ export function encodeChange(change: MapChange): Uint8Array {
   return Buffer.from(JSON.stringify(change));
 }
 
-/** The map after the change that an entry carries. */
+/** Returns the map after applying the change encoded in a Raft entry. */
 export function applyChange(map: SharedMap, data: Uint8Array): SharedMap {
   return withChange(map, parse(data) as MapChange);
 }
@@ -26,7 +26,7 @@ export function withChange(map: SharedMap, { put = {}, drop = [] }: MapChange): 
   return next;
 }
 
-/** What makes `after` of `before`; undefined when they are equal. */
+/** Returns the change that turns `before` into `after`, or undefined if they are equal. */
 export function changeBetween(before: SharedMap, after: SharedMap): MapChange | undefined {
   const put = Object.fromEntries([...after].filter(([name, value]) => before.get(name) !== value));
   const drop = [...before.keys()].filter((name) => !after.has(name));

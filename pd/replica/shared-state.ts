@@ -1,6 +1,6 @@
 /**
- * What placement drivers keep in the map they share, and under which names: the fields of a driver's state, each store and each
- * group of placement rules by itself, the bound of timestamps and the members. Pure.
+ * The layout of PD's state in the replicated map. There is one key for each state field, store, placement rule group
+ * and member, and one for the timestamp bound. The functions are pure.
  */
 
 import { groupText } from '../schedule/rules/rule-json.ts';
@@ -14,7 +14,7 @@ const RULES = 'state/rules/';
 const MEMBERS = 'members/';
 const REMOVED = 'removed/';
 const STARTED = 'started/';
-/** Milliseconds: every timestamp that was handed out lies below. */
+/** The timestamp bound in milliseconds. Every timestamp issued so far is below it. */
 const BOUND = 'timestamps';
 
 export function mapOfState(state: DurableState): SharedMap {
@@ -25,7 +25,7 @@ export function mapOfState(state: DurableState): SharedMap {
   return map;
 }
 
-/** undefined before the group's first leader has made a cluster. */
+/** Returns undefined until the group's first leader has created the cluster. */
 export function stateInMap(map: SharedMap): DurableState | undefined {
   const fields: Record<string, unknown> = {};
   const stores: unknown[] = [];
@@ -57,7 +57,7 @@ export function newMember(member: Member): MapChange {
   return { put: { [`${MEMBERS}${member.memberId}`]: JSON.stringify(member) } };
 }
 
-/** It is remembered, so that its process can be told when it comes back. */
+/** Removes a member but keeps its id, so that its process can be rejected if it comes back. */
 export function goneMember(memberId: number): MapChange {
   return { drop: [`${MEMBERS}${memberId}`, `${STARTED}${memberId}`], put: { [`${REMOVED}${memberId}`]: 'true' } };
 }
@@ -67,7 +67,7 @@ export function membersInMap(map: SharedMap): readonly Member[] {
   return members.sort((a, b) => (a.name < b.name ? -1 : 1));
 }
 
-/** A member was heard: from then on it must not come back without its log. */
+/** Marks a member as started. From then on, it must not rejoin without its log. */
 export function startedMember(memberId: number): MapChange {
   return { put: { [`${STARTED}${memberId}`]: 'true' } };
 }
@@ -76,7 +76,7 @@ export function hasStarted(map: SharedMap, memberId: number): boolean {
   return map.has(`${STARTED}${memberId}`);
 }
 
-/** For the first of a new group. */
+/** Returns the map without any membership entries, for starting a new group. */
 export function withoutMembers(map: SharedMap): SharedMap {
   return new Map([...map].filter(([name]) => ![MEMBERS, STARTED, REMOVED].some((prefix) => name.startsWith(prefix))));
 }

@@ -1,4 +1,4 @@
-/** What stores tell of their cluster when its placement drivers are lost. */
+/** Collects the cluster id, highest ids, timestamps and safe points from the stores, to rebuild a PD that was lost. */
 
 import { type Clock, type Logger, pause, type StoreId, type Timers, type Ts } from '../../base/index.ts';
 import { debugpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
@@ -6,10 +6,10 @@ import { PdError } from '../client/pd-client.ts';
 import type { StoreWitness } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;
-/** A store that is being started answers before long. */
+/** How long to wait for a store that may still be starting. */
 const PATIENCE_MS = 60_000;
 const RETRY_MS = 500;
-/** As every store of this version says. */
+/** The TiKV version that every store of this release reports. */
 const TIKV_VERSION = '8.5.0';
 
 export interface AskingOptions {
@@ -19,7 +19,7 @@ export interface AskingOptions {
   readonly logger?: Logger | undefined;
 }
 
-/** Rejects with PdError 'invalid-value' when one does not answer for a minute, or a placement driver answers it. */
+/** Rejects with PdError 'invalid-value' if a store is unreachable for a minute or is still connected to a PD. */
 export function askStores(addresses: readonly string[], options: AskingOptions): Promise<readonly StoreWitness[]> {
   return Promise.all(addresses.map((address) => askPatiently(address, options)));
 }
@@ -35,7 +35,7 @@ async function askPatiently(address: string, options: AskingOptions): Promise<St
       const { code, message } = rpcErrorOf(error);
       if (code !== 'unavailable' || clock.monotonicMs() > endMs)
         throw new PdError('invalid-value', `the store at ${address} does not answer: ${message}`);
-      if (tries === 0) logger?.warn({ address, err: error }, 'a store does not answer yet; trying again');
+      if (tries === 0) logger?.warn({ address, err: error }, 'failed to reach a store while rebuilding PD; will retry');
       await pause(timers, RETRY_MS);
     }
   }

@@ -1,4 +1,7 @@
-/** The calls of pdpb.PD about the cluster and its stores: bootstrap, ids, stores and their heartbeats. */
+/**
+ * The pdpb.PD handlers for the cluster and its stores: bootstrap, id allocation, store registration and store
+ * heartbeats.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 import { type Handlers, pdpb } from '../../base/rpc/index.ts';
@@ -17,8 +20,8 @@ export function clusterHandlers(driver: PlacementDriver, responder: Responder): 
     })),
     bootstrap: responder.respond(pdpb.BootstrapResponse, async ({ store, region }: pdpb.BootstrapRequest) => {
       await driver.bootstrap(
-        storeFromProto(given(store, 'a bootstrap names a store')),
-        regionFromProto(given(region, 'a bootstrap names a region')),
+        storeFromProto(given(store, 'the bootstrap request has no store')),
+        regionFromProto(given(region, 'the bootstrap request has no region')),
       );
       return {};
     }),
@@ -28,7 +31,7 @@ export function clusterHandlers(driver: PlacementDriver, responder: Responder): 
       return { id: BigInt(first + count - 1), count };
     }),
     putStore: responder.respond(pdpb.PutStoreResponse, async ({ store }: pdpb.PutStoreRequest) => {
-      await driver.putStore(storeFromProto(given(store, 'no store is given')));
+      await driver.putStore(storeFromProto(given(store, 'the request has no store')));
       return {};
     }),
     getStore: responder.respond(pdpb.GetStoreResponse, ({ storeId }: pdpb.GetStoreRequest) => {
@@ -42,7 +45,7 @@ export function clusterHandlers(driver: PlacementDriver, responder: Responder): 
       stores: driver.getAllStores({ includeTombstones: !request.excludeTombstoneStores }).map(storeToProto),
     })),
     storeHeartbeat: responder.respond(pdpb.StoreHeartbeatResponse, (request: pdpb.StoreHeartbeatRequest) => {
-      const heartbeat = storeHeartbeatFromProto(given(request.stats, 'a heartbeat has figures'));
+      const heartbeat = storeHeartbeatFromProto(given(request.stats, 'the store heartbeat has no statistics'));
       const { storeReport } = request;
       const orders = driver.storeHeartbeat(heartbeat, storeReport && inventoryFromProto(storeReport));
       const store = driver.getStore(heartbeat.storeId);

@@ -1,4 +1,4 @@
-/** Between pdpb's messages and heartbeats, and the instructions that answer them. */
+/** Converts timestamps, heartbeats and scheduling instructions to and from pdpb messages. */
 
 import {
   assertNever,
@@ -72,7 +72,7 @@ export function regionHeartbeatToProto(
   });
 }
 
-/** undefined for a heartbeat without a region or a leader, which says nothing. */
+/** Returns undefined for a heartbeat without a region or a leader. */
 export function regionHeartbeatFromProto(request: pdpb.RegionHeartbeatRequest): RegionHeartbeat | undefined {
   const { region, leader } = request;
   if (region === undefined || leader === undefined || leader.id === 0n) return undefined;
@@ -106,7 +106,7 @@ export function storeHeartbeatToProto(heartbeat: StoreHeartbeat): pdpb.StoreStat
   });
 }
 
-/** Reads and writes are not told apart any further: all are Get or Put. */
+/** All reads are reported as Get, and all writes as Put. */
 function queriesToProto({ readRequests, writeRequests }: Flow): pdpb.QueryStats {
   return pdpb.QueryStats.create({ Get: BigInt(readRequests), Put: BigInt(writeRequests) });
 }
@@ -116,7 +116,7 @@ type FlowFields = Pick<
   'interval' | 'bytesRead' | 'keysRead' | 'bytesWritten' | 'keysWritten' | 'queryStats' | 'peerStats'
 >;
 
-/** Times are in seconds; only the distance counts. */
+/** The interval is in seconds, and only its length matters. */
 function flowToProto({ intervalMs, total, regions }: StoreFlow): FlowFields {
   return {
     interval: { startTimestamp: 0n, endTimestamp: BigInt(Math.max(1, Math.round(intervalMs / MS_PER_SECOND))) },
@@ -171,7 +171,7 @@ function flowFromProto(stats: pdpb.StoreStats): StoreFlow | undefined {
   };
 }
 
-/** pdpb has no count of leaders; the placement driver counts them from the heartbeats of the regions. */
+/** pdpb has no leader count. PD computes it from the region heartbeats. */
 export function storeHeartbeatFromProto(stats: pdpb.StoreStats): StoreHeartbeat {
   return {
     storeId: Number(stats.storeId) as StoreId,
@@ -220,7 +220,7 @@ function stepToProto(instruction: RegionInstruction): Partial<pdpb.RegionHeartbe
   }
 }
 
-/** undefined for a response that asks for nothing this version knows. */
+/** Returns undefined if the response contains no instruction that this version supports. */
 export function instructionFromProto(response: pdpb.RegionHeartbeatResponse): RegionInstruction | undefined {
   const { regionId, regionEpoch, targetPeer } = response;
   if (regionEpoch === undefined || targetPeer === undefined) return undefined;

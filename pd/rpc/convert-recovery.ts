@@ -1,4 +1,4 @@
-/** Recovery plans and the reports that answer them, between our records and pdpb's messages. */
+/** Converts the orders and store reports of unsafe recovery to and from pdpb messages. */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import { type pdpb, raft_serverpb } from '../../base/rpc/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Raft's messages, entries and snapshots as eraftpb has them, for every group that speaks over a network. Of ours nothing is
- * lost, since messages to a node's own storage threads never leave it.
+ * Converts Raft messages, entries and snapshots to and from eraftpb, for all Raft groups that use the network. Messages
+ * to a node's own storage threads have no wire format, because they never leave the node.
  */
 
 import { assert } from '../../base/index.ts';
@@ -96,7 +96,7 @@ export function entryFromProto(entry: eraftpb.Entry): Entry {
   };
 }
 
-/** What is kept must not hold the frame it came in. */
+/** Copies bytes, so that keeping them does not retain the whole network frame. */
 function ownBytes(bytes: Uint8Array): Uint8Array {
   return bytes.length === 0 ? NO_BYTES : new Uint8Array(bytes);
 }
@@ -104,7 +104,7 @@ function ownBytes(bytes: Uint8Array): Uint8Array {
 export function messageToProto(message: Message): eraftpb.Message {
   const { snapshot } = message;
   const msgType = WIRE_TYPES[message.type];
-  assert(msgType !== undefined, 'messages to storage threads stay at home');
+  assert(msgType !== undefined, 'a local Raft message must not be sent over the network');
   return {
     msgType,
     to: BigInt(message.to),
@@ -125,7 +125,7 @@ export function messageToProto(message: Message): eraftpb.Message {
   };
 }
 
-/** undefined for types we know nothing of. */
+/** Returns undefined for an unknown message type. */
 export function messageFromProto(message: eraftpb.Message): Message | undefined {
   const type = TYPES.get(message.msgType);
   if (type === undefined) return undefined;

@@ -1,4 +1,7 @@
-/** PdError and the error in the header of pdpb's responses. What keeps a caller away altogether is a gRPC status. */
+/**
+ * Converts between PdError and the error in a pdpb response header. Errors that mean that the server cannot serve the
+ * caller at all are sent as a gRPC status instead.
+ */
 
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
 import { PdError, type PdErrorKind } from '../client/pd-client.ts';
@@ -12,13 +15,16 @@ const TYPES: Readonly<Partial<Record<PdErrorKind, pdpb.ErrorType>>> = {
   'regions-have-gaps': pdpb.ErrorType.REGIONS_NOT_CONTAIN_ALL_KEY_RANGE,
   'invalid-value': pdpb.ErrorType.INVALID_VALUE,
 };
-/** What pdpb has no type for is told by the words of the message; of PD's own, clients of TiKV look for both halves. */
+/**
+ * pdpb has no error type for an unknown store, so it is recognized by its message. TiKV clients match both halves of
+ * the second form.
+ */
 const NOT_KNOWN = /^(store \d+ is not known|invalid store ID \d+, not found)$/;
 const KINDS = new Map<pdpb.ErrorType, PdErrorKind>(
   Object.entries(TYPES).map(([kind, type]) => [type, kind as PdErrorKind]),
 );
 
-/** The error of a response header. Throws RpcError for what is no answer at all. */
+/** Returns the error for a response header. Throws RpcError if the error must be sent as a gRPC status. */
 export function errorToProto(error: unknown): pdpb.Error {
   if (!(error instanceof PdError)) throw error;
   if (error.kind === 'unavailable') throw new RpcError('unavailable', error.message);
@@ -35,7 +41,7 @@ export function checkHeader(header: pdpb.ResponseHeader | undefined): void {
   throw new PdError(kind ?? 'invalid-value', error.message);
 }
 
-/** A call that got no answer. */
+/** Converts a gRPC failure to a PdError. */
 export function pdErrorOf(error: unknown): unknown {
   if (!(error instanceof RpcError)) return error;
   if (error.code === 'failed-precondition') return new PdError('cluster-mismatch', error.message);

@@ -1,4 +1,7 @@
-/** The calls of pdpb.PD about safe points: today's (GC state and barriers) and those of older clients. */
+/**
+ * The pdpb.PD handlers for GC safe points: the current API (GC state and barriers) and the service safe point API of
+ * older clients.
+ */
 
 import { MAX_TS, type Ts } from '../../base/index.ts';
 import { type Handlers, pdpb } from '../../base/rpc/index.ts';
@@ -7,7 +10,7 @@ import type { PlacementDriver } from '../server/placement-driver.ts';
 import type { Responder } from './responder.ts';
 
 const MS_PER_SECOND = 1000;
-/** A time to live from here on means for good. */
+/** A TTL of at least this many seconds never expires. */
 const FOREVER_SECONDS = 1n << 40n;
 
 export function gcHandlers(
@@ -87,7 +90,7 @@ function olderHandlers(
         const ts = request.safePoint as Ts;
         if (serviceId === GC_WORKER) await driver.advanceTxnSafePoint(ts);
         else if (request.TTL <= 0n) await driver.deleteGcBarrier(serviceId);
-        // A service that comes too late learns it from the minimum, not from an error.
+        // A safe point that is too old is not an error. The service detects it from the minimum in the response.
         else if (ts >= driver.gcState.txnSafePoint) {
           await driver.setGcBarrier(barrierOf(serviceId, ts, request.TTL, nowMs()));
         }

@@ -1,4 +1,4 @@
-/** The placement driver behind gRPC: timestamps and heartbeats over streams, everything else as plain calls. */
+/** The gRPC client of PD. Timestamps and region heartbeats use streams, and all other requests are unary calls. */
 
 import {
   type Key,
@@ -37,7 +37,7 @@ import { TsoStream } from './tso-stream.ts';
 export type GrpcPdClientOptions = LeaderFinderOptions;
 
 const SPLIT_TIMEOUT_MS = 30_000;
-/** Tells the members of a group that this client finds their leader by itself. */
+/** Signals to PD members that this client finds the leader by itself, so that they do not forward its calls. */
 const COMPONENT = 'shoal';
 
 interface Headed {
@@ -71,7 +71,7 @@ export class GrpcPdClient implements PdClient {
     leader.onMove(() => this.#heartbeats.moved());
   }
 
-  /** Asks every endpoint until one answers, for as long as it takes. Rejects for a server that is no placement driver. */
+  /** Tries all endpoints until one responds, without a time limit. Rejects if a server is not a PD. */
   static async connect(options: GrpcPdClientOptions): Promise<GrpcPdClient> {
     return new GrpcPdClient(await LeaderFinder.connect(options), options);
   }
@@ -104,7 +104,7 @@ export class GrpcPdClient implements PdClient {
       const { store } = await this.#ask((pd, options) => pd.getStore(request, options));
       return store === undefined ? undefined : storeFromProto(store);
     } catch (error) {
-      // pdpb has no error of its own for a store that is not known.
+      // pdpb has no error type for an unknown store.
       if (error instanceof PdError && error.kind === 'store-not-found') return undefined;
       throw error;
     }
@@ -125,7 +125,7 @@ export class GrpcPdClient implements PdClient {
     return recoveryPlan && ordersFromProto(recoveryPlan);
   }
 
-  /** Without the count of leaders, for which pdpb has no place. */
+  /** The leader count in the result is 0, because pdpb does not carry it. */
   async getStoreReport(storeId: StoreId): Promise<StoreHeartbeat | undefined> {
     const request = { header: this.#header, storeId: BigInt(storeId) };
     const { stats } = await this.#ask((pd, options) => pd.getStore(request, options));
@@ -205,7 +205,7 @@ export class GrpcPdClient implements PdClient {
     return this.#withSafePoints((points) => points.state());
   }
 
-  /** Names of those that hold garbage collection back. */
+  /** Returns the names of the GC barriers. */
   gcBarriers(): Promise<readonly string[]> {
     return this.#withSafePoints((points) => points.barriers());
   }
@@ -231,7 +231,7 @@ export class GrpcPdClient implements PdClient {
       if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
       throw new PdError(
         'unsupported',
-        'the placement driver is not one of ours, or an older one: pd-ctl speaks with PD',
+        'this PD does not support the administration API: it is an older version of Shoal, or TiKV PD (use pd-ctl)',
       );
     }
   }

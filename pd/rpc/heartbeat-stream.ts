@@ -1,6 +1,6 @@
 /**
- * The client's end of a stream of region heartbeats and instructions. When it breaks it is opened again as soon as the
- * placement driver answers, and whoever tells of regions hears that it should tell again.
+ * The client side of the gRPC stream that carries region heartbeats to PD and instructions back. A broken stream is
+ * reopened as soon as PD responds, and the reconnect listeners are then called so that they resend their heartbeats.
  */
 
 import type { PeerId, StoreId, Timers } from '../../base/index.ts';
@@ -13,14 +13,14 @@ type HeartbeatCall = MessageStream<pdpb.RegionHeartbeatResponse, pdpb.RegionHear
 
 export interface HeartbeatStreamOptions {
   readonly open: () => HeartbeatCall;
-  /** Resolves when the placement driver answers at all. */
+  /** Resolves with whether PD is reachable. */
   readonly isThere: () => Promise<boolean>;
   readonly timers: Timers;
   readonly header: pdpb.RequestHeader;
 }
 
 const RETRY_MS = 500;
-/** What cannot be sent is lost beyond this; heartbeats come again. */
+/** Heartbeats are dropped while this many are unsent. They are periodic, so nothing is lost permanently. */
 const MAX_UNSENT = 100_000;
 
 export class HeartbeatStream {
@@ -28,7 +28,7 @@ export class HeartbeatStream {
   readonly #instructionListeners: ((instruction: RegionInstruction) => void)[] = [];
   readonly #reconnectListeners: (() => void)[] = [];
   #call: HeartbeatCall | undefined;
-  /** Whoever tells of regions and of itself. */
+  /** The store that sends the heartbeats. */
   #storeId: StoreId | undefined;
   #isBroken = false;
   #isClosed = false;
@@ -51,17 +51,17 @@ export class HeartbeatStream {
     if (call.unsentMessages < MAX_UNSENT) call.send(regionHeartbeatToProto(this.#options.header, heartbeat));
   }
 
-  /** Another placement driver is to be told from now on: it knows nothing of the regions yet. */
+  /** Switches to a new PD leader, which has no heartbeats of the regions yet. */
   moved(): void {
     if (this.#isClosed) return;
     const call = this.#call;
     this.#call = undefined;
     this.#isBroken = false;
     call?.cancel();
-    this.#tellAnew();
+    this.#notifyReconnect();
   }
 
-  /** The stream is there also for a store that leads nothing: when it breaks, the placement driver misses the store. */
+  /** Opens the stream even if the store leads no region, because PD uses a broken stream to detect a failed store. */
   greet(storeId: StoreId): void {
     this.#storeId = storeId;
     if (this.#isClosed || this.#isBroken || this.#call !== undefined) return;
@@ -106,10 +106,10 @@ export class HeartbeatStream {
       return;
     }
     this.#isBroken = false;
-    this.#tellAnew();
+    this.#notifyReconnect();
   }
 
-  #tellAnew(): void {
+  #notifyReconnect(): void {
     for (const listener of this.#reconnectListeners) listener();
     if (this.#storeId !== undefined) this.greet(this.#storeId);
   }

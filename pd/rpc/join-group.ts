@@ -1,4 +1,4 @@
-/** A new placement driver asks those that are there for a place among them. */
+/** Adds a new PD member to an existing group (`--join`), using etcd's MemberAdd call. */
 
 import { type Clock, type Logger, pause, type Timers } from '../../base/index.ts';
 import { etcdserverpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
@@ -6,10 +6,10 @@ import { PdError } from '../client/pd-client.ts';
 import type { Member } from '../replica/member.ts';
 
 export interface JoinOptions {
-  /** host:port of members; one that answers is enough. */
+  /** The host:port of existing members. One reachable member is enough. */
   readonly endpoints: readonly string[];
   readonly name: string;
-  /** host:port where the others reach the new one. */
+  /** The host:port at which the other members reach the new one. */
   readonly address: string;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -20,7 +20,7 @@ export interface JoinOptions {
 const TIMEOUT_MS = 10_000;
 const RETRY_MS = 500;
 
-/** Asks until one answers. Rejects with PdError 'invalid-value' when the group refuses. */
+/** Retries until a member responds. Rejects with PdError 'invalid-value' if the group rejects the new member. */
 export async function joinGroup(options: JoinOptions): Promise<Member> {
   const { endpoints, name, address, clock, timers, security, logger } = options;
   for (let tries = 0; ; tries++) {
@@ -38,9 +38,8 @@ export async function joinGroup(options: JoinOptions): Promise<Member> {
       } catch (error) {
         const { code, message } = rpcErrorOf(error);
         if (code !== 'unavailable' && code !== 'deadline-exceeded')
-          throw new PdError('invalid-value', `${endpoint} refuses a new placement driver: ${message}`);
-        if (tries === 0)
-          logger?.warn({ address: endpoint, err: error }, 'no place among the placement drivers yet; trying again');
+          throw new PdError('invalid-value', `${endpoint} rejected the new PD member: ${message}`);
+        if (tries === 0) logger?.warn({ address: endpoint, err: error }, 'failed to join the PD group; will retry');
       } finally {
         channel.close();
       }
@@ -51,7 +50,7 @@ export async function joinGroup(options: JoinOptions): Promise<Member> {
 
 const LOOK_TIMEOUT_MS = 1000;
 
-/** Whether one of the others has heard of `self` in an earlier life. Who does not answer has not. */
+/** Returns whether another member knows that `self` has run before. Unreachable members count as not knowing it. */
 export async function isKnownMember(
   self: Member,
   others: readonly Member[],

@@ -1,7 +1,7 @@
 /**
- * Which of the placement drivers leads, for a client. Whoever has trouble with the leader says so (`suspect`); then all of them
- * are asked who leads, again and again until one says that it does itself. Calls go to the leader and are repeated at the next
- * one: all that clients ask for may be asked twice. A driver that is alone is never looked for: what fails there fails.
+ * Client-side discovery of the PD leader. After a call fails or is slow (`suspect`), all members are polled until one
+ * reports that it is the leader. Calls go to the leader and are retried on the next one, which is safe for all client
+ * requests. With a single PD there is no discovery, and a failed call is not retried here.
  */
 
 import { type Clock, type Logger, pause, type Timers, within } from '../../base/index.ts';
@@ -18,11 +18,11 @@ import { addressOfUrl } from '../replica/member.ts';
 import { checkHeader, pdErrorOf } from './errors.ts';
 
 export interface LeaderFinderOptions {
-  /** host:port of placement drivers of one cluster; they tell of the others. */
+  /** The host:port of some PD members of one cluster. The others are discovered from them. */
   readonly endpoints: readonly string[];
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Of the cluster, where it is known: then nobody waits for an answer. */
+  /** If the cluster id is given, `connect` does not wait for a response. */
   readonly clusterId?: bigint | undefined;
   readonly security?: RpcSecurity | undefined;
   readonly logger?: Logger | undefined;
@@ -30,34 +30,34 @@ export interface LeaderFinderOptions {
 
 export type PdService = ServiceClient<typeof pdpb.PDDefinition>;
 
-/** A connection to one placement driver. */
+/** A connection to one PD member. */
 export interface PdLink {
   readonly address: string;
   readonly channel: GrpcChannel;
   readonly service: PdService;
 }
 
-/** Of ordinary calls. */
+/** The timeout of ordinary calls. */
 export const CALL_TIMEOUT_MS = 3000;
-/** A call without an answer for so long makes its leader suspect. */
+/** A call without a response for this long starts a search for the leader. */
 export const SILENCE_MS = 300;
 const ASK_TIMEOUT_MS = 1000;
 const FIRST_ASK_TIMEOUT_MS = 3000;
-/** Between two rounds of questions while nobody leads. */
+/** The polling interval while there is no leader. */
 const ASK_EVERY_MS = 50;
-/** Longer than an ordinary election takes: from then on nobody waits for its end. */
+/** After this long without a leader, which is longer than a normal election, calls fail immediately. */
 const LOST_AFTER_MS = 4000;
-/** The same while none of them can be reached at the start. */
+/** The polling interval while no member is reachable at startup. */
 const RETRY_MS = 500;
 
 export class LeaderFinder {
   readonly #options: LeaderFinderOptions;
   readonly #links = new Map<string, PdLink>();
-  /** Where the drivers are, as was given and as they say. */
+  /** The configured and the discovered addresses of the members. */
   #addresses: ReadonlySet<string>;
   readonly #asked = new Set<PdLink>();
   readonly #moveListeners = new Set<() => void>();
-  /** The leader as far as is known. */
+  /** The last known leader. */
   #current: PdLink;
   #clusterId = 0n;
   #search: Promise<void> | undefined;
@@ -68,13 +68,13 @@ export class LeaderFinder {
 
   private constructor(options: LeaderFinderOptions) {
     const [first] = options.endpoints;
-    if (first === undefined) throw new PdError('invalid-value', 'no address of a placement driver is given');
+    if (first === undefined) throw new PdError('invalid-value', 'no PD address is configured');
     this.#options = options;
     this.#addresses = new Set(options.endpoints);
     this.#current = this.#link(first);
   }
 
-  /** Asks until one answers that knows its cluster, for as long as it takes. Rejects for a server that is no placement driver. */
+  /** Retries without a time limit until a member reports its cluster id. Rejects if a server is not a PD. */
   static async connect(options: LeaderFinderOptions): Promise<LeaderFinder> {
     const finder = new LeaderFinder(options);
     const { endpoints, timers, logger, clusterId } = options;
@@ -83,7 +83,7 @@ export class LeaderFinder {
       void finder.suspect(finder.#current);
       return finder;
     }
-    /** Who waits says so once. */
+    /** Log each unreachable address only once. */
     const told = new Set<string>();
     for (;;) {
       const links = endpoints.map((address) => finder.#link(address)).filter((link) => !finder.#asked.has(link));
@@ -94,7 +94,7 @@ export class LeaderFinder {
         } catch (error) {
           if (!(error instanceof PdError) || error.kind !== 'unavailable') throw error;
           if (!told.has(address) && finder.#clusterId === 0n)
-            logger?.warn({ address, err: error }, 'the placement driver cannot be reached; trying again');
+            logger?.warn({ address, err: error }, 'failed to reach PD; will retry');
           told.add(address);
           await new Promise(() => undefined);
         }
@@ -119,22 +119,24 @@ export class LeaderFinder {
     return this.#current;
   }
 
-  /** Whether there may be another leader. */
+  /** True if PD has several members, so that the leader can change. */
   get isGroup(): boolean {
     return this.#addresses.size > 1;
   }
 
-  /** Nobody has led for a while: who asks is told at once, and may come again. */
+  /** True if no leader has been found for a while. Calls then fail immediately, and the caller may retry. */
   get isLost(): boolean {
     return this.#search !== undefined && this.#options.clock.monotonicMs() - this.#searchingSinceMs > LOST_AFTER_MS;
   }
 
-  /** Told when another driver leads. */
+  /** Registers a listener that is called when the leader changes. */
   onMove(listener: () => void): void {
     this.#moveListeners.add(listener);
   }
 
-  /** Something is wrong with the leader. Resolves when one is found, which may be the same. */
+  /**
+   * Reports a problem with the leader and starts a search. Resolves when a leader is found, which may be the same one.
+   */
   suspect(link: PdLink): Promise<void> {
     if (link !== this.#current || !this.isGroup || this.#isClosed) return Promise.resolve();
     this.#search ??= this.#searchLeader().finally(() => {
@@ -143,7 +145,7 @@ export class LeaderFinder {
     return this.#search;
   }
 
-  /** Rejects with PdError, 'unavailable' when nobody answered in time. */
+  /** Calls the leader. Rejects with PdError, of kind 'unavailable' if no leader responded in time. */
   async call<Response>(
     request: (service: PdService, options: CallOptions, link: PdLink) => Promise<Response>,
     timeoutMs: number,
@@ -151,7 +153,7 @@ export class LeaderFinder {
     const { clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + timeoutMs;
     for (;;) {
-      if (this.isLost) throw new PdError('unavailable', 'no placement driver leads');
+      if (this.isLost) throw new PdError('unavailable', 'PD has no leader');
       const link = this.#current;
       try {
         return await this.#whileLeading(link, request(link.service, { timeoutMs: endMs - clock.monotonicMs() }, link));
@@ -172,13 +174,13 @@ export class LeaderFinder {
     for (const { channel } of this.#links.values()) channel.close();
   }
 
-  /** The call's answer; rejects with 'unavailable' when another driver leads before it comes. */
+  /** Returns the call's response. Rejects with 'unavailable' if the leader changes first. */
   async #whileLeading<Response>(link: PdLink, call: Promise<Response>): Promise<Response> {
     if (!this.isGroup) return await call;
     const watch = this.#options.timers.after(SILENCE_MS, () => void this.suspect(link));
     let moved = (): void => undefined;
     const leaves = new Promise<never>((_, reject) => {
-      moved = () => reject(new RpcError('unavailable', `${link.address} leads no longer`));
+      moved = () => reject(new RpcError('unavailable', `${link.address} is no longer the PD leader`));
     });
     this.#moveListeners.add(moved);
     try {
@@ -201,7 +203,7 @@ export class LeaderFinder {
     }
   }
 
-  /** Who leads, as one of them knows it. One question at a time to each. Rejects with PdError. */
+  /** Asks one member for the leader. Only one such request per member is in flight. Rejects with PdError. */
   async #ask(link: PdLink, timeoutMs: number): Promise<void> {
     if (this.#asked.has(link)) throw new PdError('unavailable', `${link.address} has not answered yet`);
     this.#asked.add(link);
@@ -224,14 +226,14 @@ export class LeaderFinder {
       throw new PdError('cluster-mismatch', `${link.address} belongs to cluster ${clusterId}, not ${this.#clusterId}`);
     }
     const urls = leader?.clientUrls.map(addressOfUrl) ?? [];
-    // A driver that is alone may be reached by another address than it knows.
+    // A single PD may be reached at a different address than the one it advertises.
     const isLeader =
       members.length <= 1 || (leader !== undefined && (leader.memberId === memberId || urls.includes(link.address)));
     if (members.length > 1) {
       const told = members.flatMap(({ clientUrls }) => clientUrls.map(addressOfUrl));
       this.#addresses = new Set([...this.#options.endpoints, ...told]);
     }
-    // The first one to say so; a driver may be known by two addresses.
+    // Use the first link that reports being the leader, because one member may be known by two addresses.
     if (isLeader && !this.#isFound) this.#moveTo(link);
   }
 
@@ -239,7 +241,7 @@ export class LeaderFinder {
     this.#isFound = true;
     this.#found();
     if (link === this.#current || this.#isClosed) return;
-    this.#options.logger?.info({ address: link.address }, 'another placement driver leads');
+    this.#options.logger?.info({ address: link.address }, 'the PD leader has changed');
     this.#current = link;
     for (const listener of [...this.#moveListeners]) listener();
   }

@@ -1,6 +1,7 @@
 /**
- * pdpb.PD at one of several placement drivers. The leader serves; another member refuses with `not leader` whoever follows
- * leaders by itself, and passes everybody else's calls and streams on to the leader.
+ * The pdpb.PD service of one member of a PD group. The leader serves requests. A follower responds with `not leader` to
+ * clients that discover the leader by themselves, and forwards the calls and streams of all other clients to the
+ * leader.
  */
 
 import type { Clock } from '../../base/index.ts';
@@ -25,12 +26,12 @@ type AnyStream = MessageStream<Request, object>;
 type Streaming = (stream: AnyStream) => void;
 
 const TIMEOUT_MS = 3000;
-/** Splits are waited for. */
+/** The timeout of SplitRegions, which waits for the splits. */
 const LONG_TIMEOUT_MS = 30_000;
 
 export interface LeadingServiceOptions {
   readonly member: ReplicatedDriver;
-  /** Everything but what every member answers by itself. */
+  /** Creates the handlers for the calls that only the leader serves. */
   readonly handlersOf: (driver: PlacementDriver) => PdHandlers;
   readonly clock: Clock;
   readonly security?: RpcSecurity | undefined;
@@ -45,7 +46,7 @@ export class LeadingService {
 
   constructor(options: LeadingServiceOptions) {
     this.#options = options;
-    // Whoever leads now: streams of before lead nowhere.
+    // After a change of leadership, existing streams point to the wrong member.
     options.member.onLeading(() => {
       for (const stream of [...this.#streams]) stream.cancel(notLeader());
     });
@@ -64,7 +65,7 @@ export class LeadingService {
     this.#leader?.channel.close();
   }
 
-  /** undefined while another member leads. */
+  /** Returns the handler of a call, or undefined if this member is not the leader. */
   #handler(name: string): unknown {
     const { driver } = this.#options.member;
     if (driver === undefined) return undefined;
@@ -95,7 +96,7 @@ export class LeadingService {
     else this.#pass(name, stream);
   }
 
-  /** What comes in goes to the leader and its answers back. */
+  /** Forwards a stream to the leader and relays the responses. */
   #pass(name: string, stream: AnyStream): void {
     let onward: MessageStream<object, Request> | undefined;
     stream.onMessage((request) => {
@@ -118,14 +119,17 @@ export class LeadingService {
     return onward;
   }
 
-  /** The leader, for a request of somebody who does not look for it. Throws RpcError 'unavailable'. */
+  /**
+   * Returns a client of the leader for forwarding a request. Throws RpcError 'unavailable' if the caller discovers the
+   * leader by itself.
+   */
   #service({ header }: Request): ServiceClient<typeof pdpb.PDDefinition> {
     const follows = (header?.callerComponent ?? '') !== '' || (header?.callerId ?? '') !== '';
     if (follows) throw notLeader();
     return this.leader.client(pdpb.PDDefinition);
   }
 
-  /** The connection to the member that leads. Throws RpcError 'unavailable' when that is this one, or nobody. */
+  /** The connection to the leader. Throws RpcError 'unavailable' if there is no leader or if it is this member. */
   get leader(): GrpcChannel {
     const { member, clock, security } = this.#options;
     const { leader } = member;

@@ -1,6 +1,6 @@
 /**
- * Who answers at this address: the members of PD in pdpb's words, and what clients of TiKV ask of the etcd inside PD (its
- * members, and the transaction safe point under its old key).
+ * The gRPC calls that every PD member serves: pdpb's GetMembers and GetClusterInfo, and the parts of PD's embedded etcd
+ * that TiKV clients use (the member list, and the transaction safe point under its legacy key).
  */
 
 import { keyFromBytes, type Ts } from '../../base/index.ts';
@@ -8,13 +8,13 @@ import { etcdserverpb, type Handlers, mvccpb, pdpb, RpcError } from '../../base/
 import { SAVED_SAFE_POINT } from '../gc.ts';
 import type { MemberState } from '../replica/replicated-driver.ts';
 
-/** The placement drivers of a cluster as one of them knows them. */
+/** One member's view of the PD group. */
 export interface Group {
-  /** 0 while it is not known. */
+  /** The cluster id, or 0 while it is not known. */
   readonly clusterId: bigint;
   readonly selfId: number;
   readonly members: readonly MemberState[];
-  /** 0 for nobody. */
+  /** The leader's member id, or 0 if there is no leader. */
   readonly leaderId: number;
   readonly term: number;
   readonly txnSafePoint: Ts;

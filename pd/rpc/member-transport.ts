@@ -1,4 +1,6 @@
-/** Raft messages between placement drivers: a stream to each of the others, opened when there is something to send. */
+/**
+ * The gRPC transport for Raft messages between PD members. It has one stream to each other member, opened on demand.
+ */
 
 import type { Clock, Logger, Timers } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcSecurity } from '../../base/rpc/index.ts';
@@ -9,20 +11,20 @@ import { messageToProto } from './eraft-message.ts';
 export interface MemberTransportOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** 0 while it is not known. */
+  /** Returns the cluster id, or 0 while it is not known. */
   readonly clusterId: () => bigint;
-  /** Where the others reach this member. */
+  /** The address at which the other members reach this one. */
   readonly address: string;
   readonly addressOf: (memberId: number) => string | undefined;
   readonly security?: RpcSecurity | undefined;
   readonly logger?: Logger | undefined;
 }
 
-/** Frames that wait for a connection, or for a member that reads slowly; raft sends anew what is lost. */
+/** The maximum number of queued frames per member. Further messages are dropped, and Raft resends them. */
 const MAX_UNSENT = 256;
-/** Between two attempts to reach a member. */
+/** The delay between two attempts to connect to a member. */
 const RECONNECT_MS = 100;
-/** A stream that ends so soon has not reached anybody, probably. */
+/** A stream that closes within this time counts as a failed connection attempt. */
 const SHORT_LIFE_MS = 1000;
 
 export class GrpcMemberTransport implements MemberTransport {
@@ -49,7 +51,10 @@ export class GrpcMemberTransport implements MemberTransport {
     }
   }
 
-  /** Whoever failed to connect to it for a while would wait before the next attempt. */
+  /**
+   * Discards a failing connection to a member that has just sent a message, so that the next attempt does not wait for
+   * the reconnect backoff.
+   */
   heard(memberId: number): void {
     const link = this.#links.get(memberId);
     if (link?.hasFailed !== true) return;
@@ -68,9 +73,9 @@ class MemberLink {
   readonly #options: MemberTransportOptions;
   readonly #channel: GrpcChannel;
   #stream: MessageStream<never, pdmemberpb.Messages> | undefined;
-  #isResting = false;
+  #isPaused = false;
   #failures = 0;
-  #hasComplained = false;
+  #hasLoggedRejection = false;
 
   constructor(address: string, options: MemberTransportOptions) {
     const { clock, security } = options;
@@ -79,13 +84,13 @@ class MemberLink {
     this.#channel = new GrpcChannel({ address, clock, security });
   }
 
-  /** More than once in a row. */
+  /** True after more than one consecutive failure. */
   get hasFailed(): boolean {
     return this.#failures > 1;
   }
 
   send(messages: readonly Message[]): void {
-    if (this.#isResting) return;
+    if (this.#isPaused) return;
     const stream = (this.#stream ??= this.#connect());
     if (stream.unsentMessages >= MAX_UNSENT) return;
     const { clusterId, address } = this.#options;
@@ -93,7 +98,7 @@ class MemberLink {
   }
 
   close(): void {
-    this.#isResting = true;
+    this.#isPaused = true;
     this.#stream?.cancel();
     this.#channel.close();
   }
@@ -103,16 +108,19 @@ class MemberLink {
     response.catch(() => undefined);
     const openedAtMs = this.#options.clock.monotonicMs();
     stream.onClose((error) => {
-      if (this.#isResting || stream !== this.#stream) return;
-      if (error?.code === 'failed-precondition' && !this.#hasComplained) {
-        this.#hasComplained = true;
-        this.#options.logger?.error({ address: this.address }, `another placement driver refuses: ${error.message}`);
+      if (this.#isPaused || stream !== this.#stream) return;
+      if (error?.code === 'failed-precondition' && !this.#hasLoggedRejection) {
+        this.#hasLoggedRejection = true;
+        this.#options.logger?.error(
+          { address: this.address },
+          `a PD member rejected the Raft connection: ${error.message}`,
+        );
       }
       this.#stream = undefined;
       this.#failures = this.#options.clock.monotonicMs() - openedAtMs < SHORT_LIFE_MS ? this.#failures + 1 : 1;
-      this.#isResting = true;
+      this.#isPaused = true;
       this.#options.timers.after(RECONNECT_MS, () => {
-        this.#isResting = false;
+        this.#isPaused = false;
       });
     });
     return stream;

@@ -1,6 +1,6 @@
 /**
- * Regions, peers and stores between our records and metapb's messages. An empty end key on the wire is the end of the key
- * space; ids and epochs fit a number.
+ * Converts regions, peers and stores to and from metapb messages. On the wire, an empty end key means the end of the
+ * key space. Ids and epochs are assumed to fit in a JavaScript number.
  */
 
 import {
@@ -39,7 +39,7 @@ export function peerToProto(peer: PeerDescriptor): metapb.Peer {
 const NO_PEER: PeerDescriptor = { peerId: 0 as PeerId, storeId: 0 as StoreId, role: 'voter' };
 const NO_EPOCH: RegionEpoch = { confVer: 0, version: 0 };
 
-/** An absent peer has id 0. */
+/** Converts a peer. An absent peer gets the id 0. */
 export function peerOrNone(peer: metapb.Peer | undefined): PeerDescriptor {
   return peer === undefined ? NO_PEER : peerFromProto(peer);
 }
@@ -56,7 +56,7 @@ export function rangeFromProto(start: Uint8Array, end: Uint8Array): KeyRange {
   return { start: keyFromBytes(start), end: end.length === 0 ? undefined : keyFromBytes(end) };
 }
 
-/** The end of a range on the wire. */
+/** Converts the end key of a range to its wire form. */
 export function endToProto(end: Key | undefined): Uint8Array {
   return end === undefined ? NO_BYTES : keyToBytes(end);
 }

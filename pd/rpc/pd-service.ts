@@ -1,6 +1,6 @@
 /**
- * PD's gRPC services over a placement driver: pdpb.PD as stores and clients of TiKV call it, the few calls of etcd's
- * protocol that clients make at the same address, and the health check.
+ * Registers PD's gRPC services: pdpb.PD as TiKV stores and clients call it, the few etcd calls that clients make at the
+ * same address, and the health check.
  */
 
 import type { Clock } from '../../base/index.ts';
@@ -14,14 +14,14 @@ import { Responder } from './responder.ts';
 import { serveTso } from './tso-service.ts';
 
 export interface PdServiceOptions {
-  /** host:port under which others reach this server. */
+  /** The host:port at which other processes reach this server. */
   readonly advertiseAddress: string;
-  /** Whether it speaks TLS. */
+  /** True if the server uses TLS. */
   readonly isSecure?: boolean;
   readonly clock: Clock;
 }
 
-/** What the driver that works answers. */
+/** Returns the handlers of the calls that the PD leader serves. */
 export function driverHandlers(driver: PlacementDriver, clock: Clock): Handlers<typeof pdpb.PDDefinition> {
   const responder = new Responder(driver.clusterId);
   return {
@@ -32,7 +32,7 @@ export function driverHandlers(driver: PlacementDriver, clock: Clock): Handlers<
   };
 }
 
-/** A driver that is alone. Before the server listens. */
+/** Registers the services of a standalone PD. Call this before the server listens. */
 export function addPdService(server: GrpcServer, driver: PlacementDriver, options: PdServiceOptions): void {
   const { advertiseAddress: address, isSecure = false, clock } = options;
   const group: Group = {

@@ -1,4 +1,4 @@
-/** The calls of pdpb.PD about regions: heartbeats, look-ups, splits, scattering, operators. */
+/** The pdpb.PD handlers for regions: heartbeats, lookups, splits, scattering and operators. */
 
 import { type Key, keyFromBytes, type RegionId, type StoreId } from '../../base/index.ts';
 import { type Handlers, type MessageStream, pdpb } from '../../base/rpc/index.ts';
@@ -14,7 +14,7 @@ import type { Responder } from './responder.ts';
 
 type PdHandlers = Handlers<typeof pdpb.PDDefinition>;
 
-/** A receiver of instructions that lags further behind gets no more; they are repeated. */
+/** Instructions are dropped while this many are unsent on a stream. PD repeats them later. */
 const MAX_UNSENT_INSTRUCTIONS = 1024;
 
 const OPERATOR_STATUS: Readonly<Record<OperatorState, pdpb.OperatorStatus>> = {
@@ -70,7 +70,7 @@ function changeHandlers(driver: PlacementDriver, responder: Responder): PdHandle
   return {
     regionHeartbeat: (stream) => serveHeartbeats(driver, responder, stream),
     askBatchSplit: responder.respond(pdpb.AskBatchSplitResponse, async (request: pdpb.AskBatchSplitRequest) => {
-      const region = regionFromProto(given(request.region, 'no region is given'));
+      const region = regionFromProto(given(request.region, 'the request has no region'));
       const ids = await driver.askBatchSplit(region, request.splitCount);
       return {
         ids: ids.map(({ newRegionId, newPeerIds }) => ({
@@ -142,7 +142,7 @@ function serveQueries(
   stream.onEnd(() => stream.end());
 }
 
-/** The ids of the regions in the order of the keys (0 where there is none), and the regions once each. */
+/** Returns the region id for each key (0 if there is none), and each of those regions once. */
 function query(driver: PlacementDriver, request: pdpb.QueryRegionRequest): pdpb.QueryRegionResponse {
   const regionsById = new Map<bigint, pdpb.RegionResponse>();
   const note = (info: RegionInfo | undefined): bigint => {
@@ -172,7 +172,7 @@ function scanRanges(driver: PlacementDriver, request: pdpb.BatchScanRegionsReque
   return infos;
 }
 
-/** Without gaps from `start` to `end`, or as far as the limit let it go. */
+/** Returns whether the regions cover `start` to `end` without gaps, or as much of it as the limit allowed. */
 function covers(infos: readonly RegionInfo[], start: Key, end: Key | undefined, limit: number): boolean {
   let reached: Key | undefined = start;
   for (const { region } of infos) {

@@ -1,4 +1,7 @@
-/** PD's gRPC services at one of several placement drivers, and what the members say to each other. */
+/**
+ * Registers the gRPC services of one member of a PD group, including membership changes and the Raft stream between
+ * members.
+ */
 
 import { type Clock, NO_TS, pause, type Timers, version } from '../../base/index.ts';
 import {
@@ -28,12 +31,14 @@ export interface ReplicatedServiceOptions {
   readonly security?: RpcSecurity | undefined;
 }
 
-/** How long a change of the members may take, elections included. */
+/** The time limit for a membership change, including any election. */
 const CHANGE_LIMIT_MS = 8000;
 const CHANGE_TIMEOUT_MS = 5000;
 const RETRY_MS = 100;
 
-/** Before the server listens. What is answered lets go of the connection to the leader. */
+/**
+ * Registers the services. Call this before the server listens. Closing the result closes the connection to the leader.
+ */
 export function addReplicatedService(
   server: GrpcServer,
   member: ReplicatedDriver,
@@ -104,7 +109,10 @@ function takeMessages(member: ReplicatedDriver, stream: MessageStream<pdmemberpb
   stream.onEnd(() => stream.cancel(new RpcError('cancelled', 'the sender has ended')));
 }
 
-/** etcd's calls that change who is a member or leads. Any member takes them; the leader carries them out. */
+/**
+ * Handles etcd's calls for changing the members and the leader. Any member accepts them and forwards them to the
+ * leader.
+ */
 class MemberChanges {
   readonly #member: ReplicatedDriver;
   readonly #group: Group;
@@ -125,10 +133,7 @@ class MemberChanges {
           async () => {
             const address = addressOfUrl(request.peerURLs[0] ?? '');
             if (address === '' || request.name === '')
-              throw new PdError(
-                'invalid-value',
-                'a new placement driver asks for its place itself: start it with --join',
-              );
+              throw new PdError('invalid-value', 'a new PD member must add itself: start it with --join');
             const { memberId } = await this.#member.addMember(request.name, address);
             const members = this.#etcdMembers;
             const member = members.find(({ ID }) => ID === BigInt(memberId));
@@ -177,7 +182,10 @@ class MemberChanges {
     return etcdMembers(this.#group, this.#options.security !== undefined);
   }
 
-  /** Waits for a leader when there is none. Rejects with RpcError. */
+  /**
+   * Runs `here` if this member is the leader, and `there` otherwise. Retries while there is no leader. Rejects with
+   * RpcError.
+   */
   async #atLeader<T>(here: () => Promise<T>, there: (leader: GrpcChannel) => Promise<T>): Promise<T> {
     const { clock, timers } = this.#options;
     const endMs = clock.monotonicMs() + CHANGE_LIMIT_MS;

@@ -1,4 +1,7 @@
-/** What all plain calls of pdpb.PD have in common: the cluster they are meant for, and errors in the response's header. */
+/**
+ * The common part of all unary pdpb.PD handlers: checking the request's cluster id, and returning errors in the
+ * response header.
+ */
 
 import { type pdpb, RpcError } from '../../base/rpc/index.ts';
 import { errorToProto } from './errors.ts';
@@ -22,14 +25,14 @@ export class Responder {
     return { clusterId: this.clusterId };
   }
 
-  /** Throws RpcError for a request to another cluster. */
+  /** Throws RpcError if the request is for another cluster. */
   checkCluster(header: pdpb.RequestHeader | undefined): void {
     if (header?.clusterId === this.clusterId) return;
     const got = header?.clusterId ?? 0n;
     throw new RpcError('failed-precondition', `mismatch cluster id, need ${this.clusterId} but got ${got}`);
   }
 
-  /** A handler that answers with the fields `answer` gives beside the header, or with the PdError it throws. */
+  /** Wraps `answer` in a handler that adds the response header, and that reports a thrown PdError in that header. */
   respond<In extends Request, Out extends object>(
     type: ResponseType<Out>,
     answer: (request: In) => Promise<Partial<Out>> | Partial<Out>,

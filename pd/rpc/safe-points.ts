@@ -1,4 +1,4 @@
-/** The safe points of garbage collection, as a placement driver tells and moves them by today's calls: GC states. */
+/** The client of PD's GC state API, which reads and advances the GC safe points and sets barriers. */
 
 import type { Ts } from '../../base/index.ts';
 import { pdpb } from '../../base/rpc/index.ts';
@@ -6,13 +6,16 @@ import type { GcState } from '../client/pd-client.ts';
 import { checkHeader } from './errors.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
 
-/** Each call rejects with PdError as its like in PdClient; 'unsupported' where the driver knows other calls. */
+/**
+ * Each method rejects with PdError like its counterpart in PdClient. The kind is 'unsupported' if PD does not have this
+ * API.
+ */
 export interface SafePoints {
   state(): Promise<GcState>;
   advanceTxn(target: Ts): Promise<Ts>;
   advanceGc(target: Ts): Promise<Ts>;
   setBarrier(name: string, ts: Ts, ttlSeconds: number): Promise<void>;
-  /** Names of those that hold garbage collection back. */
+  /** Returns the names of the GC barriers. */
   barriers(): Promise<readonly string[]>;
 }
 

@@ -1,7 +1,7 @@
 /**
- * The safe points of garbage collection at a placement driver that knows no GC states: PD 8.5 and earlier. A barrier is a
- * service there, whose safe point may run out; the transaction safe point is the least of all services, TiDB's `gc_worker`
- * among them, and stands under a key of the etcd inside PD, where TiDB and all other clients of TiKV read it.
+ * The client of the service safe point API of TiKV's PD 8.5 and earlier, which has no GC state API. A barrier is a
+ * service safe point with a TTL. The transaction safe point is the minimum of all service safe points, including TiDB's
+ * `gc_worker`. It is stored under a key in PD's embedded etcd, where TiDB and all other TiKV clients read it.
  */
 
 import { keyFromBytes, MAX_TS, type Ts } from '../../base/index.ts';
@@ -12,13 +12,13 @@ import { checkHeader } from './errors.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
 import type { SafePoints } from './safe-points.ts';
 
-/** The greatest int64: PD wants no other for `gc_worker`. */
+/** The largest int64, which is the only TTL that PD accepts for `gc_worker`. */
 const FOREVER = MAX_TS >> 1n;
 const KEY = Buffer.from(SAVED_SAFE_POINT);
 
 interface Saved {
   readonly txnSafePoint: Ts;
-  /** 0 where there is none yet. */
+  /** The etcd revision of the key, or 0 if it does not exist yet. */
   readonly revision: bigint;
 }
 
@@ -55,14 +55,14 @@ export class ServiceSafePoints implements SafePoints {
       throw new PdError('invalid-value', `garbage is collected up to ${minSafePoint}, which is after ${ts}`);
   }
 
-  /** PD tells the one that holds most. */
+  /** Returns at most one name, because PD reports only the service with the lowest safe point. */
   async barriers(): Promise<readonly string[]> {
     const { serviceId } = await this.#serve('', 0n as Ts, 0n);
     const name = Buffer.from(serviceId).toString();
     return name === '' || name === GC_WORKER ? [] : [name];
   }
 
-  /** Sets the safe point of a service, unless that lies below the least of all; without a time to live it is removed. */
+  /** Sets the safe point of a service, unless it is below the current minimum. A TTL of 0 removes the service. */
   async #serve(service: string, safePoint: Ts, TTL: bigint): Promise<pdpb.UpdateServiceGCSafePointResponse> {
     const request = { header: this.#header, serviceId: Buffer.from(service), TTL, safePoint };
     const call = this.#leader.call((pd, options) => pd.updateServiceGCSafePoint(request, options), CALL_TIMEOUT_MS);
@@ -87,11 +87,14 @@ export class ServiceSafePoints implements SafePoints {
     const [pair] = kvs;
     if (pair === undefined) return { txnSafePoint: 0n as Ts, revision: 0n };
     const text = keyFromBytes(pair.value);
-    if (!/^\d{1,20}$/.test(text)) throw new PdError('invalid-value', `${SAVED_SAFE_POINT} is no timestamp`);
+    if (!/^\d{1,20}$/.test(text)) throw new PdError('invalid-value', `${SAVED_SAFE_POINT} is not a valid timestamp`);
     return { txnSafePoint: BigInt(text) as Ts, revision: pair.modRevision };
   }
 
-  /** Never goes back, whoever else moves it at the same time. Answers where it stands. */
+  /**
+   * Advances the stored safe point with compare-and-swap, so that it never moves back under concurrent updates. Returns
+   * the new value.
+   */
   async #save(txnSafePoint: Ts): Promise<Ts> {
     for (;;) {
       const saved = await this.#saved();

@@ -1,4 +1,7 @@
-/** The server's end of a stream of timestamps: answers in the order of the requests, each for a whole batch. */
+/**
+ * The server side of the TSO stream. Each request asks for a batch of timestamps, and responses are sent in request
+ * order.
+ */
 
 import { isPromise, type Ts } from '../../base/index.ts';
 import { type MessageStream, type pdpb, RpcError } from '../../base/rpc/index.ts';
@@ -13,7 +16,7 @@ export function serveTso(
   checkCluster: (header: pdpb.RequestHeader | undefined) => void,
 ): void {
   const header = { clusterId: driver.clusterId };
-  /** Set while a request waits for the durable bound; later ones queue up behind it. */
+  /** Set while a request waits for the timestamp bound to be persisted. Later requests queue after it. */
   let tail: Promise<void> | undefined;
   const answer = (count: number, ts: Ts): void => {
     stream.send({ header, count, timestamp: timestampToProto(ts) });
@@ -25,7 +28,8 @@ export function serveTso(
     const { count } = request;
     try {
       checkCluster(request.header);
-      if (count < 1 || count > MAX_BATCH) throw new RpcError('invalid-argument', `no batch of ${count} timestamps`);
+      if (count < 1 || count > MAX_BATCH)
+        throw new RpcError('invalid-argument', `invalid timestamp batch size ${count}`);
     } catch (error) {
       stream.cancel(error instanceof RpcError ? error : new RpcError('internal', String(error)));
       return;

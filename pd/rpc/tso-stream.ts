@@ -1,10 +1,10 @@
 /**
- * The client's end of a stream of timestamps: everybody who asks in one turn of the event loop is served by one request.
- * While two requests are on their way, whoever asks waits for an answer and shares the next one: a busy client makes its
- * requests larger, not more. (client-go has one on its way.)
+ * The client side of the TSO stream, with request batching: all callers in one event-loop iteration share one request.
+ * At most two requests are in flight (client-go allows one). Further callers share the next request, so a busy client
+ * sends larger requests rather than more of them.
  *
- * A stream that breaks or does not answer in time fails those who wait; the next one who asks opens another. Where there are
- * several placement drivers they wait for the next leader instead, as long as for an answer.
+ * If the stream breaks or times out, the waiting callers are rejected, and the next caller opens a new stream. If PD
+ * has several members, the callers instead wait for the next leader, up to the same timeout.
  */
 
 import { pause, type Timers, type Ts } from '../../base/index.ts';
@@ -29,11 +29,11 @@ export interface TsoStreamOptions {
 
 const MAX_BATCH = 10_000;
 const MAX_WAITERS = 1_000_000;
-/** Batches on their way at a time; what is asked meanwhile goes with the next. */
+/** The maximum number of batches in flight. */
 const MAX_BATCHES_SENT = 2;
 const RETRY_MS = 50;
-/** Looks without an answer after which those who wait are refused. */
-const MAX_SILENT_LOOKS = 10;
+/** The waiting callers are rejected after this many consecutive checks without a response. */
+const MAX_SILENT_CHECKS = 10;
 
 export class TsoStream {
   readonly #leader: LeaderFinder;
@@ -42,21 +42,21 @@ export class TsoStream {
   #call: TsoCall | undefined;
   #link: PdLink | undefined;
   #waiting: Waiter[] = [];
-  /** Batches on their way, in order. */
+  /** The batches in flight, in order. */
   #sent: Waiter[][] = [];
   #isFlushing = false;
-  /** Nobody leads as far as is known: nothing is sent. */
+  /** True while the leader is being searched for. Nothing is sent in the meantime. */
   #isHeld = false;
   #hasAnswered = false;
   #isWatched = false;
-  #silentLooks = 0;
+  #silentChecks = 0;
   #isClosed = false;
 
   constructor({ leader, timers, header }: TsoStreamOptions) {
     this.#leader = leader;
     this.#timers = timers;
     this.#header = header;
-    leader.onMove(() => this.#broke(this.#call, 'another placement driver leads'));
+    leader.onMove(() => this.#broke(this.#call, 'the PD leader has changed'));
   }
 
   /** Rejects with PdError 'unavailable'. */
@@ -65,8 +65,8 @@ export class TsoStream {
       const refusal = this.#isClosed
         ? 'closed'
         : this.#waiting.length >= MAX_WAITERS
-          ? 'too many wait for timestamps'
-          : this.#isHeld && this.#leader.isLost && 'no placement driver leads';
+          ? 'too many requests are waiting for timestamps'
+          : this.#isHeld && this.#leader.isLost && 'PD has no leader';
       if (refusal !== false) {
         reject(new PdError('unavailable', refusal));
         return;
@@ -121,7 +121,7 @@ export class TsoStream {
       return;
     }
     if (batch === undefined || timestamp === undefined || count !== batch.length) {
-      this.#broke(call, 'an answer that fits no request');
+      this.#broke(call, 'the response does not match any request');
       return;
     }
     this.#hasAnswered = true;
@@ -150,7 +150,7 @@ export class TsoStream {
     });
   }
 
-  /** A leader that goes on although it refuses gets a rest. */
+  /** Waits until a leader is found, plus a short delay if it is the same one that just failed. */
   async #untilAnotherTry(link: PdLink): Promise<void> {
     await this.#leader.suspect(link);
     if (link === this.#leader.current) await pause(this.#timers, RETRY_MS);
@@ -164,7 +164,7 @@ export class TsoStream {
     for (const { reject } of waiters) reject(error);
   }
 
-  /** Looks now and then, as long as anybody waits, whether there are answers. */
+  /** Checks periodically, while callers are waiting, that responses still arrive. */
   #watch(): void {
     if (this.#isWatched || this.#isClosed) return;
     this.#isWatched = true;
@@ -172,18 +172,18 @@ export class TsoStream {
     this.#timers.after(SILENCE_MS, () => {
       this.#isWatched = false;
       if (this.#sent.length === 0 && this.#waiting.length === 0) return;
-      this.#silentLooks = this.#hasAnswered ? 0 : this.#silentLooks + 1;
-      if (this.#silentLooks > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
-      if (this.#silentLooks >= MAX_SILENT_LOOKS) this.#giveUp();
+      this.#silentChecks = this.#hasAnswered ? 0 : this.#silentChecks + 1;
+      if (this.#silentChecks > 0 && this.#link !== undefined) void this.#leader.suspect(this.#link);
+      if (this.#silentChecks >= MAX_SILENT_CHECKS) this.#giveUp();
       this.#watch();
     });
   }
 
   #giveUp(): void {
-    this.#silentLooks = 0;
+    this.#silentChecks = 0;
     const call = this.#call;
     this.#call = undefined;
     call?.cancel();
-    this.#refuseAll('it does not answer in time');
+    this.#refuseAll('the request timed out');
   }
 }

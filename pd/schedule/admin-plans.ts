@@ -1,4 +1,7 @@
-/** What administrators want done with a region, as operators. Pure; throws PdError 'invalid-value' for what cannot be. */
+/**
+ * Turns an administrator's request for a region into operator plans. Throws PdError 'invalid-value' if the request is
+ * impossible.
+ */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import type { AdminOperator } from '../client/pd-admin.ts';
@@ -12,7 +15,7 @@ import type { OperatorPlan } from './operator.ts';
 import { scatter } from './schedulers/scatter.ts';
 import type { Step } from './step.ts';
 
-/** One plan, or the two halves of a merge. */
+/** Returns one plan, or two for a merge: one for the source and one for the target. */
 export function plansFor(view: ClusterView, wanted: AdminOperator): readonly OperatorPlan[] {
   const info = regionOf(view, wanted.regionId);
   const { regionId } = info.region;
@@ -22,7 +25,7 @@ export function plansFor(view: ClusterView, wanted: AdminOperator): readonly Ope
   switch (wanted.kind) {
     case 'transfer-leader': {
       const peer = peerOnStore(info.region, storeOf(view, wanted.storeId));
-      if (peer?.role !== 'voter') refuse(`store ${wanted.storeId} has no replica of region ${regionId} that votes`);
+      if (peer?.role !== 'voter') refuse(`store ${wanted.storeId} has no voter of region ${regionId}`);
       return plan([{ kind: 'transfer-leader', to: peer.storeId }]);
     }
     case 'add-peer':
@@ -37,7 +40,8 @@ export function plansFor(view: ClusterView, wanted: AdminOperator): readonly Ope
       return plan([{ kind: 'split', keys: [], version: info.region.epoch.version }]);
     case 'scatter-region': {
       const { plans, unfit } = scatter(view, [regionId]);
-      if (unfit.length > 0) refuse(`region ${regionId} cannot be moved just now: why region ${regionId} tells more`);
+      if (unfit.length > 0)
+        refuse(`region ${regionId} cannot be moved now; 'shoal ctl why region ${regionId}' shows the reason`);
       return plans;
     }
     case 'merge-region':
@@ -58,7 +62,7 @@ function regionOf({ regions }: ClusterView, regionId: number): RegionInfo {
 function storeOf(view: ClusterView, storeId: number): StoreId {
   const store = view.stores.get(storeId as StoreId);
   if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
-  if (!isServing(view, store)) refuse(`store ${storeId} does not serve`);
+  if (!isServing(view, store)) refuse(`store ${storeId} is not up`);
   return store.store.storeId;
 }
 
@@ -70,7 +74,7 @@ function newcomer(view: ClusterView, { region }: RegionInfo, to: number): PeerDe
   const storeId = storeOf(view, to);
   if (peerOnStore(region, storeId) !== undefined) refuse(`store ${storeId} has a replica of region ${region.regionId}`);
   const peerId = view.takePeerId();
-  if (peerId === undefined) throw new PdError('unavailable', 'there is no id at hand; ask again');
+  if (peerId === undefined) throw new PdError('unavailable', 'no peer id is available yet; try again');
   return { peerId, storeId, role: 'voter' };
 }
 
@@ -81,23 +85,24 @@ function without(info: RegionInfo, storeId: number): readonly PeerDescriptor[] {
   return staying;
 }
 
-/** `leaving`: the store that is to lose its replica, whatever it does there. */
+/** Plans the steps to the given voters. `leaving` is the store that loses its replica, whatever its role. */
 function members(info: RegionInfo, voters: readonly PeerDescriptor[], leaving?: number): readonly Step[] {
-  // Others that only copy stay as they are.
+  // Other learners are kept.
   const learners = info.region.peers.filter(
     ({ role, storeId }) =>
       role === 'learner' && storeId !== leaving && !voters.some((voter) => voter.storeId === storeId),
   );
   const steps = planMembership(info, { voters, learners });
   if (steps !== undefined) return steps;
-  return refuse(`the replicas of region ${info.region.regionId} cannot be changed so just now`);
+  return refuse(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
 }
 
 function mergePlans(view: ClusterView, info: RegionInfo, target: RegionInfo): readonly OperatorPlan[] {
   const { left, right } = view.regions.neighbours(info);
   if (target !== left && target !== right)
-    refuse(`regions ${info.region.regionId} and ${target.region.regionId} are no neighbours`);
+    refuse(`regions ${info.region.regionId} and ${target.region.regionId} are not adjacent`);
   const plan = planMerge(view, info, target);
-  if (plan === undefined) return refuse(`the replicas of region ${info.region.regionId} cannot be changed so just now`);
+  if (plan === undefined)
+    return refuse(`the replicas of region ${info.region.regionId} cannot be changed in this way now`);
   return [plan.source, plan.target].map((half) => ({ ...half, kind: 'admin', description: 'admin-merge-region' }));
 }

@@ -1,4 +1,4 @@
-/** The cluster as checkers and schedulers see it at one moment. */
+/** A read-only view of the cluster at one moment, which is the input of all checkers and schedulers. */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import type { StoreHeartbeat } from '../client/pd-client.ts';
@@ -12,63 +12,69 @@ import { conditionOf } from './store-condition.ts';
 export interface StoreView {
   readonly store: StoreDescriptor;
   readonly heartbeat: StoreHeartbeat | undefined;
-  /** Milliseconds since it was last heard. */
+  /** The milliseconds since the store's last heartbeat. */
   readonly silentMs: number;
-  /** Its connection broke and it did not come back at once. */
+  /** True if the store's connection broke and it did not reconnect promptly. */
   readonly isCutOff?: boolean | undefined;
 }
 
 export interface ClusterView {
   readonly config: ScheduleConfig;
-  /** Monotonic. */
+  /** The monotonic time. */
   readonly nowMs: number;
   readonly regions: RegionTree;
   readonly rules: RuleBook;
-  /** Without tombstones. */
+  /** All stores except tombstones. */
   readonly stores: ReadonlyMap<StoreId, StoreView>;
   readonly hot?: HotRegions | undefined;
-  /** Its disk is too slow to lead anything. */
+  /** The store whose disk is so slow that its leaders are evicted. */
   readonly slowStore?: StoreId | undefined;
-  /** When regions came of a split, as far as that is remembered. */
+  /** The split time of recently split regions. */
   readonly splits?: ReadonlyMap<RegionId, number> | undefined;
-  /** From the first to the last of the latest splits that followed each other closely. */
+  /** The duration of the latest series of closely spaced splits. */
   readonly splitRunMs?: number | undefined;
-  /** A fresh id; undefined when none is at hand at the moment. */
+  /** Returns a new id, or undefined if none is reserved at the moment. */
   takePeerId(): PeerId | undefined;
 }
 
-/** Of the regions known, so many must have been heard before anything is moved. */
+/** Scheduling starts only when this fraction of the known regions has sent a heartbeat. */
 const HEARD_SHARE = 0.8;
 
 export function hasHeardEnough({ regions }: ClusterView): boolean {
   return regions.heardCount >= HEARD_SHARE * regions.size;
 }
 
-/** After a split its stores have enough to do with the new regions; to move their leaders would make as much work again. */
+/** Leaders are not moved for this long after a split, because the stores are still busy with the new regions. */
 const YOUNG_MS = 10_000;
-/** Splits that follow each other so closely are steps of one. */
+/** Splits within this interval of each other count as one series. */
 export const SPLIT_STEP_MS = 2000;
 export const MAX_YOUNG_MS = 60_000;
 
-/** The first regions of a long split wait for the last, but not for ever; then they come of age at the pace at which they were made. */
+/**
+ * Returns whether a region was split too recently for its leader to move. In a long series of splits, the first regions
+ * wait for the last, up to a limit. They then become movable at the rate at which they were created.
+ */
 export function isYoung({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
   if (splitAtMs === undefined) return false;
   return nowMs - splitAtMs < Math.min(Math.max(YOUNG_MS, splitRunMs + SPLIT_STEP_MS), MAX_YOUNG_MS);
 }
 
-/** The regions of a long split are spread as slowly as they were made: it was slow because they are in use. */
+/**
+ * Returns the earliest time at which to scatter a region. Regions from a long series of splits are scattered at the
+ * rate at which they were created, because a slow split means that they are in use.
+ */
 export function turnAfterSplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
   const splitAtMs = splits?.get(regionId);
   return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_YOUNG_MS);
 }
 
-/** Serves, and keeps up with what it gets: a place for leaders. */
+/** Returns whether a store may receive leaders. */
 export function mayLead(view: ClusterView, store: StoreView): boolean {
   return refusalToLead(view, store) === undefined;
 }
 
-/** Why a store leads nothing new. */
+/** The reason why a store receives no leaders. */
 export type LeaderRefusal = 'not-serving' | 'slow' | 'evicted' | 'busy';
 
 export function refusalToLead(view: ClusterView, store: StoreView): LeaderRefusal | undefined {
@@ -78,7 +84,7 @@ export function refusalToLead(view: ClusterView, store: StoreView): LeaderRefusa
   return store.heartbeat?.isBusy === true ? 'busy' : undefined;
 }
 
-/** Neither silent nor being emptied. */
+/** Returns whether a store is up: neither unreachable nor being drained. */
 export function isServing({ config }: ClusterView, store: StoreView): boolean {
   return conditionOf(store, config) === 'up';
 }

@@ -1,49 +1,55 @@
-/** What an operator may tune about scheduling; names and defaults are PD's where it has them. */
+/** The scheduling configuration. Names and defaults follow TiKV's PD where it has the same setting. */
 
 import type { StoreId } from '../../base/index.ts';
 
-/** What moves regions without their needing it. */
+/** The schedulers. Unlike checkers, they move healthy regions. */
 export const SCHEDULERS = ['evict-leader', 'balance-leader', 'balance-region', 'balance-hot-region'] as const;
 export type SchedulerName = (typeof SCHEDULERS)[number];
 
 export interface ScheduleConfig {
   readonly maxReplicas: number;
-  /** Labels of stores that say where they stand, from the widest place to the narrowest; none: all, in their order. */
+  /**
+   * The store labels that describe the topology, from the largest failure domain to the smallest. If empty, all labels
+   * are used in their order.
+   */
   readonly locationLabels: readonly string[];
-  /** No two replicas of a region share a place as wide as this label says, rather has it fewer; '' for none. */
+  /**
+   * No two replicas of a region may share this failure domain, even if the region then has too few replicas. ''
+   * disables it.
+   */
   readonly isolationLevel: string;
-  /** How many operators of a kind may run at a time; 0 turns the kind off. */
+  /** The maximum number of concurrent operators of each kind. 0 disables the kind. */
   readonly leaderScheduleLimit: number;
   readonly regionScheduleLimit: number;
   readonly replicaScheduleLimit: number;
   readonly mergeScheduleLimit: number;
   readonly hotRegionScheduleLimit: number;
-  /** A region is moved for its load only after so many reports, one after the other, called it hot. */
+  /** A region is moved for its load only after it was hot in this many consecutive store heartbeats. */
   readonly hotRegionCacheHits: number;
-  /** Peers of a store that was silent for so long are replaced. */
+  /** The peers of a store are replaced after this long without a heartbeat. */
   readonly maxStoreDownMs: number;
-  /** A store that was silent for so long gets nothing new. */
+  /** A store receives no new peers or leaders after this long without a heartbeat. */
   readonly storeDisconnectedMs: number;
   readonly maxMergeRegionBytes: number;
   readonly maxMergeRegionKeys: number;
-  /** A region is not merged for so long after it was split off. */
+  /** A region is not merged for this long after a split. */
   readonly splitMergeIntervalMs: number;
   readonly maxSnapshotCount: number;
   readonly maxPendingPeerCount: number;
-  /** Peers a store may get, and may lose, in a minute; a small region counts as a fifth. */
+  /** The number of peers that a store may gain, and may lose, per minute. A small region counts as a fifth. */
   readonly storeLimitPerMinute: number;
-  /** A store of whose capacity a larger share is used has little space: it gets no peers. */
+  /** A store that uses more than this fraction of its capacity receives no new peers. */
   readonly lowSpaceRatio: number;
-  /** With a slow score of so much a store loses its leaders; above 100 none does. */
+  /** The leaders of a store are evicted at this slow score. A value above 100 disables the eviction. */
   readonly slowStoreScore: number;
-  /** Regions looked at in one tick. */
+  /** The number of regions checked per tick. */
   readonly patrolBatch: number;
-  /** An operator whose step takes longer is given up: small steps, and those that copy data. */
+  /** An operator is cancelled if one step takes longer than this. The slow timeout applies to steps that copy data. */
   readonly fastStepTimeoutMs: number;
   readonly slowStepTimeoutMs: number;
-  /** An instruction is repeated when no heartbeat showed it done for so long. */
+  /** An instruction is resent if no heartbeat has shown it done after this long. */
   readonly resendMs: number;
-  /** Stores that an administrator wants to lead nothing. */
+  /** The stores from which an administrator has evicted all leaders. */
   readonly evictLeaderStores: readonly StoreId[];
   readonly pausedSchedulers: readonly SchedulerName[];
 }

@@ -1,6 +1,7 @@
 /**
- * Decides what is done with which region: patrols the regions with the checkers, lets the schedulers propose moves within
- * their limits, and keeps the operators going. A function of the views it is given; its host sends what it answers.
+ * The scheduling coordinator: patrols the regions with the checkers, runs the schedulers within their limits, and
+ * advances the operators. It does no I/O. It takes a view of the cluster and returns the instructions that the caller
+ * must send.
  */
 
 import { type Key, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
@@ -22,9 +23,9 @@ import { scatter } from './schedulers/scatter.ts';
 import { SlowStores } from './slow-stores.ts';
 import { conditionOf } from './store-condition.ts';
 
-/** One scheduler may begin so many operators in one tick, or as many as there are stores. */
+/** A scheduler may start this many operators per tick, or one per store if that is more. */
 const MIN_NEW_OPERATORS = 16;
-/** Regions of a store that is to be emptied, in one tick: more than its limit lets go. */
+/** The number of regions checked per tick for each down or offline store. It exceeds what the store limit lets move. */
 const CHECKED_PER_STORE = 8;
 const MAX_RECENT_SPLITS = 100_000;
 const MIN_PAUSE_MS = 400;
@@ -34,7 +35,7 @@ export interface ScheduleMemory {
   readonly operators: OperatorController;
   readonly splits: RecentSplits;
   readonly splitRunMs: number;
-  /** Of the first tick; what was split before is not known. */
+  /** The time of the first tick. Earlier splits are not known. */
   readonly startedAtMs: number | undefined;
   readonly slowStore: StoreId | undefined;
 }
@@ -47,13 +48,13 @@ export class Coordinator {
   readonly #recentSplits = new Map<RegionId, number>();
   #lastSplitAtMs = Number.NEGATIVE_INFINITY;
   #splitRunMs = 0;
-  /** Regions that changed lately are looked at before their turn comes. */
+  /** The recently changed regions, which are checked ahead of the patrol. */
   readonly #suspects = new Set<RegionId>();
   #cursor: Key = MIN_KEY;
   #startedAtMs: number | undefined;
   #isHungry = false;
 
-  /** After a heartbeat that was taken in: the next instruction for the region, if there is one. */
+  /** Handles an accepted region heartbeat. Returns the region's next instruction, if any. */
   regionHeard(
     info: RegionInfo,
     isChanged: boolean,
@@ -71,7 +72,7 @@ export class Coordinator {
     return instruction;
   }
 
-  /** What the questions why something is done, or isn't, are answered from. */
+  /** The state that is needed to explain scheduling decisions. */
   get memory(): ScheduleMemory {
     return {
       operators: this.operators,
@@ -96,12 +97,12 @@ export class Coordinator {
     }
   }
 
-  /** Whether a scheduler that found work has room for more, since one of its operators ended: there is no need to wait for the next tick. */
+  /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
   get isHungry(): boolean {
     return this.#isHungry;
   }
 
-  /** What busy schedulers do next; the instructions to send. */
+  /** Runs the busy schedulers between ticks. Returns the instructions to send. */
   feed(seen: ClusterView): RegionInstruction[] {
     this.#isHungry = false;
     const view = this.#withMemory(seen);
@@ -117,7 +118,7 @@ export class Coordinator {
     return [...heldBack, ...begun];
   }
 
-  /** One round of checking and scheduling; the instructions to send. */
+  /** Runs one round of checkers and schedulers. Returns the instructions to send. */
   tick(seen: ClusterView): RegionInstruction[] {
     this.#slowStore = this.#slowStores.look(seen);
     const view = this.#withMemory(seen);
@@ -133,14 +134,17 @@ export class Coordinator {
     return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits, splitRunMs: this.#splitRunMs };
   }
 
-  /** Operators that spread the regions; answers those that cannot be moved now. */
+  /** Starts operators that scatter the regions. Returns the regions that cannot be moved now. */
   scatter(regionIds: readonly RegionId[], view: ClusterView): readonly RegionId[] {
     const { plans, unfit } = scatter(this.#withMemory(view), regionIds);
     for (const plan of plans) this.operators.add(plan, view);
     return unfit;
   }
 
-  /** Splits at region keys, those of one region at once; a region with an operator of an administrator has to wait. */
+  /**
+   * Starts one split operator for each region that contains some of the keys. A region that already has an admin
+   * operator is skipped.
+   */
   split(keys: readonly Key[], view: ClusterView): void {
     const byRegion = new Map<RegionInfo, Key[]>();
     for (const key of keys) {
@@ -173,7 +177,7 @@ export class Coordinator {
     this.#cursor = batch.length < config.patrolBatch ? MIN_KEY : (batch.at(-1)?.region.range.end ?? MIN_KEY);
   }
 
-  /** The patrol takes minutes to come by the regions of a store that is lost or being emptied. */
+  /** Checks the regions of down and offline stores directly, because the patrol can take minutes to reach them. */
   #checkLeavingStores(view: ClusterView): void {
     const { config, regions } = view;
     for (const store of view.stores.values()) {
@@ -207,7 +211,7 @@ export class Coordinator {
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
   }
 
-  /** What was split before this coordinator began is not known: everything might have been, just then. */
+  /** Returns whether the coordinator started too recently to merge: any region may have been split just before. */
   #forgotSplits({ nowMs, config }: ClusterView): boolean {
     return nowMs - (this.#startedAtMs ?? nowMs) < config.splitMergeIntervalMs;
   }
@@ -219,7 +223,10 @@ export class Coordinator {
     }
   }
 
-  /** A scheduler that finds nothing to do is asked less and less often. Answers the regions that something is done with. */
+  /**
+   * Runs a scheduler and returns the regions for which it started operators. A scheduler that finds no work backs off
+   * exponentially.
+   */
   #run(scheduler: ScheduledScheduler, view: ClusterView): readonly RegionId[] {
     const { kind, limitOf } = LIMITS[scheduler.name];
     const most = Math.max(MIN_NEW_OPERATORS, view.stores.size);
@@ -232,9 +239,10 @@ export class Coordinator {
         if (begun.length >= mayBegin) break;
       }
     }
-    // One that is at its limit has found something, too.
+    // A scheduler at its limit counts as busy too.
     scheduler.isBusy = mayBegin <= 0 || begun.length > 0;
-    // Regions that came of age during a long pause would all be moved at once.
+    // Keep the pause short after splits. Otherwise, all regions that became movable during a long pause would move at
+    // once.
     const awaitsRegions = scheduler.name === 'balance-leader' && view.nowMs - this.#lastSplitAtMs < MAX_YOUNG_MS;
     const mostMs = awaitsRegions ? MIN_PAUSE_MS : MAX_PAUSE_MS;
     scheduler.pauseMs = begun.length > 0 ? 0 : Math.min(mostMs, 2 * scheduler.pauseMs + MIN_PAUSE_MS);
@@ -244,7 +252,7 @@ export class Coordinator {
 }
 
 interface Limit {
-  /** Whose operators count. */
+  /** The kind of operator that counts against the limit. */
   readonly kind: OperatorKind;
   readonly limitOf: (config: ScheduleConfig) => number;
 }

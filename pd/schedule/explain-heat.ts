@@ -1,11 +1,11 @@
-/** Why a region that is read or written much is moved for it, or isn't; and how busy a store is. Pure. */
+/** Explains, for `shoal ctl why`, whether a hot region is moved and how much load a store has. */
 
 import { leaderWork } from '../cluster/hot-regions.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
 import type { Asked, Reason } from './explain-region.ts';
 
-/** Nothing of a region that is not hot. */
+/** Returns no reasons for a region that is not hot. */
 export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: RegionInfo): readonly Reason[] {
   const { hot, config } = view;
   const found = hot?.get(region.regionId);
@@ -19,19 +19,16 @@ export function explainHeat({ view }: Pick<Asked, 'view'>, { region, leader }: R
   if (config.hotRegionScheduleLimit === 0) return not('forbidden', 'hot-region-schedule-limit is 0');
   const degree = Math.max(read.degree, write.degree);
   if (degree < config.hotRegionCacheHits) {
-    const text = `it is moved for that after hot-region-cache-hits-threshold (${config.hotRegionCacheHits}) reports, this was number ${degree}`;
+    const text = `it can move after hot-region-cache-hits-threshold (${config.hotRegionCacheHits}) hot reports and has ${degree} so far`;
     return not('waiting', text);
   }
   const loads = region.peers.map(({ storeId }) => `${hot.loadOf(storeId)} on store ${storeId}`).join(', ');
-  return not(
-    'fine',
-    `leads on store ${leader?.storeId}, where it is ${leaderWork(found)} of the load; loads: ${loads}`,
-  );
+  return not('fine', `its leader on store ${leader?.storeId} adds a load of ${leaderWork(found)}; loads: ${loads}`);
 }
 
 export function heatOfStore({ hot, stores }: ClusterView, { store: { storeId } }: StoreView): readonly Reason[] {
   if (hot === undefined || hot.size === 0) return [];
   const average = [...stores.keys()].reduce((sum, id) => sum + hot.loadOf(id), 0) / Math.max(1, stores.size);
-  const text = `hot regions load it with ${hot.loadOf(storeId)}, the average store with ${Math.round(average)}`;
+  const text = `its load from hot regions is ${hot.loadOf(storeId)}; the average is ${Math.round(average)}`;
   return [{ about: 'heat', verdict: 'fine', text }];
 }

@@ -1,6 +1,6 @@
 /**
- * Why something is done with a region, or isn't: the checkers' own judgement in words, with the rule or the limit that stands
- * in the way. Pure, and asked by people: it may look at every store.
+ * Explains, for `shoal ctl why`, why a region is or is not being scheduled. It runs the real checkers without side
+ * effects and names the rule or limit that blocks an operator. It runs only on request, so it may visit every store.
  */
 
 import type { PeerId } from '../../base/index.ts';
@@ -25,7 +25,10 @@ import { describeStep } from './step.ts';
 
 export interface Reason {
   readonly about: 'operator' | 'replicas' | 'merge' | 'leader' | 'balance' | 'heat' | 'store';
-  /** 'under-way' and 'next' are scheduled; 'waiting' comes by itself; 'forbidden' needs somebody, 'fine' nothing. */
+  /**
+   * 'under-way' and 'next' mean that an operator is running or about to start. 'waiting' resolves by itself,
+   * 'forbidden' needs an administrator, and 'fine' needs nothing.
+   */
   readonly verdict: 'under-way' | 'next' | 'waiting' | 'forbidden' | 'fine';
   readonly text: string;
 }
@@ -64,24 +67,24 @@ export function explainRegion(asked: Asked, info: RegionInfo): readonly Reason[]
   ];
 }
 
-/** What keeps the placement driver from touching the region at all. */
+/** Returns the reason why PD cannot schedule the region at all, if there is one. */
 function whyNothing(view: ClusterView, info: RegionInfo): Reason | undefined {
   const { heardCount, size } = view.regions;
   const missing = info.region.peers.filter(({ storeId }) => isMissing(view, storeId));
   if (!hasMajority(info.region, (storeId) => !isMissing(view, storeId))) {
     const stores = missing.map(({ storeId }) => storeText(view, storeId)).join(', ');
     const text =
-      `nobody can lead it: too many of its ${info.region.peers.length} replicas are on ${stores}. Start these stores; ` +
-      '`shoal ctl recover` goes on without them if they are lost for good';
+      `it has no quorum: too many of its ${info.region.peers.length} replicas are on ${stores}. Start these stores; ` +
+      '`shoal ctl recover` continues without them if they are permanently lost';
     return { about: 'replicas', verdict: 'forbidden', text };
   }
   if (!info.isHeard || info.leader === undefined) {
     const stores = info.region.peers.map(({ storeId }) => storeText(view, storeId)).join(', ');
-    const text = `no leader has told of it since the placement driver started; its replicas are on ${stores}`;
+    const text = `it has sent no heartbeat since PD started; its replicas are on ${stores}`;
     return { about: 'replicas', verdict: 'forbidden', text };
   }
   if (hasHeardEnough(view)) return undefined;
-  const text = `the placement driver has heard of ${heardCount} of ${size} regions since it started, and moves nothing below 80 %`;
+  const text = `PD has heartbeats from ${heardCount} of ${size} regions since it started; scheduling begins at 80 %`;
   return { about: 'replicas', verdict: 'waiting', text };
 }
 
@@ -93,7 +96,7 @@ function storeText(view: ClusterView, storeId: number): string {
 
 /* ------------------------------------------------------------------ replicas */
 
-/** The id is never used: what is planned here is only told. */
+/** A placeholder id. The plans made here are only displayed and never run. */
 const NO_ID = 0 as PeerId;
 
 export function explainReplicas({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
@@ -124,29 +127,29 @@ export function explainReplicas({ view, operators }: Asked, info: RegionInfo): r
   if (misfits > 0) return [{ about: 'replicas', verdict: 'waiting', text: wrongRole(view, info, rules) }];
   const count = fits.reduce((sum, { peers }) => sum + peers.length, 0);
   const kept = isPlain(rules) ? '' : `; the rules are ${rules.map(namedRule).join('; ')}`;
-  return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that serve${kept}` }];
+  return [{ about: 'replicas', verdict: 'fine', text: `${count} of ${count}, all on stores that are up${kept}` }];
 }
 
-/** Replicas lie where they should, and nothing can be done about who leads. */
+/** Describes a region whose replicas are placed correctly but whose leader violates the rules and cannot be moved. */
 function wrongRole(view: ClusterView, { leader, region }: RegionInfo, rules: readonly PlacementRule[]): string {
   const refusals = region.peers.flatMap(({ storeId }) => {
     const store = view.stores.get(storeId);
     if (store === undefined || storeId === leader?.storeId) return [];
     return `store ${storeId} ${mayLead(view, store) ? 'could lead' : 'cannot lead now'}`;
   });
-  return `it is led on store ${leader?.storeId}, which ${rules.map(namedRule).join('; ')} do not want; ${refusals.join('; ')}`;
+  return `its leader on store ${leader?.storeId} violates ${rules.map(namedRule).join('; ')}; ${refusals.join('; ')}`;
 }
 
-/** `2 voters where region in a, b (TiDB_DDL_77/table_rule_77_0)` */
+/** Formats a rule like `2 voters where region in a, b (TiDB_DDL_77/table_rule_77_0)`. */
 function namedRule(rule: PlacementRule): string {
   return `${ruleText(rule)} (${rule.groupId}/${rule.id})`;
 }
 
-/** Of a store that is silent. */
+/** Describes when a replica on an unreachable store will be replaced. */
 export function replacedIn({ config }: ClusterView, { silentMs }: StoreView): string {
   const leftMs = Math.max(0, config.maxStoreDownMs - silentMs);
-  const when = leftMs > 0 ? `in ${durationText(leftMs)}` : 'as soon as its leader misses it, too';
-  return `is made anew elsewhere after max-store-down-time (${durationText(config.maxStoreDownMs)}), ${when}`;
+  const when = leftMs > 0 ? `in ${durationText(leftMs)}` : 'as soon as its leader also reports it down';
+  return `is rebuilt elsewhere after max-store-down-time (${durationText(config.maxStoreDownMs)}), ${when}`;
 }
 
 function planned({ description, steps }: OperatorPlan): Reason {
@@ -164,17 +167,19 @@ function noPlace(
   const named = isDefault ? '' : ` by the rule ${namedRule(rule)}`;
   const what = `${missing} of ${rule.count} replicas ${missing === 1 ? 'needs' : 'need'} a store${named}`;
   if (others.length === 0 && !isDefault) {
-    const text = `${what}; ${admitted.length} of ${view.stores.size} stores have such labels, and a replica each: add one`;
+    const text = `${what}; ${admitted.length} of ${view.stores.size} stores match its labels, and each already has a replica: add a store`;
     return { about: 'replicas', verdict: 'forbidden', text };
   }
   if (others.length === 0) {
-    const text = `${what}, and each of the ${view.stores.size} there are has one already: add a store, or lower max-replicas`;
+    const text = `${what}, and each of the ${view.stores.size} stores already has one: add a store, or lower max-replicas`;
     return { about: 'replicas', verdict: 'forbidden', text };
   }
   const present = info.region.peers.map(({ storeId }) => storeId);
   const refusals = others.map((store) => {
     const refusal = refusalToTakePeer(view, store, operators);
-    const free = isApart(view, rule, store, present) ? 'is free' : `is too near to the others (${rule.isolationLevel})`;
+    const free = isApart(view, rule, store, present)
+      ? 'is free'
+      : `shares a failure domain with another replica (${rule.isolationLevel})`;
     const why = refusal === undefined ? free : refusalText(view, store, refusal);
     return `store ${store.store.storeId} ${why}`;
   });
@@ -189,11 +194,11 @@ export function refusalText({ config }: ClusterView, { store, silentMs }: StoreV
     case 'pending-peers':
       return `has max-pending-peer-count (${config.maxPendingPeerCount}) replicas that lag behind`;
     case 'busy':
-      return 'takes less than it is asked to';
+      return 'is overloaded';
     case 'snapshots':
       return `sends or receives max-snapshot-count (${config.maxSnapshotCount}) snapshots`;
     case 'low-space':
-      return `has less space left than low-space-ratio (${config.lowSpaceRatio}) asks for`;
+      return `uses more of its disk than low-space-ratio (${config.lowSpaceRatio}) allows`;
     case 'store-limit':
       return `gets no more than store-limit (${config.storeLimitPerMinute}) replicas a minute`;
   }
@@ -202,12 +207,12 @@ export function refusalText({ config }: ClusterView, { store, silentMs }: StoreV
 /* ------------------------------------------------------------------ merging and balance */
 
 const OBSTACLES: Readonly<Record<MergeObstacle, string>> = {
-  unmeasured: 'nobody has measured it yet',
+  unmeasured: 'its size is not known yet',
   'split-lately': 'it was split off less than split-merge-interval ago',
-  unheard: 'no leader has told of it',
-  operator: 'something else is done with it',
-  replicas: 'its replicas are not as they should be',
-  stores: 'a store of its replicas does not serve',
+  unheard: 'it has sent no heartbeat yet',
+  operator: 'another operator is running for it',
+  replicas: 'its replicas are unhealthy or violate the placement rules',
+  stores: 'one of its stores is not up',
 };
 
 function explainMerge({ view, operators, splits, startedAtMs }: Asked, info: RegionInfo): Reason {
@@ -229,7 +234,7 @@ function explainMerge({ view, operators, splits, startedAtMs }: Asked, info: Reg
   if (neighbours.length === 0) return not('fine', 'it has no neighbour');
   const why = neighbours.map((other) => {
     const reason = obstacleToMerge(view, other, operators, splits);
-    return `region ${other.region.regionId}: ${reason === undefined ? 'can take it in' : OBSTACLES[reason]}`;
+    return `region ${other.region.regionId}: ${reason === undefined ? 'can be the merge target' : OBSTACLES[reason]}`;
   });
   return not('waiting', why.join('; '));
 }
@@ -260,7 +265,10 @@ function explainBalance({ view, operators, splits, splitRunMs }: Asked, info: Re
     return [leader, { ...moved, verdict: 'forbidden', text: 'region-schedule-limit is 0' }];
   }
   if (!isMovable(view, info, operators)) {
-    return [leader, { ...moved, verdict: 'waiting', text: 'it is moved once its replicas are as they should be' }];
+    return [
+      leader,
+      { ...moved, verdict: 'waiting', text: 'it can move once its replicas are healthy and correctly placed' },
+    ];
   }
   const loads = [...view.stores.values()].map(
     ({ store: { storeId } }) => `${regions.loadOf(storeId).peerCount} on store ${storeId}`,

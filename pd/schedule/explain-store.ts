@@ -1,4 +1,7 @@
-/** Why a store gets replicas and leaders or doesn't, and what keeps one that is lost or emptied from being done. Pure. */
+/**
+ * Explains, for `shoal ctl why`, whether a store receives replicas and leaders, and what blocks moving the replicas off
+ * a down or offline store.
+ */
 
 import { type LeaderRefusal, refusalToLead, type StoreView } from './cluster-view.ts';
 import { heatOfStore } from './explain-heat.ts';
@@ -7,7 +10,7 @@ import { refusalToTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';
 import { conditionOf } from './store-condition.ts';
 
-/** Regions of a store that is to be emptied whose obstacles are told. */
+/** The number of reasons listed for the blocked regions of a down or offline store. */
 const SHOWN_REGIONS = 3;
 
 export function explainStore(asked: Asked, store: StoreView): readonly Reason[] {
@@ -33,19 +36,19 @@ function conditionReason({ view }: Asked, store: StoreView): Reason {
     case 'disconnected': {
       const rest = durationText(Math.max(0, config.maxStoreDownMs - store.silentMs));
       const limit = durationText(config.maxStoreDownMs);
-      const text = `has been silent for ${silent}; its ${replicas} are made anew elsewhere after max-store-down-time (${limit}), in ${rest}`;
+      const text = `has been silent for ${silent}; its ${replicas} are rebuilt elsewhere after max-store-down-time (${limit}), in ${rest}`;
       return { about, verdict: 'waiting', text };
     }
     case 'down':
       return {
         about,
         verdict: 'under-way',
-        text: `is down: silent for ${silent}; ${replicas} of it are to be made anew elsewhere`,
+        text: `is down: silent for ${silent}; ${replicas} to rebuild elsewhere`,
       };
     case 'offline':
       return { about, verdict: 'under-way', text: `is being emptied: ${replicas} to go` };
     case 'tombstone':
-      return { about, verdict: 'fine', text: 'is gone for good' };
+      return { about, verdict: 'fine', text: 'is permanently removed' };
   }
 }
 
@@ -73,10 +76,10 @@ function peerReason({ view, operators }: Asked, store: StoreView): Reason {
 }
 
 const LEADER_REFUSALS: Readonly<Record<LeaderRefusal, string>> = {
-  'not-serving': 'it does not serve',
+  'not-serving': 'it is not up',
   slow: 'its disk is slow (slow-store-score)',
-  evicted: 'an administrator wants it so (evict-leader-stores)',
-  busy: 'it takes less than it is asked to',
+  evicted: 'an administrator evicted its leaders (evict-leader-stores)',
+  busy: 'it is overloaded',
 };
 
 function leaderReason({ view }: Asked, store: StoreView): Reason {

@@ -1,13 +1,15 @@
-/** What those who make counts even heed of hot regions, so that they do not undo what was done for the load. */
+/** Keeps the balance-leader and balance-region schedulers from undoing the moves of the hot region scheduler. */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import { workOn } from '../cluster/hot-regions.ts';
 import type { ClusterView } from './cluster-view.ts';
 
-/** Of the average load of a store: less than that moves freely. */
+/** A region with less than this fraction of the average store load may move freely. */
 const FREE_SHARE = 0.1;
 
-/** Whether a region that is much of the work of its store would go to one that has more to do. */
+/**
+ * Returns whether the move takes a region with significant load to a store that would then be busier than the source.
+ */
 export function addsHeat(
   { hot, stores }: ClusterView,
   regionId: RegionId,

@@ -1,6 +1,6 @@
 /**
- * What the operators under way will still change about each store, kept up with every step: whoever plans counts with it, a
- * thousand times a second in a large cluster.
+ * Tracks operator influence: the changes in leaders, peers and bytes that running operators will still make on each
+ * store. It is updated incrementally, because schedulers read it a thousand times a second in a large cluster.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -20,7 +20,7 @@ export class Influences {
     return this.#byStore.get(storeId) ?? NO_INFLUENCE;
   }
 
-  /** The operator began, or it or its region may have moved on. */
+  /** Updates an operator's influence after it started, advanced a step, or its region changed leader. */
   count(operator: Operator, leader: StoreId | undefined): void {
     const counted = this.#counted.get(operator);
     if (counted?.at === operator.at && counted.leader === leader) return;

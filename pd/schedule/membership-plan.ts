@@ -1,6 +1,7 @@
 /**
- * The steps from the members a region has to those it shall have: newcomers copy the data as learners first, roles are
- * exchanged at once by joint consensus, and only then the old replicas go. So a majority of full copies votes at any time.
+ * Plans the steps of a membership change. New peers first copy the data as learners, then roles are swapped atomically
+ * with joint consensus, and only then are old peers removed. A majority of the voters therefore has a full copy at all
+ * times.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -9,15 +10,15 @@ import type { PeerDescriptor } from '../meta.ts';
 import type { Step } from './step.ts';
 
 export interface MembershipGoal {
-  /** All voters in the end: peers the region has, and newcomers with ids of their own. */
+  /** The final voters: existing peers, and new peers with fresh ids. */
   readonly voters: readonly PeerDescriptor[];
-  /** Those that copy without a vote in the end. Peers that are neither leave. */
+  /** The final learners. Peers that are in neither list are removed. */
   readonly learners?: readonly PeerDescriptor[] | undefined;
-  /** Who leads in the end; by default whoever leads now, if he stays. */
+  /** The store of the final leader. By default, the current leader stays if it remains a voter. */
   readonly leaderStore?: StoreId | undefined;
 }
 
-/** undefined while the region is in a joint state, or when nobody would be left to vote. */
+/** Returns the steps, or undefined if the region has no leader, is in a joint state, or would have no voters. */
 export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] | undefined {
   const { region, leader } = info;
   if (leader === undefined || isJoint(region) || goal.voters.length === 0) return undefined;
@@ -42,11 +43,11 @@ export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] |
   const successor =
     staying.find(({ storeId }) => storeId === goal.leaderStore) ?? staying.find((peer) => keepsUp(info, peer));
   if (isLeaderLeaving && successor !== undefined) leadAt(successor.storeId);
-  // Voters that leave go without being demoted first when nobody takes their place at once.
+  // If no peer is promoted, the leaving voters are removed without being demoted first.
   const isExchange = promoted.length > 0;
   const falling = isExchange ? demoted : demoted.filter(({ storeId }) => learnerStores.has(storeId));
   if (isLeaderLeaving && successor === undefined) {
-    // All voters are exchanged: the newcomers vote beside the old ones until one of them leads.
+    // No old voter can take over. Promote the new ones first, and keep the old ones until a new one is the leader.
     steps.push(...exchangeRoles(promoted, []));
     const first = promoted[0];
     if (first !== undefined) leadAt(first.storeId);

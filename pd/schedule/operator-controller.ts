@@ -1,6 +1,6 @@
 /**
- * The operators under way: at most one per region, moved on by the heartbeats of their regions and asked of the leaders
- * again until they are done, senseless or too late.
+ * The operator controller: holds the running operators, at most one per region. Region heartbeats advance them, and
+ * each step is resent to the leader until it is done, becomes impossible or times out.
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
@@ -22,21 +22,24 @@ import {
 import { instructionFor, isDone, isSenseless, isSlow } from './step.ts';
 import { StoreLimits } from './store-limit.ts';
 
-/** An operator, or how it ended, for those who ask. */
+/** A summary of a running or finished operator. */
 export interface OperatorRecord {
   readonly regionId: RegionId;
   readonly kind: OperatorKind;
   readonly description: string;
-  /** What it does or did, in words. */
+  /** A readable description of the steps. */
   readonly steps: string;
   readonly state: OperatorState;
-  /** Steps done. */
+  /** The number of completed steps. */
   readonly done: number;
 }
 
 const MAX_RECORDS = 1000;
 const MAX_OPERATORS = 10_000;
-/** Leaders that are moved at the same time where nobody is in a hurry: each is away from its readers for a moment. */
+/**
+ * The maximum number of concurrent leader transfers before non-urgent ones wait, because each transfer briefly
+ * interrupts reads.
+ */
 const MAX_PATIENT_HANDOVERS = 4;
 
 export class OperatorController {
@@ -44,7 +47,7 @@ export class OperatorController {
   readonly #records = new Map<RegionId, OperatorRecord>();
   readonly #limits = new StoreLimits();
   readonly #influences = new Influences();
-  /** Regions whose leaders were asked to hand over, and have not yet. */
+  /** The regions with a leader transfer in progress. */
   readonly #handovers = new Set<RegionId>();
   #holdsBack = false;
   readonly #counts: Record<OperatorKind, number> = {
@@ -60,7 +63,7 @@ export class OperatorController {
     return this.#operators.has(regionId);
   }
 
-  /** Operators that can wait do so for others: there is more to ask once one of those has ended. */
+  /** True if non-urgent operators are waiting for other leader transfers to finish. */
   get holdsBack(): boolean {
     return this.#holdsBack;
   }
@@ -69,20 +72,20 @@ export class OperatorController {
     return this.#counts[kind];
   }
 
-  /** Those under way. */
+  /** The running operators. */
   get running(): readonly OperatorRecord[] {
     return [...this.#operators.values()].map(recordOf);
   }
 
-  /** The operator of the region, or how the last one ended. */
+  /** Returns the region's running operator, or else its last finished one. */
   find(regionId: RegionId): OperatorRecord | undefined {
     const operator = this.#operators.get(regionId);
     return operator === undefined ? this.#records.get(regionId) : recordOf(operator);
   }
 
   /**
-   * Takes an operator in. Answers false when the region has one of the same or a higher priority, is not known, or one of
-   * the stores must not get or lose peers so soon; an administrator's word goes over store limits.
+   * Starts an operator. Returns false if the region is unknown, already has an operator of the same or a higher
+   * priority, or a store limit is exhausted. Admin operators ignore store limits.
    */
   add(plan: OperatorPlan, view: ClusterView): boolean {
     const info = view.regions.get(plan.regionId);
@@ -99,7 +102,7 @@ export class OperatorController {
     return true;
   }
 
-  /** Both halves of a merge, or none. */
+  /** Starts both operators of a merge, or neither. */
   addPair(source: OperatorPlan, target: OperatorPlan, view: ClusterView): boolean {
     if (this.has(source.regionId) || this.has(target.regionId)) return false;
     if (!this.add(source, view)) return false;
@@ -115,7 +118,7 @@ export class OperatorController {
     return true;
   }
 
-  /** Moves the operator of a region on after a heartbeat; the instruction to send, if there is one. */
+  /** Advances the region's operator after a heartbeat. Returns the instruction to send, if any. */
   advance(info: RegionInfo, config: ScheduleConfig, nowMs: number): RegionInstruction | undefined {
     const operator = this.#operators.get(info.region.regionId);
     if (operator === undefined || operator.plan.isPassive === true) return undefined;
@@ -150,7 +153,7 @@ export class OperatorController {
     return instruction;
   }
 
-  /** Gives up what takes too long and answers what is to be asked again. */
+  /** Ends the operators that timed out or became impossible, and returns the instructions that are due. */
   tick(view: ClusterView): RegionInstruction[] {
     const { regions, config, nowMs } = view;
     const instructions: RegionInstruction[] = [];
@@ -169,12 +172,12 @@ export class OperatorController {
     return instructions;
   }
 
-  /** What all operators under way will still change about the store. */
+  /** Returns the changes that all running operators will still make on the store. */
   influenceOn(storeId: StoreId): Influence {
     return this.#influences.on(storeId);
   }
 
-  /** Whether the store may get, or lose, another peer now. */
+  /** Returns whether the store limit allows the store to gain or lose another peer now. */
   admitsStore(kind: 'add' | 'remove', storeId: StoreId, { config, nowMs }: ClusterView): boolean {
     return this.#limits.admits(kind, storeId, config.storeLimitPerMinute, nowMs);
   }
@@ -195,7 +198,7 @@ export class OperatorController {
     }
   }
 
-  /** The halves of a merge end together. */
+  /** Ends an operator. The two operators of a merge end together. */
   #end(operator: Operator, state: OperatorState): void {
     const { regionId, kind, partner } = operator.plan;
     operator.state = state;
@@ -219,14 +222,17 @@ function recordOf(operator: Operator): OperatorRecord {
   return { regionId, kind, description, steps: operator.stepsText, state: operator.state, done: operator.at };
 }
 
-/** Whether the region to merge into is no longer as it was when the merge was planned: no store would begin it. */
+/** Returns whether the merge target has changed since the merge was planned, in which case no store would start it. */
 function hasLostTarget({ step, plan }: Operator, regions: RegionTree): boolean {
   if (step?.kind !== 'merge' || plan.isPassive === true) return false;
   const target = regions.get(step.into.regionId);
   return target === undefined || compareEpochs(target.region.epoch, step.into.epoch) !== 0;
 }
 
-/** Whether it waits for a store that is gone: it would keep the region from getting what it needs instead. */
+/**
+ * Returns whether the current step waits for an unreachable store, which would block the operator that the region needs
+ * instead.
+ */
 function waitsForLostStore({ step }: Operator, { stores, config }: ClusterView): boolean {
   if (step?.kind !== 'add-learner' && step?.kind !== 'transfer-leader') return false;
   const store = stores.get(step.kind === 'add-learner' ? step.peer.storeId : step.to);

@@ -1,10 +1,10 @@
-/** An operator: what shall be done with one region, step by step. */
+/** An operator, as in TiKV's PD: a sequence of steps that changes one region. */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import { MIN_REGION_BYTES, type RegionInfo, weightOf } from '../cluster/region-info.ts';
 import { confChangesOf, confChangesSoFar, describeStep, type Step } from './step.ts';
 
-/** By whose limit an operator is counted. */
+/** The kind determines the operator's priority and the limit that it counts against. */
 export type OperatorKind = 'leader' | 'region' | 'hot' | 'replica' | 'merge' | 'admin';
 
 export type OperatorState = 'running' | 'success' | 'timeout' | 'cancelled' | 'replaced';
@@ -12,20 +12,20 @@ export type OperatorState = 'running' | 'success' | 'timeout' | 'cancelled' | 'r
 export interface OperatorPlan {
   readonly regionId: RegionId;
   readonly kind: OperatorKind;
-  /** Why, for humans and GetOperator. */
+  /** The reason for the operator, shown to administrators and by GetOperator. */
   readonly description: string;
   readonly steps: readonly Step[];
-  /** Its leader need not move before others have. */
+  /** True if the operator's leader transfer is not urgent and may wait for others. */
   readonly isPatient?: boolean;
-  /** Nothing is asked of the region before, and its time runs from then on. */
+  /** No instruction is sent before this time, and the step timeout starts then. */
   readonly notBeforeMs?: number;
-  /** A waiting partner of a merge is only kept still. */
+  /** True for the operator on a merge target, which only keeps other operators away from it. */
   readonly isPassive?: boolean;
-  /** The region of the other half of a merge; both halves end together. */
+  /** The other region of a merge. Both operators end together. */
   readonly partner?: RegionId;
 }
 
-/** The higher replaces the lower on the same region. */
+/** An operator replaces one with a lower priority on the same region. */
 const PRIORITIES: Readonly<Record<OperatorKind, number>> = {
   leader: 1,
   region: 1,
@@ -38,10 +38,10 @@ const PRIORITIES: Readonly<Record<OperatorKind, number>> = {
 export class Operator {
   readonly plan: OperatorPlan;
   readonly weightBytes: number;
-  /** The conf_ver that the region had when it began. */
+  /** The region's conf_ver when the operator started. */
   readonly confVer: number;
   state: OperatorState = 'running';
-  /** Index of the step under way. */
+  /** The index of the current step. */
   at = 0;
   stepSinceMs: number;
   sentAtMs = Number.NEGATIVE_INFINITY;
@@ -57,7 +57,7 @@ export class Operator {
     return this.plan.steps[this.at];
   }
 
-  /** Whether others changed the members meanwhile: what it was planned from does not hold any more. */
+  /** Returns whether something else has changed the region's membership, which invalidates the plan. */
   isOutdatedBy(info: RegionInfo): boolean {
     const { steps } = this.plan;
     let expected = this.confVer;
@@ -74,13 +74,13 @@ export class Operator {
     return this.plan.steps.slice(this.at);
   }
 
-  /** `transfer the leader to store 2, …` */
+  /** The steps as text, such as `transfer the leader to store 2, …`. */
   get stepsText(): string {
     return this.plan.steps.map(describeStep).join(', ');
   }
 }
 
-/** What operators under way will change about a store. */
+/** The changes that running operators will make on a store. */
 export interface Influence {
   readonly leaders: number;
   readonly bytes: number;
@@ -93,7 +93,10 @@ export interface StoreChange extends Influence {
   readonly storeId: StoreId;
 }
 
-/** What the rest of an operator will do to the stores it touches; `leader` is the store that leads its region now. */
+/**
+ * Returns the changes that an operator's remaining steps make on each store. `leader` is the store of the region's
+ * current leader.
+ */
 export function changesAhead(operator: Operator, leader: StoreId | undefined): readonly StoreChange[] {
   const changes: StoreChange[] = [];
   const change = (storeId: StoreId, leaders: number, peers: number): void => {
@@ -112,7 +115,7 @@ export function changesAhead(operator: Operator, leader: StoreId | undefined): r
   return changes;
 }
 
-/** What a store limit charges for a step that moves so much. */
+/** Returns the store limit cost of moving a region of this size. */
 export function costOf(weightBytes: number): number {
   return weightBytes >= LARGE_REGION_BYTES ? LARGE_COST : SMALL_COST;
 }

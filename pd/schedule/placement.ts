@@ -1,4 +1,7 @@
-/** Where a new replica lies best: where its rule lets it, farthest from the others, then where there is most room. */
+/**
+ * Selects the store for a new replica: among the stores that its rule allows, the best isolated one, and then the one
+ * with the lowest region score.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo, weightOf } from '../cluster/region-info.ts';
@@ -10,15 +13,15 @@ import { canTakePeer, Scores } from './scores.ts';
 
 export interface WantedPlace {
   readonly rule: PlacementRule;
-  /** Stores that are to get another replica of the region. */
+  /** The stores that are already chosen for another replica of the region. */
   readonly taken?: readonly StoreId[] | undefined;
-  /** From which replicas it is to lie apart. */
+  /** The stores of the replicas from which the new one should be isolated. */
   readonly others: readonly StoreId[];
-  /** Those of them that are there for the same rule. */
+  /** The subset of `others` that belongs to the same rule. */
   readonly siblings: readonly StoreId[];
 }
 
-/** undefined when no store can take it now. */
+/** Returns the best store, or undefined if no store can take the replica now. */
 export function bestTarget(
   view: ClusterView,
   info: RegionInfo,

@@ -1,4 +1,4 @@
-/** Replicas that are to be made anew on another store, and why. Pure. */
+/** Decides whether a replica must be rebuilt on another store because its store is down or offline. */
 
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { PeerDescriptor } from '../meta.ts';
@@ -9,8 +9,8 @@ export function whyReplaced(view: ClusterView, info: RegionInfo, peer: PeerDescr
   if (store === undefined || store.store.state === 'tombstone') return 'offline';
   const { maxStoreDownMs } = view.config;
   const down = info.downPeers.find((one) => one.peer.peerId === peer.peerId);
-  // Both the leader of the region and the store itself must say so: a single cut line is no reason. Leaders tell at once of
-  // peers that came back, so what one said a while ago has lasted until now.
+  // Both the region's leader and PD must have lost contact with the store, so that one broken network link moves
+  // nothing. A leader reports a recovered peer immediately, so a peer that it last reported as down is still down.
   const downMs = down === undefined ? 0 : down.downMs + (view.nowMs - info.heardAtMs);
   if (downMs >= maxStoreDownMs && store.silentMs >= maxStoreDownMs) return 'down';
   return store.store.state === 'offline' ? 'offline' : undefined;

@@ -1,4 +1,6 @@
-/** How loaded stores are, as one number each; and which of them may get a peer of a region. */
+/**
+ * Computes the leader and region scores that the schedulers balance, and decides whether a store may receive a peer.
+ */
 
 import type { StoreId } from '../../base/index.ts';
 import type { ClusterView, StoreView } from './cluster-view.ts';
@@ -13,8 +15,9 @@ const SPACE_WEIGHT = 256;
 const NO_SPACE_WEIGHT = 1e10;
 
 /**
- * PD's region score (version 2): the size of the regions while there is plenty of space, steeply more when space runs out. A
- * share of small disks is kept free instead of PD's 50 GiB. `bytes` counts what operators under way will change.
+ * Returns the region score of TiKV's PD (version 2): the total region size while there is plenty of space, rising
+ * steeply as space runs out. The reserve is a fraction of the capacity instead of PD's 50 GiB, so that small disks work
+ * too. `bytes` includes the influence of running operators.
  */
 function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleConfig): number {
   const size = Math.max(0, bytes) / MIB;
@@ -32,7 +35,7 @@ function regionScore(bytes: number, { heartbeat }: StoreView, config: ScheduleCo
   return full + (NO_SPACE_WEIGHT * (reserve - available)) / reserve;
 }
 
-/** The scores of this moment, with operators under way counted as done. */
+/** The current scores of the stores, with running operators counted as finished. */
 export class Scores {
   readonly #view: ClusterView;
   readonly #operators: OperatorController;
@@ -46,7 +49,7 @@ export class Scores {
     return this.#view.regions.loadOf(storeId).leaderCount + this.#operators.influenceOn(storeId).leaders;
   }
 
-  /** The region score when `moreBytes` come on top. */
+  /** Returns the region score after adding `moreBytes`. */
   region(store: StoreView, moreBytes = 0): number {
     const { storeId } = store.store;
     const bytes = this.#view.regions.loadOf(storeId).peerBytes + this.#operators.influenceOn(storeId).bytes + moreBytes;
@@ -54,14 +57,14 @@ export class Scores {
   }
 }
 
-/** Why a store gets no new peer. */
+/** The reason why a store receives no new peer. */
 export type PeerRefusal = 'not-serving' | 'pending-peers' | 'busy' | 'snapshots' | 'low-space' | 'store-limit';
 
 export function canTakePeer(view: ClusterView, store: StoreView, operators: OperatorController): boolean {
   return refusalToTakePeer(view, store, operators) === undefined;
 }
 
-/** A store can take a new peer when it serves, has room, is not choked with snapshots, and its limit admits it. */
+/** Returns the reason why a store cannot receive a peer, or undefined if it can. */
 export function refusalToTakePeer(
   view: ClusterView,
   store: StoreView,

@@ -1,18 +1,18 @@
 /**
- * Scheduling as operators set it while the cluster runs: PD's names where it has them, values as text. What was set goes
- * over what the placement driver was started with. Pure.
+ * The scheduling settings that administrators can change at run time. Names follow TiKV's PD where possible, and values
+ * are strings. A stored setting overrides the startup configuration.
  */
 
 import type { StoreId } from '../../base/index.ts';
 import { PdError } from '../client/pd-client.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
-/** By name; a value that this version does not know is kept and does nothing. */
+/** Values by setting name. A setting that this version does not know is kept and ignored. */
 export type Settings = Readonly<Record<string, string>>;
 
 interface Setting {
   show(config: ScheduleConfig): string;
-  /** Throws a text that says what would be right. */
+  /** Parses a value. Throws RangeError with a description of the valid values. */
   read(text: string): Partial<ScheduleConfig>;
 }
 
@@ -30,7 +30,7 @@ const UNITS: Readonly<Record<string, number>> = { ms: 1, s: SECOND_MS, m: MINUTE
 interface Range {
   readonly from: number;
   readonly to: number;
-  /** A value counts so much of what the configuration has. */
+  /** The factor from the setting's unit to the unit in ScheduleConfig. */
   readonly unit?: number;
 }
 
@@ -70,7 +70,7 @@ function duration(key: KeyOf<number>, leastMs: number): Setting {
 const evictLeaderStores: Setting = {
   show: (config) => config.evictLeaderStores.join(','),
   read: (text) => {
-    if (!/^(\d+(,\d+)*)?$/.test(text)) throw new RangeError('ids of stores with commas between them, or nothing');
+    if (!/^(\d+(,\d+)*)?$/.test(text)) throw new RangeError('a comma-separated list of store ids, or empty');
     return { evictLeaderStores: listOf(text).map((id) => Number(id) as StoreId) };
   },
 };
@@ -79,7 +79,8 @@ const pausedSchedulers: Setting = {
   show: (config) => config.pausedSchedulers.join(','),
   read: (text) => {
     const names = listOf(text).map((name) => SCHEDULERS.find((known) => known === name));
-    if (names.includes(undefined)) throw new RangeError(`names out of ${SCHEDULERS.join(', ')}, or nothing`);
+    if (names.includes(undefined))
+      throw new RangeError(`a comma-separated subset of ${SCHEDULERS.join(', ')}, or empty`);
     return { pausedSchedulers: names as SchedulerName[] };
   },
 };
@@ -91,7 +92,7 @@ const locationLabels: Setting = {
   read: (text) => {
     const labels = listOf(text);
     if (labels.length > MAX_LABELS || new Set(labels).size < labels.length || !labels.every((one) => LABEL.test(one))) {
-      throw new RangeError('names of labels with commas between them, the widest place first, or nothing');
+      throw new RangeError('a comma-separated list of labels, the largest failure domain first, or empty');
     }
     return { locationLabels: labels };
   },
@@ -100,12 +101,12 @@ const locationLabels: Setting = {
 const isolationLevel: Setting = {
   show: (config) => config.isolationLevel,
   read: (text) => {
-    if (text !== '' && !LABEL.test(text)) throw new RangeError('the name of a label, or nothing');
+    if (text !== '' && !LABEL.test(text)) throw new RangeError('the name of a label, or empty');
     return { isolationLevel: text };
   },
 };
 
-/** Longer than between two heartbeats of a store, and than it takes to call one disconnected. */
+/** The minimum of `max-store-down-time`. It exceeds both the store heartbeat interval and the disconnect timeout. */
 export const MIN_STORE_DOWN_MS = 30 * SECOND_MS;
 
 const SETTINGS: Readonly<Record<string, Setting>> = {
@@ -131,20 +132,20 @@ const SETTINGS: Readonly<Record<string, Setting>> = {
   'paused-schedulers': pausedSchedulers,
 };
 
-/** What was set, over what the process was started with. */
+/** Returns the startup configuration with the stored settings applied. */
 export function scheduleWith(config: ScheduleConfig, settings: Settings): ScheduleConfig {
   let changed = config;
   for (const [name, text] of Object.entries(settings)) {
     try {
       changed = { ...changed, ...SETTINGS[name]?.read(text) };
     } catch {
-      // Another version allowed it; the default is better than no placement driver.
+      // Another version accepted this value. Using the default is better than failing to start PD.
     }
   }
   return changed;
 }
 
-/** Throws PdError 'invalid-value' for a name or a value that is none. */
+/** Returns the settings with one changed. Throws PdError 'invalid-value' for an unknown name or an invalid value. */
 export function withSetting(settings: Settings, name: string, text: string): Settings {
   const setting = Object.hasOwn(SETTINGS, name) ? SETTINGS[name] : undefined;
   if (setting === undefined) {
@@ -153,12 +154,12 @@ export function withSetting(settings: Settings, name: string, text: string): Set
   try {
     setting.read(text);
   } catch (error) {
-    throw new PdError('invalid-value', `${name} is ${(error as Error).message}, not '${text}'`);
+    throw new PdError('invalid-value', `${name} must be ${(error as Error).message}, not '${text}'`);
   }
   return { ...settings, [name]: text };
 }
 
-/** Every setting with its value now. */
+/** Returns every setting with its current value. */
 export function shownSettings(config: ScheduleConfig): Settings {
   return Object.fromEntries(Object.entries(SETTINGS).map(([name, setting]) => [name, setting.show(config)]));
 }
@@ -173,7 +174,7 @@ function durationOf(text: string): number | undefined {
   return parts.reduce((sum, [, count, unit]) => sum + Number(count) * (UNITS[unit ?? ''] ?? 0), 0);
 }
 
-/** 1h30m, 20s, 500ms */
+/** Formats a duration like `1h30m`, `20s` or `500ms`. */
 export function durationText(ms: number): string {
   if (ms < SECOND_MS) return ms === 0 ? '0s' : `${Math.round(ms)}ms`;
   const seconds = Math.floor(ms / SECOND_MS);

@@ -1,7 +1,7 @@
 /**
- * Which store's disk is so slow that its regions are better led elsewhere, by the slow scores in the heartbeats. At most one
- * at a time: when several are slow, moving leaders would not help. A store that lost its leaders gets them back only when
- * its score has fallen all the way.
+ * Detects a slow store from the slow scores in store heartbeats, so that its leaders can be evicted. At most one store
+ * is evicted, because moving leaders does not help when several are slow. The store receives leaders again only when
+ * its score is back at the minimum.
  */
 
 import type { StoreId } from '../../base/index.ts';
@@ -12,7 +12,7 @@ const RECOVERED_SCORE = 1;
 export class SlowStores {
   #evicted: StoreId | undefined;
 
-  /** The store that is to lead nothing at the moment. */
+  /** Returns the store whose leaders should currently be evicted. */
   look({ stores, config }: ClusterView): StoreId | undefined {
     const known = this.#evicted === undefined ? undefined : stores.get(this.#evicted);
     if (known !== undefined && slowScoreOf(known) > RECOVERED_SCORE) return this.#evicted;

@@ -1,6 +1,6 @@
 /**
- * The steps operators are made of. A step is asked of the leader of its region again and again until a heartbeat shows it
- * done, so each knows how to ask for itself, when it is done, and when it has become senseless. Pure.
+ * The steps of an operator. A step is resent to the region's leader until a heartbeat shows that it is done. For each
+ * kind of step, this file defines its instruction, when it is done, and when it has become impossible.
  */
 
 import { assertNever, type Key, type StoreId } from '../../base/index.ts';
@@ -14,19 +14,22 @@ export type Step =
   /** A learner becomes a voter. */
   | { readonly kind: 'promote'; readonly peer: PeerDescriptor }
   | { readonly kind: 'remove-peer'; readonly peer: PeerDescriptor }
-  /** Learners become voters and voters learners at once, by joint consensus. */
+  /** Enters a joint state, in which learners are promoted and voters are demoted atomically. */
   | {
       readonly kind: 'enter-joint';
       readonly promoted: readonly PeerDescriptor[];
       readonly demoted: readonly PeerDescriptor[];
     }
-  /** `transient`: how many members change their role by it. */
+  /** Leaves the joint state. `transient` is the number of peers whose role changes. */
   | { readonly kind: 'leave-joint'; readonly transient: number }
   | { readonly kind: 'merge'; readonly into: Region }
-  /** At region keys; the store chooses when there are none. `version` is the region's before the split. */
+  /**
+   * Splits at the region keys, or where the store chooses if there are none. `version` is the epoch version before the
+   * split.
+   */
   | { readonly kind: 'split'; readonly keys: readonly Key[]; readonly version: number };
 
-/** Steps that wait for a copy of the region's data. */
+/** Returns whether the step may have to wait for work on the region's data. */
 export function isSlow(step: Step): boolean {
   return step.kind === 'add-learner' || step.kind === 'merge' || step.kind === 'split';
 }
@@ -60,7 +63,7 @@ export function isDone(step: Step, info: RegionInfo): boolean {
   }
 }
 
-/** Whether the region has changed so that the step cannot be done any more. */
+/** Returns whether the region has changed so that the step is no longer possible. */
 export function isSenseless(step: Step, info: RegionInfo): boolean {
   const { region } = info;
   switch (step.kind) {
@@ -86,7 +89,7 @@ export function isSenseless(step: Step, info: RegionInfo): boolean {
   }
 }
 
-/** By how much a step makes the region's conf_ver grow until it is done. */
+/** Returns the amount by which the completed step increases the region's conf_ver. */
 export function confChangesOf(step: Step): number {
   switch (step.kind) {
     case 'add-learner':
@@ -106,13 +109,13 @@ export function confChangesOf(step: Step): number {
   }
 }
 
-/** The same of a step that is under way, as far as the region shows it. */
+/** Returns the amount by which a step in progress may already have increased the conf_ver. */
 export function confChangesSoFar(step: Step, { region }: RegionInfo): number {
   if (step.kind === 'add-learner') return sameIn(region, step.peer) === undefined ? 0 : 1;
   return step.kind === 'merge' ? 1 : 0;
 }
 
-/** What to ask of the leader; undefined while there is nobody to ask or nothing sound to ask for. */
+/** Returns the instruction for a step, or undefined if the region has no leader or no valid instruction exists now. */
 export function instructionFor(step: Step, info: RegionInfo): RegionInstruction | undefined {
   const { region, leader } = info;
   if (leader === undefined) return undefined;

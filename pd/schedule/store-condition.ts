@@ -1,11 +1,12 @@
-/** How a store is doing, in PD's words: what was decided about it, and whether it is heard. */
+/** Derives the displayed state of a store, as TiKV's PD names it, from its administrative state and its heartbeats. */
 
 import type { StoreDescriptor } from '../meta.ts';
 import type { ScheduleConfig } from './config.ts';
 
 /**
- * 'disconnected': silent for a while, gets nothing new; 'down': silent for so long that its replicas are made anew elsewhere;
- * 'offline': is being emptied; 'tombstone': is gone for good.
+ * A 'disconnected' store has missed heartbeats and receives nothing new. A 'down' store has been unreachable for so
+ * long that its replicas are rebuilt elsewhere. An 'offline' store is being drained. A 'tombstone' store is permanently
+ * removed.
  */
 export type StoreCondition = 'up' | 'disconnected' | 'down' | 'offline' | 'tombstone';
 
@@ -13,9 +14,9 @@ export const STORE_CONDITIONS: readonly StoreCondition[] = ['up', 'disconnected'
 
 export interface HeardStore {
   readonly store: Pick<StoreDescriptor, 'state'>;
-  /** Milliseconds since it was last heard. */
+  /** The milliseconds since the store's last heartbeat. */
   readonly silentMs: number;
-  /** Its connection broke and it did not come back at once. */
+  /** True if the store's connection broke and it did not reconnect promptly. */
   readonly isCutOff?: boolean | undefined;
 }
 

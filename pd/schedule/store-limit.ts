@@ -1,4 +1,4 @@
-/** How many peers a store may get, and may lose, per minute: token buckets that fill with time. */
+/** The store limit: token buckets that limit how many peers each store may gain, and may lose, per minute. */
 
 import type { StoreId } from '../../base/index.ts';
 import { LARGE_COST } from './operator.ts';
@@ -11,19 +11,22 @@ interface Bucket {
 }
 
 const MINUTE_MS = 60_000;
-/** A store that got nothing for a while may get so many large regions at once. */
+/** The minimum bucket capacity, in large regions. */
 const MIN_BURST = 2;
 const BURST_MS = 10_000;
 
 export class StoreLimits {
   readonly #buckets: Readonly<Record<LimitKind, Map<StoreId, Bucket>>> = { add: new Map(), remove: new Map() };
 
-  /** Whether a charge of `cost` would be admitted. */
+  /** Returns whether the bucket has any tokens left. */
   admits(kind: LimitKind, storeId: StoreId, perMinute: number, nowMs: number): boolean {
     return this.#filled(kind, storeId, perMinute, nowMs).tokens > 0;
   }
 
-  /** May overdraw once: a large region must get through a small limit, and the next waits longer. */
+  /**
+   * Takes tokens. The bucket may go negative, so that a large region passes a small limit and the next one waits
+   * longer.
+   */
   charge(kind: LimitKind, storeId: StoreId, cost: number, perMinute: number, nowMs: number): void {
     this.#filled(kind, storeId, perMinute, nowMs).tokens -= cost;
   }

@@ -1,12 +1,12 @@
 /**
- * Measures the time to live of GC barriers by the monotonic clock. Their expiry is stored as wall clock time, so without
- * this a wall clock that jumps ahead would end every barrier at once.
+ * Measures the TTL of GC barriers with the monotonic clock. Their expiry is stored as wall-clock time, so a forward
+ * jump of the wall clock would otherwise expire all barriers at once.
  */
 
 import type { Clock } from '../../base/index.ts';
 import type { FullGcState, GcBarrier } from '../gc.ts';
 
-/** Smaller differences between the two clocks come from reading one after the other. */
+/** Smaller differences are noise from reading the two clocks at different times. */
 const JITTER_MS = 100;
 
 export class BarrierClock {

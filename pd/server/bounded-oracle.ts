@@ -1,6 +1,6 @@
 /**
- * A timestamp oracle over whatever keeps its bound: answers synchronously while the durable bound lies ahead, which is saved at
- * most once per half window, in the background.
+ * A timestamp oracle with pluggable storage for its durable upper bound. It returns timestamps synchronously while they
+ * are below the bound, and persists the next bound in the background at most once per half window.
  */
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import type { TimestampOracle } from '../client/timestamp-oracle.ts';
 import { TimestampState } from '../tso.ts';
 
 export interface BoundKeeper {
-  /** Resolves when `boundMs` is durable, for whoever hands out timestamps next. */
+  /** Resolves when `boundMs` is durable, so that the next PD instance will read it. */
   save(boundMs: number): Promise<void>;
   close(): Promise<void>;
 }
@@ -19,7 +19,7 @@ export class BoundedOracle implements TimestampOracle {
   readonly #state: TimestampState;
   #saving: Promise<void> | undefined;
 
-  /** `durableMs` is the bound as it was saved last, 0 for a new cluster. */
+  /** `durableMs` is the last persisted bound, or 0 for a new cluster. */
   constructor(clock: Clock, durableMs: number, keeper: BoundKeeper) {
     this.#clock = clock;
     this.#keeper = keeper;
@@ -35,25 +35,25 @@ export class BoundedOracle implements TimestampOracle {
     return this.getTsBatch(1);
   }
 
-  /** The last of `count` consecutive timestamps; count is positive and below 2^18. */
+  /** Allocates `count` consecutive timestamps and returns the last. `count` must be positive and below 2^18. */
   getTsBatch(count: number): ValueOrPromise<Ts> {
     const nowMs = this.#state.nowMs(this.#clock);
     const ts = this.#state.take(nowMs, count);
     if (ts === undefined) return this.extend().then(() => this.getTsBatch(count));
     if (this.#saving === undefined && this.#state.wantedBoundMs(nowMs) !== undefined) {
-      // A failure shows at the next take that finds the bound exhausted, which saves again.
+      // A failure is ignored here. The call that exhausts the bound saves it again and reports the error.
       this.extend().catch(() => undefined);
     }
     return ts;
   }
 
-  /** From now on timestamps lie at or above `physicalMs`; for good, once it resolves. */
+  /** Raises all future timestamps to at least `physicalMs`. The change is durable when the promise resolves. */
   async raise(physicalMs: number): Promise<void> {
     this.#state.raise(physicalMs);
     await this.getTs();
   }
 
-  /** Saves the next bound if it is time to. Rejects with what the keeper rejects with. */
+  /** Persists the next bound if it is due. Rejects if the keeper fails. */
   extend(): Promise<void> {
     this.#saving ??= this.#save().finally(() => {
       this.#saving = undefined;

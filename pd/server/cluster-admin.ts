@@ -1,4 +1,7 @@
-/** Answers administrators: what the placement driver knows, what it is told to do, and why it does what it does. */
+/**
+ * The server side of PD's administration API: queries about the cluster, commands, and explanations of scheduling
+ * decisions.
+ */
 
 import { keyToBytes, type RegionId, type StoreId } from '../../base/index.ts';
 import type {
@@ -33,25 +36,25 @@ import type { DurableState } from './durable-state.ts';
 import { hotRegions, hotStores } from './hot-answers.ts';
 import { placementStates, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
 
-/** What of the driver it works on. */
+/** The parts of PlacementDriver that the administration API uses. */
 export interface AdministeredDriver {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
   readonly state: DurableState;
   view(): ClusterView;
-  /** Tombstones too. */
+  /** Returns all stores, including tombstones. */
   stores(): readonly StoreDescriptor[];
   removeStore(storeId: StoreId): Promise<void>;
   keepStore(storeId: StoreId): Promise<void>;
   raiseTimestamps(toMs: number): Promise<void>;
   change(change: (state: DurableState) => DurableState): Promise<DurableState>;
   nowMs(): number;
-  /** With the barriers that have not expired. */
+  /** Returns the GC state without expired barriers. */
   gcState(): FullGcState;
 }
 
 const MAX_REGIONS = 100_000;
-/** An operator takes no more ids for new replicas. */
+/** The maximum number of peer ids that one operator needs. */
 const IDS_PER_OPERATOR = 10;
 
 export class ClusterAdmin implements PdAdmin {
@@ -130,7 +133,7 @@ export class ClusterAdmin implements PdAdmin {
         return await this.#begin(question.operator);
       case 'cancel-operator':
         if (this.#driver.coordinator.operators.cancel(question.regionId as RegionId)) return;
-        throw new PdError('invalid-value', `nothing is under way with region ${question.regionId}`);
+        throw new PdError('invalid-value', `no operator is running for region ${question.regionId}`);
       case 'pause-scheduler':
       case 'resume-scheduler': {
         const name = schedulerOf(question.name);
@@ -171,7 +174,7 @@ export class ClusterAdmin implements PdAdmin {
     if (first === undefined || (second === undefined && first.steps.length === 0)) return;
     const isTaken = second === undefined ? operators.add(first, view) : operators.addPair(first, second, view);
     if (isTaken) return;
-    throw new PdError('invalid-value', `something else is under way with region ${operator.regionId}; cancel it first`);
+    throw new PdError('invalid-value', `another operator is running for region ${operator.regionId}; cancel it first`);
   }
 
   #stores(): readonly StoreAnswer[] {
@@ -264,7 +267,7 @@ export class ClusterAdmin implements PdAdmin {
   }
 }
 
-/** PD calls them `balance-leader-scheduler` and so on. Throws PdError. */
+/** Resolves a scheduler name. TiKV's spelling, such as `balance-leader-scheduler`, is accepted too. Throws PdError. */
 function schedulerOf(text: string): SchedulerName {
   const name = SCHEDULERS.find((known) => known === text.replace(/-scheduler$/, ''));
   if (name !== undefined) return name;

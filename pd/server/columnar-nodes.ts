@@ -1,13 +1,13 @@
 /**
- * Which processes hold the columnar copies of a cluster, in the order in which they joined: the place of a node in this list says
- * which rows are its share (`sql/columnar`), so the list changes only when one joins or is taken out. Pure.
+ * The list of nodes that hold columnar replicas, in the order in which they joined. A node's position determines its
+ * share of the rows (see `sql/columnar`), so the list changes only when a node joins or is removed.
  */
 
 import type { ColumnarNodeAnswer } from '../client/pd-admin.ts';
 import { PdError } from '../client/pd-client.ts';
 import type { DurableState } from './durable-state.ts';
 
-/** Each node follows all that is committed, and each query asks all of them. */
+/** The limit is low because every node consumes the whole change feed and every query goes to all nodes. */
 const MAX_NODES = 32;
 
 export function columnarNodes({ columnarNodes: nodes = [] }: DurableState): readonly ColumnarNodeAnswer[] {
@@ -17,7 +17,8 @@ export function columnarNodes({ columnarNodes: nodes = [] }: DurableState): read
 export function withColumnarNode(state: DurableState, address: string): DurableState {
   const { columnarNodes = [] } = state;
   if (columnarNodes.includes(address)) return state;
-  if (columnarNodes.length >= MAX_NODES) throw new PdError('invalid-value', `there are ${MAX_NODES} columnar nodes`);
+  if (columnarNodes.length >= MAX_NODES)
+    throw new PdError('invalid-value', `there can be at most ${MAX_NODES} columnar nodes`);
   return { ...state, columnarNodes: [...columnarNodes, address] };
 }
 

@@ -1,8 +1,9 @@
 /**
- * What a placement driver must never forget: one small file that is replaced as a whole with each change.
+ * PD's durable state and its file format. A standalone PD keeps it in one small JSON file that is replaced atomically
+ * on each change.
  *
- * A change takes effect in memory only once it is on the disk, and changes happen one after the other, so what anybody
- * was told is what a restart finds.
+ * Changes run one at a time and take effect in memory only after they are on disk, so every acknowledged change
+ * survives a restart.
  */
 
 import { crc32 } from 'node:zlib';
@@ -15,29 +16,29 @@ import { groupJson, groupsOfRecord, type RuleGroupJson } from '../schedule/rules
 import type { Settings } from '../schedule/settings.ts';
 
 const FORMAT = 1;
-/** Of the file that a driver leaves behind when it becomes one of a group: there is nothing in it. */
+/** The format of the marker file that is left when the state moves into a PD group. It has no other content. */
 const MEMBER_FORMAT = 2;
 const MEMBER_MARK = Buffer.from(`{ "format": ${MEMBER_FORMAT} }\n`);
-/** Behind everything else, and of all that; files of earlier versions have none. */
+/** The checksum is the last field and covers everything before it. Files of earlier versions have none. */
 const CHECKSUM = /,\n "checksum": "([0-9a-f]{8})"\n\}\n$/;
 
 export interface DurableState {
   readonly clusterId: bigint;
-  /** Wall clock; 0 when that was not written down. */
+  /** The wall-clock time, or 0 if it was not recorded. */
   readonly createdAtMs: number;
-  /** Every id handed out lies below. */
+  /** Every id allocated so far is below this bound. */
   readonly idBound: number;
-  /** The region the cluster began with; undefined before the bootstrap. */
+  /** The cluster's first region, or undefined before the bootstrap. */
   readonly bootstrapRegion: Region | undefined;
   readonly stores: ReadonlyMap<StoreId, StoreDescriptor>;
   readonly gc: FullGcState;
-  /** Of scheduling, as operators changed them. */
+  /** The scheduling settings that administrators have changed. */
   readonly settings: Settings;
-  /** Placement rules beside the default one, by the id of their group. */
+  /** The placement rules other than the built-in default rule, by group id. */
   readonly rules: RuleGroups;
-  /** Of regions that had lost their majority: the last one, or the one under way. */
+  /** The running or the most recent unsafe recovery. */
   readonly recovery?: RecoveryRecord | undefined;
-  /** Addresses, see `columnar-nodes.ts`. */
+  /** The addresses of the columnar nodes; see `columnar-nodes.ts`. */
   readonly columnarNodes?: readonly string[] | undefined;
 }
 
@@ -54,17 +55,17 @@ export function newClusterState(clusterId: bigint, createdAtMs: number): Durable
   };
 }
 
-/** Where a driver keeps its state, and changes it: a file of its own, or a log that several of them share. */
+/** The storage of PD's state: a local file, or the Raft log of a PD group. */
 export interface StateKeeper {
   readonly state: DurableState;
   /**
-   * Runs `change` on the newest state when its turn comes and resolves with what it made of it, once that is durable.
-   * Rejects with what `change` throws, or because it cannot be written; then nothing changed.
+   * Applies `change` to the latest state, after all earlier changes, and resolves with the result once it is durable.
+   * Rejects if `change` throws or the write fails, and the state in memory is then unchanged.
    */
   change(change: (state: DurableState) => DurableState): Promise<DurableState>;
 }
 
-/** The JSON form: what JSON lacks (bigint, binary keys, maps) as text or lists. */
+/** The JSON form of the state. Bigints are stored as strings, and maps as lists. */
 export interface StateRecord {
   readonly clusterId: string;
   readonly createdAtMs?: number;
@@ -82,7 +83,7 @@ export interface StateRecord {
   readonly columnarNodes?: readonly string[];
 }
 
-/** Without the placement rules. */
+/** Converts the state to its JSON form, without the placement rules. */
 export function recordOf(state: DurableState): StateRecord {
   const { clusterId, createdAtMs, idBound, bootstrapRegion, stores, gc, settings, recovery, columnarNodes } = state;
   return {
@@ -118,11 +119,11 @@ function checksumOf(text: string): string {
 
 function tsOf(text: string): Ts {
   const ts = BigInt(text);
-  if (ts < NO_TS || ts > MAX_TS) throw new RangeError(`${text} is no timestamp`);
+  if (ts < NO_TS || ts > MAX_TS) throw new RangeError(`${text} is not a valid timestamp`);
   return ts as Ts;
 }
 
-/** Throws RangeError for what no driver has written. */
+/** Converts the JSON form to the state. Throws RangeError for invalid values. */
 export function stateOf({ gc, ...record }: StateRecord): DurableState {
   return {
     clusterId: BigInt(record.clusterId),
@@ -146,13 +147,16 @@ export function stateOf({ gc, ...record }: StateRecord): DurableState {
   };
 }
 
-/** The file of a driver that is alone, as the state of one that begins a group; undefined where there is none, or no longer. */
+/**
+ * Reads the state file of a standalone PD, to start a group from it. Returns undefined if there is none or the state
+ * has already moved.
+ */
 export async function readLoneState(disk: Disk, path: string): Promise<DurableState | undefined> {
   const bytes = await disk.readFile(path);
   return bytes === undefined || MEMBER_MARK.equals(bytes) ? undefined : decodeState(bytes, path);
 }
 
-/** From here on the state lies elsewhere: versions that know only this file refuse the directory. */
+/** Replaces the state file with a marker, so that versions that know only this file refuse to open the directory. */
 export async function leaveLoneState(disk: Disk, path: string): Promise<void> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined || !MEMBER_MARK.equals(bytes)) await disk.replaceFile(path, MEMBER_MARK);
@@ -165,7 +169,8 @@ function decodeState(bytes: Uint8Array, path: string): DurableState {
     if (end !== undefined && checksum !== checksumOf(text.slice(0, -end.length)))
       throw new RangeError('its checksum is wrong');
     const record = JSON.parse(text) as StateRecord & { readonly format: number };
-    if (record.format === MEMBER_FORMAT) throw new RangeError('it is one of several now, which `shoal pd` runs');
+    if (record.format === MEMBER_FORMAT)
+      throw new RangeError('the directory now belongs to a PD group; start it with `shoal pd`');
     if (record.format !== FORMAT) throw new RangeError(`it has format ${record.format}, this version reads ${FORMAT}`);
     return stateOf(record);
   } catch (error) {
@@ -185,7 +190,7 @@ export class StateFile implements StateKeeper {
     this.#state = state;
   }
 
-  /** Reads the file, or writes the one of a new cluster. Rejects when it is there and cannot be read. */
+  /** Reads the file, or creates it for a new cluster. Rejects if it exists but cannot be read. */
   static async open(disk: Disk, path: string, newState: () => DurableState): Promise<StateFile> {
     const bytes = await disk.readFile(path);
     if (bytes !== undefined) return new StateFile(disk, path, decodeState(bytes, path));
@@ -198,7 +203,7 @@ export class StateFile implements StateKeeper {
     return this.#state;
   }
 
-  /** Rejects with DiskError where the disk refuses. An unchanged state is not written. */
+  /** Rejects with DiskError if the write fails. An unchanged state is not written. */
   change(change: (state: DurableState) => DurableState): Promise<DurableState> {
     const turn = this.#tail.then(async () => {
       const next = change(this.#state);

@@ -1,4 +1,4 @@
-/** What administrators are told of hot regions and busy stores. */
+/** Builds the responses of the administration API about hot regions and the load of stores. */
 
 import type { HotRegionAnswer, HotStoreAnswer } from '../client/pd-admin.ts';
 import type { FlowKind } from '../cluster/hot-regions.ts';

@@ -1,4 +1,4 @@
-/** Ids that are used for nothing else in the cluster, from windows that are made durable ahead of use. */
+/** Allocates ids that are unique in the cluster. Ids come from windows that are persisted before they are used. */
 
 import type { StateKeeper } from './durable-state.ts';
 
@@ -9,13 +9,13 @@ export class IdAllocator {
   #next: number;
   #isReserving = false;
 
-  /** What the last life reserved and did not use is lost. */
+  /** Ids that were reserved but not used before a restart are skipped. */
   constructor(file: StateKeeper) {
     this.#file = file;
     this.#next = file.state.idBound;
   }
 
-  /** The first of `count` consecutive ids. Rejects as the state's `change` does. */
+  /** Allocates `count` consecutive ids and returns the first. Rejects if the bound cannot be persisted. */
   async allocate(count: number): Promise<number> {
     const first = this.#next;
     const end = first + count;
@@ -26,25 +26,25 @@ export class IdAllocator {
     return first;
   }
 
-  /** One id at once, from what is durable; undefined while more is being reserved. */
+  /** Returns one id from the persisted window without waiting, or undefined while the next window is being reserved. */
   takeNow(): number | undefined {
     const { idBound } = this.#file.state;
     if (idBound - this.#next < WINDOW / 2) this.#reserve();
     return this.#next < idBound ? this.#next++ : undefined;
   }
 
-  /** Makes sure that `takeNow` can answer so often. Rejects like `allocate`. */
+  /** Reserves enough ids for `count` calls of `takeNow`. Rejects like `allocate`. */
   async prepare(count: number): Promise<void> {
     const bound = this.#next + count;
     if (bound > this.#file.state.idBound) await this.#raiseBound(bound + WINDOW);
   }
 
-  /** Ids below are in use already. */
+  /** Marks all ids below `id` as used. */
   skipTo(id: number): void {
     this.#next = Math.max(this.#next, id);
   }
 
-  /** A failure shows when the window is used up and is reserved again. */
+  /** Reserves the next window in the background. After a failure, a later call tries again. */
   #reserve(): void {
     if (this.#isReserving) return;
     this.#isReserving = true;

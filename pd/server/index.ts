@@ -1,4 +1,4 @@
-/** The second public face of `pd`: what speaks over the network, and placement drivers that are several. */
+/** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { rebuiltMap } from '../replica/rebuild.ts';
 export { type MemberState, ReplicatedDriver, type ReplicatedDriverOptions } from '../replica/replicated-driver.ts';

@@ -1,9 +1,9 @@
 /**
- * The timestamp oracle of a cluster in one process, its bound in one small file.
+ * The timestamp oracle of a standalone PD, which keeps its upper bound in one small file.
  *
- * The file stays open and is written over in place: that needs neither space nor a file descriptor, so timestamps go on,
- * and reads with them, when there is none left. Bounds grow and have the same number of digits; one that is torn in two
- * is therefore no lower than the one before.
+ * The file stays open and is overwritten in place. That needs neither disk space nor a new file descriptor, so
+ * timestamps, and therefore reads, keep working when those run out. Bounds only grow and have the same number of
+ * digits, so a torn write never leaves a value below the previous one.
  */
 
 import type { Clock, Disk, DiskFile } from '../../base/index.ts';
@@ -16,7 +16,7 @@ export interface LocalOracleOptions {
   readonly path: string;
 }
 
-/** The bound in the file, 0 where there is none. Rejects for a file that holds something else. */
+/** Returns the bound in the file, or 0 if there is no file. Rejects if the content is invalid. */
 export async function readBoundFile(disk: Disk, path: string): Promise<number> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined) return 0;
@@ -46,13 +46,16 @@ class BoundFile implements BoundKeeper {
     await this.#file?.close();
   }
 
-  /** `digits` are how many the file has. */
+  /** Opens the file, whose bound has `digits` digits. */
   async open(digits: number): Promise<void> {
     this.#file = await this.#disk.open(this.#path, { create: false });
     this.#digits = digits;
   }
 
-  /** For the first bound, and for one after a clock that was years behind. */
+  /**
+   * Replaces the file. This is needed for the first bound, and when the number of digits changes after a clock that was
+   * years behind.
+   */
   async #replace(text: Buffer): Promise<void> {
     await this.#disk.replaceFile(this.#path, text);
     const former = this.#file;
@@ -62,7 +65,7 @@ class BoundFile implements BoundKeeper {
 }
 
 export class LocalOracle extends BoundedOracle {
-  /** Reads the durable bound and saves the first one of this life. */
+  /** Reads the durable bound and persists a new one. */
   static async open({ clock, disk, path }: LocalOracleOptions): Promise<LocalOracle> {
     const durableMs = await readBoundFile(disk, path);
     const file = new BoundFile(disk, path);

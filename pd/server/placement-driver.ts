@@ -1,9 +1,10 @@
 /**
- * The placement driver of a cluster: timestamps, ids, stores, regions and safe points.
+ * The placement driver (PD) of a cluster. It allocates timestamps and ids, tracks stores and regions, schedules
+ * replicas, and keeps the GC safe points.
  *
- * What was promised (ids, timestamps, stores, safe points) is durable before it is answered; regions are what heartbeats
- * say and are only remembered as a hint. Everything outside its state comes through `env`, so the simulator runs it too.
- * Alone it keeps its state in files; the leader of several is one over what they share (`replica/`).
+ * Ids, timestamps, stores and safe points are durable before a response is sent. Regions come from heartbeats and are
+ * persisted only as a cache. All I/O goes through `env`, so the simulator runs the same code. A standalone PD keeps its
+ * state in files, and the leader of a PD group keeps it in the Raft log (`replica/`).
  */
 
 import {
@@ -71,50 +72,53 @@ import { RuleView } from './rule-view.ts';
 
 export interface PlacementDriverOptions {
   readonly env: Env;
-  /** Made when absent; holds `cluster`, `regions` and `tso`. */
+  /** The directory is created if needed. It holds the files `cluster`, `regions` and `tso`. */
   readonly directory: string;
   readonly logger?: Logger | undefined;
-  /** Of a cluster that this driver begins; by default a random one. */
+  /** The id for a new cluster. The default is a random one. */
   readonly clusterId?: bigint | undefined;
-  /** What differs from the defaults of scheduling. */
+  /** Overrides of the default scheduling configuration. */
   readonly schedule?: Partial<ScheduleConfig>;
 }
 
-/** Where instructions for the regions of one store go. */
+/** Receives the instructions for the regions that one store leads. */
 export type InstructionListener = (instruction: RegionInstruction) => void;
 
-/** What a driver works on. */
+/** The dependencies of a PlacementDriver. */
 export interface DriverParts {
   readonly env: Pick<Env, 'clock' | 'timers'>;
   readonly logger?: Logger | undefined;
   readonly schedule?: Partial<ScheduleConfig> | undefined;
   readonly state: StateKeeper;
-  /** The driver closes it. */
+  /** The PlacementDriver closes the oracle. */
   readonly oracle: BoundedOracle;
-  /** The regions as known before: none of them was heard of. */
+  /** The previously known regions, none of which has sent a heartbeat yet. */
   readonly regions: RegionTree;
-  /** Regions changed in a way that is worth remembering. */
+  /** Called when the regions have changed enough to be saved again. */
   readonly regionsChanged: () => void;
-  /** Called last. */
+  /** Called when the PlacementDriver closes. */
   readonly closed?: () => Promise<void>;
 }
 
 const MAX_SCANNED_REGIONS = 100_000;
 const MAX_SPLITS = 10_000;
 const MAX_IDS = 1_000_000;
-/** Cluster ids stay exact as numbers. */
+/** Keeps cluster ids within the safe integer range. */
 const CLUSTER_ID_BITS = 47;
-/** A life takes a window of ids at once and may be short; splits, moves of replicas and new stores take less. */
+/**
+ * The assumed upper bound on ids used per second. Each start of PD reserves a whole window of ids, which outweighs
+ * splits, peer moves and new stores.
+ */
 const IDS_PER_SECOND = 1000;
 const TICK_MS = 500;
 const FEED_MS = 50;
-/** Newcomers that ask for the place of another store; beyond it all begin to wait anew. */
+/** The maximum number of new stores waiting to replace another. If it is reached, all waits restart. */
 const MAX_CLAIMS = 1000;
 const SPLIT_WAIT_MS = 20_000;
 const SPLIT_POLL_MS = 50;
 const MAX_SPLIT_POLL_MS = 400;
 
-/** How far timestamps may be raised above the clock (PD's limit for reset-ts). */
+/** How far timestamps may be raised above the wall clock. TiKV's PD has the same limit for reset-ts. */
 const MAX_AHEAD_MS = 24 * 3_600_000;
 
 export class PlacementDriver {
@@ -129,12 +133,12 @@ export class PlacementDriver {
   readonly #reports = new StoreReports();
   readonly #hot = new HotRegions();
   readonly #listeners = new Map<StoreId, InstructionListener>();
-  /** As started; what operators set goes over it. */
+  /** The startup configuration, which stored settings override. */
   readonly #startSchedule: ScheduleConfig;
   #lastSchedule: { readonly settings: Settings; readonly config: ScheduleConfig } | undefined;
-  /** How each store was doing at the last tick. */
+  /** The state of each store at the last tick. */
   #conditions: ReadonlyMap<StoreId, StoreCondition> = new Map();
-  /** Newcomers at the address of another store: since when they ask for its place. */
+  /** For each new store at the address of an existing one, the time when it first tried to register. */
   readonly #claims = new Map<StoreId, number>();
   readonly admin: ClusterAdmin;
   readonly recovery: Recovery;
@@ -164,7 +168,7 @@ export class PlacementDriver {
     this.#ticks.start();
   }
 
-  /** Reads or makes the state below the directory. Rejects with DiskError, or when the state cannot be read. */
+  /** Opens or creates the state in the directory. Rejects with DiskError, or if the state is unreadable. */
   static async open(options: PlacementDriverOptions): Promise<PlacementDriver> {
     const { env, directory, logger, schedule } = options;
     const { clock, disk, random, timers } = env;
@@ -189,7 +193,7 @@ export class PlacementDriver {
     return this.#oracle.getTs();
   }
 
-  /** The last of `count` consecutive timestamps. */
+  /** Allocates `count` consecutive timestamps and returns the last. */
   getTsBatch(count: number): ValueOrPromise<Ts> {
     return this.#oracle.getTsBatch(count);
   }
@@ -198,7 +202,10 @@ export class PlacementDriver {
     return this.#state.bootstrapRegion !== undefined;
   }
 
-  /** Throws PdError 'already-bootstrapped' for all but the first, 'invalid-value' for a region that is no first one. */
+  /**
+   * Throws PdError 'already-bootstrapped' except on the first call, and 'invalid-value' if the region is not a valid
+   * first region.
+   */
   async bootstrap(store: StoreDescriptor, region: Region): Promise<void> {
     checkBootstrap(store, region);
     const highestId = Math.max(store.storeId, highestIdOf(region));
@@ -229,9 +236,13 @@ export class PlacementDriver {
     };
     await durably(() =>
       this.#keeper.change(change).catch((error: unknown) => {
-        // Or a server that shares its full disk with its driver would not start.
+        // Accept a known store despite the disk error. Otherwise, a server that shares a full disk with PD could not
+        // start.
         if (!(error instanceof DiskError && isKnownThere(this.#state.stores, store))) throw error;
-        this.#logger?.warn({ err: error, storeId: store.storeId }, 'the start of a store is not written down');
+        this.#logger?.warn(
+          { err: error, storeId: store.storeId },
+          'failed to persist the registration of a known store; accepting it anyway',
+        );
       }),
     );
     this.#claims.delete(store.storeId);
@@ -251,15 +262,15 @@ export class PlacementDriver {
       .map((store) => this.#withHeartbeat(store));
   }
 
-  /** The last figures a store told, when it told any in this life of the placement driver. */
+  /** Returns the store's last heartbeat, if this PD instance has received one. */
   storeReport(storeId: StoreId): StoreHeartbeat | undefined {
     const { heartbeat } = this.#reports.expect(storeId, this.#nowMs);
     return heartbeat === undefined ? undefined : { ...heartbeat, leaderCount: this.#tree.loadOf(storeId).leaderCount };
   }
 
   /**
-   * Empties a store of its regions; it is gone for good when it has none left. Throws PdError 'store-not-found', or
-   * 'invalid-value' when too few others are there to take them.
+   * Marks a store as offline. It is drained and then becomes a tombstone. Throws PdError 'store-not-found', or
+   * 'invalid-value' if too few stores would remain.
    */
   async removeStore(storeId: StoreId): Promise<void> {
     await this.#change((state) => {
@@ -268,31 +279,31 @@ export class PlacementDriver {
     });
   }
 
-  /** Keeps a store that is being emptied. Throws PdError 'store-not-found', 'store-tombstone'. */
+  /** Cancels the removal of an offline store. Throws PdError 'store-not-found' or 'store-tombstone'. */
   async keepStore(storeId: StoreId): Promise<void> {
     await this.#change((state) => ({ ...state, stores: withStoreState(state.stores, storeId, 'up') }));
   }
 
-  /** Throws PdError 'invalid-value' for a time that the clock would take more than a day to get to: it is wrong then. */
+  /** Throws PdError 'invalid-value' if the time is more than a day ahead, which indicates a wrong clock. */
   async #raiseTimestamps(toMs: number): Promise<void> {
     const nowMs = this.#env.clock.nowMs();
     if (toMs - nowMs > MAX_AHEAD_MS) {
       const [wanted, now] = [toMs, nowMs].map((ms) => new Date(ms).toISOString());
       throw new PdError(
         'invalid-value',
-        `the placement driver's clock says ${now}, and ${wanted} is over already: set it right`,
+        `cannot raise timestamps to ${wanted}, more than a day ahead of PD's clock (${now}); correct the clock`,
       );
     }
     await this.#oracle.raise(toMs);
   }
 
-  /** Answers what the store is to do for regions whose other stores are lost for good. */
+  /** Handles a store heartbeat. During unsafe recovery, returns the store's orders. */
   storeHeartbeat(heartbeat: StoreHeartbeat, inventory?: Inventory): RecoveryOrders | undefined {
     this.#checkBootstrapped();
     const { storeId } = heartbeat;
     const store = this.#state.stores.get(storeId);
     if (store === undefined) throw new PdError('store-not-found', `store ${storeId} is not known`);
-    if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was removed for good`);
+    if (store.state === 'tombstone') throw new PdError('store-tombstone', `store ${storeId} was permanently removed`);
     this.#reports.heard(heartbeat, this.#nowMs, this.#env.clock.nowMs());
     this.#hot.heard(heartbeat, this.#tree);
     return this.recovery.heard(storeId, inventory);
@@ -302,13 +313,13 @@ export class PlacementDriver {
     return this.#schedule.maxReplicas;
   }
 
-  /** What the oldest store understands; '' without stores. */
+  /** The version of the oldest store, or '' if there are no stores. */
   get clusterVersion(): string {
     const version = clusterVersion(this.#state.stores);
     return version === undefined ? '' : `${version.major}.${version.minor}.${version.patch}`;
   }
 
-  /** Nobody is behind it any more. */
+  /** Removes a listener whose connection has closed. */
   dropListener(listener: InstructionListener): void {
     for (const [storeId, known] of this.#listeners) {
       if (known !== listener) continue;
@@ -317,16 +328,19 @@ export class PlacementDriver {
     }
   }
 
-  /** A store that may lead nothing is behind `listener`: when that is dropped the store may be gone. */
+  /**
+   * Associates a store with its connection, even if it leads no region. Dropping the listener then indicates that the
+   * store may have failed.
+   */
   greet(storeId: StoreId, listener: InstructionListener): void {
     this.#listeners.set(storeId, listener);
     this.#reports.connected(storeId);
   }
 
   /**
-   * Answers false when the heartbeat was overtaken by another. Ids that are in use are not handed out again, even where
-   * the state is an old copy that was put back. From then on instructions for regions led on its store go
-   * to `listener`, in a later turn.
+   * Handles a region heartbeat, and returns false if it is stale. Ids in the heartbeat are never allocated again, even
+   * if PD's state was restored from an old backup. Instructions for the regions that this store leads are delivered to
+   * `listener` asynchronously.
    */
   regionHeartbeat(heartbeat: RegionHeartbeat, listener: InstructionListener): boolean {
     if (!this.isBootstrapped || this.#isGone(heartbeat.leader.storeId)) return false;
@@ -346,7 +360,10 @@ export class PlacementDriver {
     return true;
   }
 
-  /** Operators that last for milliseconds would else wait for the next tick, one after the other. */
+  /**
+   * Runs the busy schedulers shortly. Otherwise, each batch of operators that take milliseconds would wait for the next
+   * tick.
+   */
   #feedSoon(): void {
     if (this.#isFeeding) return;
     this.#isFeeding = true;
@@ -357,21 +374,23 @@ export class PlacementDriver {
     });
   }
 
-  /** What a store that was given up still tells of its regions is not what they are. */
+  /** Returns whether a store is a tombstone, whose heartbeats must be ignored. */
   #isGone(storeId: StoreId): boolean {
     return this.#state.stores.get(storeId)?.state === 'tombstone';
   }
 
-  /** Throws PdError 'region-not-found', or 'invalid-value' for a region that is no longer so. */
+  /**
+   * Allocates the ids for a split. Throws PdError 'region-not-found', or 'invalid-value' if the region's epoch is
+   * stale.
+   */
   async askBatchSplit(region: Region, count: number): Promise<readonly SplitIds[]> {
     this.#checkBootstrapped();
     checkCount(count, MAX_SPLITS, 'splits');
-    if (this.recovery.isRunning)
-      throw new PdError('unavailable', 'nothing is split while lost regions are brought back');
+    if (this.recovery.isRunning) throw new PdError('unavailable', 'regions cannot be split during unsafe recovery');
     const known = this.#tree.get(region.regionId);
     if (known === undefined) throw new PdError('region-not-found', `region ${region.regionId} is not known`);
     if (compareEpochs(region.epoch, known.region.epoch) < 0) {
-      throw new PdError('invalid-value', `region ${region.regionId} has a newer epoch than the one that asks`);
+      throw new PdError('invalid-value', `region ${region.regionId} has a newer epoch than the split request`);
     }
     const peerCount = region.peers.length;
     let next = await this.allocateIds(count * (1 + peerCount));
@@ -381,7 +400,10 @@ export class PlacementDriver {
     });
   }
 
-  /** The parts of a split, before their leaders tell of them. They are likely led where the whole was. */
+  /**
+   * Records the regions of a split before their first heartbeats. Their leaders are assumed to be on the store of the
+   * parent's leader.
+   */
   reportBatchSplit(regions: readonly Region[]): void {
     this.#checkBootstrapped();
     this.#coordinator.regionsSplit(
@@ -414,20 +436,20 @@ export class PlacementDriver {
     return this.#tree.get(regionId);
   }
 
-  /** A limit that is not positive means as many as there are. */
+  /** A limit of 0 or less means the maximum, MAX_SCANNED_REGIONS. */
   scanRegions(range: KeyRange, limit: number): readonly RegionInfo[] {
     this.#checkBootstrapped();
     return this.#tree.scan(range, limit > 0 ? Math.min(limit, MAX_SCANNED_REGIONS) : MAX_SCANNED_REGIONS);
   }
 
-  /** Spreads the peers and leaders of regions over the stores; answers those that cannot be moved just now. */
+  /** Spreads the peers and leaders of regions over the stores. Returns the regions that cannot be moved now. */
   async scatterRegions(regionIds: readonly RegionId[]): Promise<readonly RegionId[]> {
     this.#checkBootstrapped();
     await durably(() => this.#ids.prepare(regionIds.length * this.#schedule.maxReplicas));
     return this.#coordinator.scatter(regionIds, this.#view());
   }
 
-  /** See PdClient. */
+  /** See `PdClient.splitRegions`. */
   async splitRegions(
     keys: readonly Key[],
   ): Promise<{ readonly regionIds: readonly RegionId[]; readonly isComplete: boolean }> {
@@ -447,7 +469,7 @@ export class PlacementDriver {
     }
   }
 
-  /** The region that begins at a key. */
+  /** Returns the region that starts at the key. */
   #regionAt(key: Key): RegionId | undefined {
     const region = this.#tree.find(key)?.region;
     return region?.range.start === key ? region.regionId : undefined;
@@ -457,7 +479,7 @@ export class PlacementDriver {
     return this.#coordinator.operators.has(regionId);
   }
 
-  /** What is being done with a region, or was done last. */
+  /** Returns the region's running operator, or else its last finished one. */
   getOperator(regionId: RegionId): OperatorRecord | undefined {
     this.#checkBootstrapped();
     return this.#coordinator.operators.find(regionId);
@@ -476,13 +498,13 @@ export class PlacementDriver {
     return await this.#changeGc((gc) => advanceGcSafePoint(gc, target));
   }
 
-  /** Throws PdError 'invalid-value' when the barrier lies below the transaction safe point. */
+  /** Throws PdError 'invalid-value' if the barrier is below the transaction safe point. */
   async setGcBarrier(barrier: GcBarrier): Promise<FullGcState> {
     this.#barrierClock.stamp(barrier);
     return await this.#changeGc((gc) => {
       const next = setBarrier(gc, barrier, this.#env.clock.nowMs());
       if (next !== undefined) return next;
-      throw new PdError('invalid-value', `barrier ${barrier.barrierId} lies below the transaction safe point`);
+      throw new PdError('invalid-value', `barrier ${barrier.barrierId} is below the transaction safe point`);
     });
   }
 
@@ -555,7 +577,7 @@ export class PlacementDriver {
     return new ClusterAdmin(driver, (count) => durably(() => this.#ids.prepare(count)));
   }
 
-  /** Throws PdError unless the store that had the newcomer's address is lost. */
+  /** Throws PdError unless the store that had the new store's address is lost. */
   #checkReplaced(former: StoreDescriptor, newcomer: StoreId): void {
     if (this.#claims.size >= MAX_CLAIMS) this.#claims.clear();
     const sinceMs = this.#claims.get(newcomer) ?? this.#nowMs;
@@ -564,7 +586,7 @@ export class PlacementDriver {
     this.#logger?.warn({ storeId: former.storeId, newcomer }, 'a lost store is replaced by a new one at its address');
   }
 
-  /** How every store is doing, tombstones too. */
+  /** The state of every store, including tombstones. */
   get conditions(): ReadonlyMap<StoreId, StoreCondition> {
     const { stores } = this.#view();
     return new Map(
@@ -575,7 +597,7 @@ export class PlacementDriver {
     );
   }
 
-  #tellOfStores(): void {
+  #logStoreChanges(): void {
     const { conditions } = this;
     for (const [storeId, condition] of conditions) {
       const former = this.#conditions.get(storeId);
@@ -589,7 +611,7 @@ export class PlacementDriver {
 
   #tick(): void {
     if (!this.isBootstrapped) return;
-    this.#tellOfStores();
+    this.#logStoreChanges();
     this.recovery.tick();
     if (this.recovery.isRunning) return;
     for (const instruction of this.#coordinator.tick(this.#view())) this.#send(instruction);
@@ -622,22 +644,24 @@ export class PlacementDriver {
     };
   }
 
-  /** A store that was to be emptied and has no peer left is gone for good. */
+  /** Turns offline stores without any peers into tombstones. */
   #buryEmptyStores(): void {
     for (const { storeId, state } of this.#state.stores.values()) {
-      if (state !== 'offline' || this.#tree.loadOf(storeId).peerCount > 0 || this.#isClearingUp(storeId)) continue;
-      // A replica that was sent there before may exist already, and would be made a voter.
+      if (state !== 'offline' || this.#tree.loadOf(storeId).peerCount > 0 || this.#stillReportsRegions(storeId))
+        continue;
+      // A running operator may already have created a learner there and would promote it.
       if (this.#coordinator.operators.influenceOn(storeId).peers > 0) continue;
-      // A driver that has just begun to lead does not know yet what lies there.
+      // A new PD leader does not know yet which regions the store has.
       if (this.#tree.heardCount < this.#tree.size || !this.#tree.isWhole) continue;
       this.#change((now) => ({ ...now, stores: withStoreState(now.stores, storeId, 'tombstone') })).catch(
-        (error: unknown) => this.#logger?.warn({ err: error, storeId }, 'a store could not be buried'),
+        (error: unknown) =>
+          this.#logger?.warn({ err: error, storeId }, 'failed to mark a drained store as tombstone; will retry'),
       );
     }
   }
 
-  /** A store that lives hears of the removal of its last replicas after everybody else. */
-  #isClearingUp(storeId: StoreId): boolean {
+  /** Returns whether a reachable store still reports regions. It learns last that its peers were removed. */
+  #stillReportsRegions(storeId: StoreId): boolean {
     const { heartbeat } = this.#reports.expect(storeId, this.#nowMs);
     const isSilent = this.#reports.silentMs(storeId, this.#nowMs) >= this.#schedule.storeDisconnectedMs;
     return !isSilent && !this.#reports.isCutOff(storeId, this.#nowMs) && (heartbeat?.regionCount ?? 0) > 0;
@@ -673,14 +697,14 @@ export function statisticsOf(info: RegionInfo, isScheduling: boolean): RegionSta
   return { approximateBytes, approximateKeys, bytesWritten, bytesRead, downPeers, pendingPeers, isScheduling };
 }
 
-/** The answers clients get about a region. */
+/** Returns the part of a region's record that clients receive. */
 export function withLeader({ region, leader }: RegionInfo): RegionWithLeader {
   return { region, leader };
 }
 
 /**
- * A state that was put back from a backup knows nothing of the ids that were handed out since. The clock does: as with
- * timestamps, a new life begins above whatever a former one may have come to by now.
+ * Returns an upper bound on the ids allocated since the cluster was created, based on the clock. A state restored from
+ * a backup does not know about later allocations, so PD starts above this bound.
  */
 function idsUsedBy(nowMs: number, { createdAtMs }: DurableState): number {
   return createdAtMs === 0 ? 0 : Math.floor(Math.max(0, nowMs - createdAtMs) / 1000) * IDS_PER_SECOND;
@@ -696,10 +720,10 @@ function isWorthSaving(known: RegionInfo, info: RegionInfo): boolean {
 
 function checkCount(count: number, limit: number, what: string): void {
   if (Number.isSafeInteger(count) && count > 0 && count <= limit) return;
-  throw new PdError('invalid-value', `${count} ${what} cannot be had at once; at most ${limit}`);
+  throw new PdError('invalid-value', `cannot request ${count} ${what} at once; the limit is ${limit}`);
 }
 
-/** A disk that fails makes the placement driver unavailable; callers come again. */
+/** Reports a failed write as PdError 'unavailable', so that callers retry. */
 async function durably<T>(action: () => Promise<T>): Promise<T> {
   try {
     return await action();

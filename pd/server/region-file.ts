@@ -1,6 +1,6 @@
 /**
- * The regions as last heard of, so that a restarted placement driver can route before the stores tell again. Written in
- * the background at most every few seconds; what it misses or has wrong the next heartbeats put right.
+ * An on-disk cache of the regions, so that a restarted PD can route requests before the stores send heartbeats. It is
+ * written in the background at most every few seconds. The next heartbeats correct anything that is missing or stale.
  */
 
 import {
@@ -20,12 +20,15 @@ import type { RegionTree } from '../cluster/region-tree.ts';
 import type { PeerRole } from '../meta.ts';
 
 const SAVE_INTERVAL_MS = 5000;
-/** With more of them it is written less often in proportion, so that its share of the work stays the same. */
+/** With more regions, the save interval grows in proportion, so that saving takes a constant share of the time. */
 const REGIONS_PER_INTERVAL = 20_000;
-/** Others get their turn after so many. */
+/** The number of regions serialized before yielding to the event loop. */
 const REGIONS_PER_TURN = 2000;
 
-/** One region: id, start, end ('' for none) in base64, confVer, version, peers, peer id of the leader (0 for none). */
+/**
+ * One region: id, start key and end key in base64 ('' for no end), confVer, version, peers, and the leader's peer id (0
+ * if unknown).
+ */
 type RegionRecord = readonly [
   number,
   string,
@@ -54,7 +57,7 @@ export class RegionFile {
     this.#tree = tree;
   }
 
-  /** Puts what the file holds into the tree; contents that make no sense count as none. Rejects with DiskError. */
+  /** Loads the file into the tree. A file that is not valid JSON is ignored. Rejects with DiskError. */
   async load(): Promise<void> {
     const bytes = await this.#disk.readFile(this.#path);
     if (bytes === undefined) return;
@@ -67,7 +70,7 @@ export class RegionFile {
     for (const record of records) this.#putRecord(record);
   }
 
-  /** The tree changed: it is written before long. */
+  /** Schedules a save after the tree has changed. */
   changed(): void {
     this.#isChanged = true;
     if (this.#isSaving || this.#isClosed) return;
@@ -78,7 +81,7 @@ export class RegionFile {
     });
   }
 
-  /** Writes what is not written yet, once a write under way is over: two of them would be in each other's way. */
+  /** Saves any remaining changes, after waiting for a write in progress, with which it would conflict. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
@@ -86,7 +89,7 @@ export class RegionFile {
     if (this.#isChanged) await this.#write();
   }
 
-  /** A failed write is tried again with the next change. */
+  /** Saves the regions, and schedules another save if the write fails or they changed in the meantime. */
   async #save(): Promise<void> {
     if (this.#isClosed) return;
     await this.#write().catch(() => {

@@ -1,4 +1,6 @@
-/** Answers administrators about placement rules, and changes them. */
+/**
+ * The administration API for placement rules: listing them, changing them, and reporting whether they are satisfied.
+ */
 
 import { type Key, keyFromBytes } from '../../base/index.ts';
 import type { AdminAnswer, HexRange, PlacementState, RuleChangeQuestion } from '../client/pd-admin.ts';
@@ -13,7 +15,7 @@ import { groupJson, groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
 
 const HEX = /^([0-9a-f]{2})*$/i;
 
-/** The default rule stands among them even where nobody has set it. */
+/** Lists the rule groups, including the default rule even if it was never set explicitly. */
 export function shownRules(groups: RuleGroups, { config }: ClusterView, prefix: string): AdminAnswer<'rules'> {
   const own = groups.get(DEFAULT_GROUP) ?? { id: DEFAULT_GROUP, index: 0, override: false, rules: [] };
   const rules = own.rules.some(({ id }) => id === DEFAULT_RULE) ? own.rules : [defaultRule(config), ...own.rules];
@@ -26,7 +28,7 @@ export function ruleChangeOf({ groups, rules, dropped }: RuleChangeQuestion): Ru
   return { groups: groups?.map(groupOf) ?? [], rules: rules?.map(ruleOf) ?? [], dropped: dropped ?? [] };
 }
 
-/** Throws PdError 'invalid-value' for what certainly cannot be kept. */
+/** Returns the rules after a change. Throws PdError 'invalid-value' if they cannot be satisfied. */
 export function rulesAfter(groups: RuleGroups, change: RuleChange, view: ClusterView): RuleGroups {
   const stores = [...view.stores.values()].map(({ store }) => store);
   return changedRules(groups, change, { stores, fallback: defaultRule(view.config) });
@@ -56,6 +58,6 @@ function stateOf(view: ClusterView, operators: OperatorController, info: RegionI
 }
 
 function keyOfHex(text: string): Key {
-  if (!HEX.test(text)) throw new PdError('invalid-value', `${text} is no key in hexadecimal`);
+  if (!HEX.test(text)) throw new PdError('invalid-value', `${text} is not a hexadecimal key`);
   return keyFromBytes(Buffer.from(text, 'hex'));
 }

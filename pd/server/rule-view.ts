@@ -1,4 +1,7 @@
-/** The placement rules as they are in force: made anew only when the groups or the settings of the default rule change. */
+/**
+ * Caches the resolved placement rules. They are rebuilt only when the rule groups or the scheduling configuration
+ * change.
+ */
 
 import type { ScheduleConfig } from '../schedule/config.ts';
 import { defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';

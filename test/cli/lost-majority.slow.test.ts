@@ -63,7 +63,7 @@ test('nothing is given up while every store lives', async () => {
   const [store] = cluster.stores;
   const refused = await ctl('recover', '--yes', String(await idOf(store ?? assert.fail())));
   assert.notEqual(refused.code, 0);
-  assert.match(refused.problem, /lives: only stores that are lost for good/);
+  assert.match(refused.problem, /is alive; only permanently lost stores/);
 });
 
 test('two stores of three are lost; the cluster goes on from the third, and they never come back', async () => {

@@ -87,7 +87,7 @@ test('a policy that no store fits is refused where it is used, and changes nothi
   await connection.query("CREATE PLACEMENT POLICY mars PRIMARY_REGION='mars' REGIONS='mars'");
   await assert.rejects(connection.query('CREATE TABLE m (id INT PRIMARY KEY) PLACEMENT POLICY=mars'), {
     errno: 8236,
-    message: /no store has region in mars; the stores there are have region asia, eu, us$/,
+    message: /no store has region in mars; the existing stores have region asia, eu, us$/,
   });
   assert.deepEqual(await rowsOf("SHOW TABLES LIKE 'm'"), []);
 });

@@ -83,7 +83,7 @@ test('ctl tells of members, stores, regions and settings, and changes them', asy
     /replicas +\| forbidden +\| 2 of 3 replicas need a store/,
   );
   assert.equal(await ctl('config', 'set', 'max-replicas', '1').then((text) => /max-replicas +\| 1 /.test(text)), true);
-  assert.match(await ctl('why', 'region', String(region?.regionId)), /1 of 1, all on stores that serve/);
+  assert.match(await ctl('why', 'region', String(region?.regionId)), /1 of 1, all on stores that are up/);
   await assert.rejects(ctl('store', 'remove', String(store?.storeId)), /0 others are up/);
   await assert.rejects(ctl('why', 'store', '99'), /store 99 is not known/);
   await assert.rejects(

@@ -1,4 +1,7 @@
-/** Splits regions where other placement rules begin: within a region all keys lie on the same stores. */
+/**
+ * The checker that splits regions at placement rule boundaries, because all keys of a region are stored on the same
+ * stores.
+ */
 
 import type { RegionInfo } from '../../cluster/region-info.ts';
 import type { ClusterView } from '../cluster-view.ts';

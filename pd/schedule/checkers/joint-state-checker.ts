@@ -1,4 +1,4 @@
-/** Leaves joint states that nobody finishes, e.g. because the operator that entered one was given up. */
+/** The joint state checker: finishes an abandoned membership change, for example after its operator was cancelled. */
 
 import { isJoint, type RegionInfo } from '../../cluster/region-info.ts';
 import type { OperatorPlan } from '../operator.ts';

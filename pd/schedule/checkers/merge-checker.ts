@@ -1,6 +1,6 @@
 /**
- * Small neighbouring regions become one: the smaller of the two neighbours takes the region in, after the region's peers
- * were brought to the neighbour's stores.
+ * The merge checker: merges a small region into the smaller of its two neighbours, after moving its peers to that
+ * neighbour's stores.
  */
 
 import type { RegionId } from '../../../base/index.ts';
@@ -17,7 +17,7 @@ export interface MergePlan {
   readonly target: OperatorPlan;
 }
 
-/** Which regions must stay as they are for a while because they were split off lately. */
+/** The split time of recently split regions, which must not be merged yet. */
 export type RecentSplits = ReadonlyMap<RegionId, number>;
 
 export function checkMerge(
@@ -40,7 +40,7 @@ export function checkMerge(
   return planMerge(view, info, target);
 }
 
-/** Brings the replicas of a region to the stores of its neighbour, and makes one of both. */
+/** Plans the steps that move a region's replicas to the stores of `target` and then merge the two. */
 export function planMerge(view: ClusterView, info: RegionInfo, target: RegionInfo): MergePlan | undefined {
   const voters: PeerDescriptor[] = [];
   const learners: PeerDescriptor[] = [];
@@ -66,7 +66,7 @@ export function isSmall({ config }: ClusterView, { approximateBytes, approximate
   return approximateBytes <= config.maxMergeRegionBytes && approximateKeys <= config.maxMergeRegionKeys;
 }
 
-/** Why a region is not merged with another just now. */
+/** The reason why a region cannot be merged now. */
 export type MergeObstacle = 'unmeasured' | 'split-lately' | 'unheard' | 'operator' | 'replicas' | 'stores';
 
 export function obstacleToMerge(
@@ -76,7 +76,7 @@ export function obstacleToMerge(
   splits: RecentSplits,
 ): MergeObstacle | undefined {
   const { region, leader, isHeard, approximateBytes } = info;
-  // Nobody has measured it yet.
+  // A size of 0 means that the region has not been measured yet.
   if (approximateBytes === 0) return 'unmeasured';
   const splitAtMs = splits.get(region.regionId);
   const isRecent = splitAtMs !== undefined && view.nowMs - splitAtMs < view.config.splitMergeIntervalMs;
@@ -91,7 +91,7 @@ export function obstacleToMerge(
   return isAtHome ? undefined : 'stores';
 }
 
-/** Neighbours to which other placement rules apply stay apart. */
+/** Returns whether a placement rule boundary separates two adjacent regions, which prevents their merge. */
 export function isBorderBetween({ rules }: ClusterView, { region: a }: RegionInfo, { region: b }: RegionInfo): boolean {
   return rules.isBorder(a.range.start < b.range.start ? b.range.start : a.range.start);
 }

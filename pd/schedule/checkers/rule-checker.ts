@@ -1,6 +1,7 @@
 /**
- * Keeps every region as its placement rules want it: replicas of lost stores, of stores that are being emptied, missing and
- * superfluous ones, those that lie or vote where they must not, a leader in the wrong place, replicas too near to each other.
+ * The rule checker: makes each region satisfy its placement rules. It replaces replicas on down and offline stores,
+ * adds missing ones, removes extra ones, corrects their stores and roles, moves a misplaced leader, and improves
+ * isolation between replicas.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -17,7 +18,7 @@ import { labelOf, type PlacementRule } from '../rules/placement-rule.ts';
 import { apartFrom, isolationOf, placesOf, placeText } from '../rules/places.ts';
 import { Scores } from '../scores.ts';
 
-/** What is to be done about the region next; undefined when it is as it should be, or nothing can be done now. */
+/** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
 export function checkRules(
   view: ClusterView,
   info: RegionInfo,
@@ -25,7 +26,7 @@ export function checkRules(
 ): OperatorPlan | undefined {
   const fit = fitByWorth(view, info, operators);
   const change = new Members(view, info, operators).settle(fit);
-  // A replica that is to vote has to have everything first; it is on its way.
+  // A learner that will become a voter is still catching up.
   if (change === undefined) return undefined;
   const { goal, description } = change;
   if (description !== undefined) {
@@ -44,7 +45,10 @@ function planned(info: RegionInfo, description: string, goal: MembershipGoal): O
   return { regionId: info.region.regionId, kind: 'replica', description, steps };
 }
 
-/** Where there are too many those stay that keep up, the leader, and those on the emptiest stores. */
+/**
+ * Fits the peers to the rules. If there are too many, it prefers to keep the leader, healthy peers, and peers on the
+ * emptiest stores.
+ */
 function fitByWorth(view: ClusterView, info: RegionInfo, operators: OperatorController): RegionFit {
   const { peers, range } = info.region;
   const wanted = view.rules.rulesOf(range).reduce((sum, { count }) => sum + count, 0);
@@ -69,20 +73,20 @@ function fitByWorth(view: ClusterView, info: RegionInfo, operators: OperatorCont
 
 interface Change {
   readonly goal: MembershipGoal;
-  /** undefined where the members are as they should be. */
+  /** Undefined if no membership change is needed. */
   readonly description: string | undefined;
 }
 
-/** Works out which members the region is to have. */
+/** Computes the peers that the region should have. */
 class Members {
   readonly #view: ClusterView;
   readonly #info: RegionInfo;
   readonly #operators: OperatorController;
   readonly #voters: PeerDescriptor[] = [];
   readonly #learners: PeerDescriptor[] = [];
-  /** Members that stay, also those whose rule has not had its turn. */
+  /** The peers that stay, including those whose rule has not been processed yet. */
   #unsettled: readonly PeerDescriptor[] = [];
-  /** Voters that the rules ask for and no store can take now. */
+  /** The number of voters that the rules require but no store can take now. */
   #missingVoters = 0;
   #newcomers = 0;
   #replaced: 'down' | 'offline' | undefined;
@@ -93,7 +97,7 @@ class Members {
     this.#operators = operators;
   }
 
-  /** undefined while a copy that is to vote is not whole. */
+  /** Returns undefined while a learner that should be promoted has not caught up. */
   settle({ fits, orphans }: RegionFit): Change | undefined {
     this.#unsettled = fits
       .flatMap(({ peers }) => peers)
@@ -125,7 +129,7 @@ class Members {
         if (replaced !== undefined) this.#replaced = reasons.get(replaced);
         continue;
       }
-      // One on a store that is lost or to be emptied is better than none.
+      // Without a replacement, keep the peer even though its store is down or offline.
       const kept = leaving.pop();
       if (kept !== undefined) members.push(kept);
       else if (role !== 'learner') this.#missingVoters++;
@@ -143,7 +147,7 @@ class Members {
     return { peerId, storeId, role: rule.role === 'learner' ? 'learner' : 'voter' };
   }
 
-  /** Voters that no rule asks for stay as long as others are missing. */
+  /** Returns the orphan voters that are kept to make up for missing voters. */
   #standIns(orphans: readonly PeerDescriptor[]): readonly PeerDescriptor[] {
     const worth = (peer: PeerDescriptor): number =>
       Number(whyReplaced(this.#view, this.#info, peer) !== undefined) * 2 + Number(!keepsUp(this.#info, peer));
@@ -179,7 +183,7 @@ function asVoter(peer: PeerDescriptor): PeerDescriptor {
 
 /* ------------------------------------------------------------------ leaders */
 
-/** Who is to lead the region with these members; undefined where the rules do not care. */
+/** Returns the store that should lead the region with these peers, or undefined if the rules have no preference. */
 function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): StoreId | undefined {
   const { region, leader } = info;
   const rules = view.rules.rulesOf(region.range);
@@ -187,7 +191,7 @@ function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): 
   const learners = (goal.learners ?? []).map((peer) => ({ ...peer, role: 'learner' as const }));
   const after = { ...info, region: { ...region, peers: [...goal.voters, ...learners] } };
   let best: { readonly storeId: StoreId; readonly misfits: number } | undefined;
-  // Whoever leads now comes first: it stays unless another does better.
+  // Try the current leader first, so that it stays unless another peer fits the rules better.
   const isLeader = ({ peerId }: PeerDescriptor): boolean => peerId === leader?.peerId;
   for (const peer of [...goal.voters].sort((a, b) => Number(isLeader(b)) - Number(isLeader(a)))) {
     const store = view.stores.get(peer.storeId);
@@ -200,9 +204,9 @@ function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): 
   return best?.storeId;
 }
 
-/* ------------------------------------------------------------------ places */
+/* ------------------------------------------------------------------ isolation */
 
-/** Places of replicas for which no better one was found, as long as the stores are the same. */
+/** Caches the combinations of replica locations that cannot be improved. The cache is valid for one set of stores. */
 const settledPlaces = new WeakMap<ClusterView['stores'], Set<string>>();
 
 interface Placed {
@@ -210,14 +214,14 @@ interface Placed {
   readonly fit: RuleFit;
 }
 
-/** Moves one replica to where it is farther from the others. */
+/** Plans moving one replica to a store that is better isolated from the other replicas. */
 function moveApart(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,
   { fits }: RegionFit,
 ): OperatorPlan | undefined {
-  // Without labels one place is as good as another.
+  // Without location labels, all stores are equally isolated.
   if (fits.every(({ rule }) => placesOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
   if (placed.length < 2 || areFarApart(view, placed)) return undefined;
@@ -234,7 +238,7 @@ function moveApart(
   return plan;
 }
 
-/** No two share the widest place: there is no better one. */
+/** Returns whether all replicas differ in the top-level location label, which is the best possible isolation. */
 function areFarApart(view: ClusterView, placed: readonly Placed[]): boolean {
   const values = new Set(
     placed.map(({ peer, fit }) => {
@@ -254,7 +258,7 @@ function moveNearest(
   const peers = placed.map(({ peer }) => peer);
   const isolation = ({ fit }: Placed, storeId: StoreId, others: readonly StoreId[]): number =>
     isolationOf(view.stores, placesOf(view, fit.rule), storeId, others);
-  // Rather not the leader, where several are as near.
+  // Start with the least isolated replica. Among equals, prefer one that is not the leader.
   const nearest = placed
     .map((one) => ({
       one,
@@ -276,7 +280,7 @@ function moveNearest(
   return undefined;
 }
 
-/** The members with one of them on another store, and led by whom the rules want. */
+/** Returns the membership after replacing peer `from` with `to`, with the leader that the rules prefer. */
 export function movedGoal(
   view: ClusterView,
   info: RegionInfo,

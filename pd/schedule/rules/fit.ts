@@ -1,6 +1,7 @@
 /**
- * Which replica of a region is there for which rule: the distribution that leaves fewest places empty, then has fewest replicas
- * that have to go, then fewest in another role, then lies widest apart. Pure.
+ * Assigns the replicas of a region to its placement rules, like PD's region fit. The best assignment has the fewest
+ * missing replicas, then the fewest that must be replaced, then the fewest with the wrong role, and then the best
+ * isolation.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -17,15 +18,15 @@ export interface RuleFit {
 }
 
 export interface RegionFit {
-  /** In the order of the rules. */
+  /** One entry for each rule, in rule order. */
   readonly fits: readonly RuleFit[];
-  /** Replicas that no rule asks for. */
+  /** The replicas that no rule requires. */
   readonly orphans: readonly PeerDescriptor[];
-  /** Replicas whose role is not the one that their rule asks for. */
+  /** The number of replicas whose role differs from that of their rule. */
   readonly misfits: number;
 }
 
-/** Less is better, from the left to the right. */
+/** Costs are compared from left to right. Lower is better. */
 type Cost = readonly [missing: number, leaving: number, misfits: number, nearness: number];
 
 interface Found {
@@ -33,10 +34,10 @@ interface Found {
   readonly cost: Cost;
 }
 
-/** Distributions looked at: all of them for regions with up to seven replicas. */
+/** The maximum number of assignments tried, which covers all of them for regions with up to seven replicas. */
 const MAX_TRIES = 3000;
 
-/** Checkers and schedulers ask for the same regions again and again while nothing changes. */
+/** Caches fits, because checkers and schedulers request the same ones repeatedly. */
 const known = new WeakMap<ClusterView['stores'], WeakMap<RegionInfo, RegionFit>>();
 
 export function fitRegion(view: ClusterView, info: RegionInfo): RegionFit {
@@ -47,14 +48,14 @@ export function fitRegion(view: ClusterView, info: RegionInfo): RegionFit {
   return fit;
 }
 
-/** `peers` are those of the region in the order in which they are to stay where the rules do not care. */
+/** Fits the region's `peers` to its rules. Where the rules have no preference, earlier peers are kept. */
 export function fitPeers(view: ClusterView, info: RegionInfo, peers: readonly PeerDescriptor[]): RegionFit {
   const rules = view.rules.rulesOf(info.region.range);
   const [only] = rules;
   if (only !== undefined && isPlain(rules) && peers.length <= only.count && peers.every(isFutureVoter)) {
     return { fits: [{ rule: only, peers }], orphans: [], misfits: 0 };
   }
-  // Those that copy only come last: a voter is not made a learner while another rule wants it.
+  // Assign learner rules last, so that a voter is not demoted while another rule needs it.
   const ordered = [...rules].sort((a, b) => Number(a.role === 'learner') - Number(b.role === 'learner'));
   const { fits, cost } = new Search(view, info, ordered).best(peers);
   const taken = new Set(fits.flatMap((fit) => fit.peers));
@@ -65,7 +66,7 @@ export function fitPeers(view: ClusterView, info: RegionInfo, peers: readonly Pe
   };
 }
 
-/** One rule for voters on any store, as most regions have it. */
+/** Returns whether there is just one rule, for voters on any store, which is the case for most regions. */
 export function isPlain(rules: readonly PlacementRule[]): boolean {
   const [only, ...others] = rules;
   return only !== undefined && others.length === 0 && only.role === 'voter' && only.constraints.length === 0;
@@ -76,7 +77,7 @@ class Search {
   readonly #info: RegionInfo;
   readonly #rules: readonly PlacementRule[];
   #best: Found | undefined;
-  /** Every replica is there for a rule and as that wants it: which one for which does not matter then. */
+  /** True once an assignment satisfies all rules with all replicas, which ends the search. */
   #isDone = false;
   #tries = 0;
 
@@ -91,13 +92,13 @@ class Search {
     return this.#best ?? { fits: this.#rules.map((rule) => ({ rule, peers: [] })), cost: [0, 0, 0, 0] };
   }
 
-  /** Goes on from a distribution over the first rules with the peers that are left. */
+  /** Extends a partial assignment to the next rule, using the remaining peers. */
   #look(free: readonly PeerDescriptor[], sofar: Found): void {
     const rule = this.#rules[sofar.fits.length];
     if (rule === undefined) {
       this.#tries++;
       const [missing, leaving, misfits] = sofar.cost;
-      // Which replica is there for which rule does not make them lie nearer; which of them are superfluous does.
+      // Isolation depends only on which replicas are dropped, so it is not compared if none is.
       const nearness = free.length === 0 ? 0 : this.#nearness(sofar.fits);
       const found: Found = { ...sofar, cost: [missing, leaving, misfits, nearness] };
       if (this.#best === undefined || isLess(found.cost, this.#best.cost)) this.#best = found;
@@ -105,7 +106,7 @@ class Search {
       return;
     }
     const fitting = free.filter((peer) => this.#admits(rule, peer));
-    // Those in the right role first, so that the first distributions are good ones.
+    // Try peers with the right role first, so that good assignments are found early.
     fitting.sort((a, b) => Number(this.#isMisfit(rule, a)) - Number(this.#isMisfit(rule, b)));
     for (const peers of combinations(fitting, Math.min(rule.count, fitting.length))) {
       if (this.#isDone || this.#tries >= MAX_TRIES) return;
@@ -155,7 +156,7 @@ function isLess(a: Cost, b: Cost): boolean {
   return false;
 }
 
-/** In the order of the items. */
+/** Yields the combinations of `size` items, in the order of the items. */
 function* combinations<Item>(items: readonly Item[], size: number): Generator<readonly Item[]> {
   if (size === 0) {
     yield [];
@@ -167,9 +168,9 @@ function* combinations<Item>(items: readonly Item[], size: number): Generator<re
   }
 }
 
-/* ------------------------------------------------------------------ what schedulers may do */
+/* ------------------------------------------------------------------ checks for schedulers */
 
-/** Whether another peer may lead without breaking a rule that is kept now. */
+/** Returns whether `peer` may become the leader without adding a rule violation. */
 export function mayLeadBy(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): boolean {
   const rules = view.rules.rulesOf(info.region.range);
   if (rules.every(({ role }) => role === 'voter' || role === 'learner')) return true;
@@ -180,7 +181,10 @@ export function misfitsWithLeader(view: ClusterView, info: RegionInfo, leader: P
   return fitPeers(view, { ...info, leader }, info.region.peers).misfits;
 }
 
-/** Whether the replica on `from` may lie on `to` instead: its rule admits that store, and it is no nearer to the others. */
+/**
+ * Returns whether the replica on `from` may move to `to`: its rule allows that store, and its isolation does not get
+ * worse.
+ */
 export function mayMoveBy(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
   const store = view.stores.get(to);
   const fit = fitRegion(view, info).fits.find(({ peers }) => peers.some(({ storeId }) => storeId === from));
@@ -190,7 +194,9 @@ export function mayMoveBy(view: ClusterView, info: RegionInfo, from: StoreId, to
   return isolationOf(view.stores, places, to, others) >= isolationOf(view.stores, places, from, others);
 }
 
-/** Every rule has its replicas, in their roles, and there are no others. */
+/**
+ * Returns whether the region satisfies its rules: each has its replicas in the right roles, and there are no others.
+ */
 export function isKept({ fits, orphans, misfits }: RegionFit): boolean {
   return misfits === 0 && orphans.length === 0 && fits.every(({ rule, peers }) => peers.length === rule.count);
 }

@@ -1,12 +1,12 @@
 /**
- * Placement rules in PD's words: in this range of keys so many replicas of this role lie on stores with these labels. Rules
- * come in groups, which are changed as a whole. Pure.
+ * Placement rules, as in TiKV's PD. A rule requires a number of replicas of one role for a key range, on stores with
+ * certain labels. Rules belong to groups, which can be replaced as a whole.
  */
 
 import type { Key } from '../../../base/index.ts';
 import type { StoreDescriptor } from '../../meta.ts';
 
-/** 'voter' may lead or follow; 'leader' and 'follower' say which of it. */
+/** A 'voter' may be the leader or a follower. 'leader' and 'follower' are voters with a fixed role. */
 export const RULE_ROLES = ['voter', 'leader', 'follower', 'learner'] as const;
 export type RuleRole = (typeof RULE_ROLES)[number];
 
@@ -15,7 +15,7 @@ export const CONSTRAINT_OPERATORS = ['in', 'notIn', 'exists', 'notExists'] as co
 export interface LabelConstraint {
   readonly key: string;
   readonly op: (typeof CONSTRAINT_OPERATORS)[number];
-  /** Of 'in' and 'notIn'. */
+  /** Used by 'in' and 'notIn'. */
   readonly values: readonly string[];
 }
 
@@ -24,7 +24,7 @@ export interface PlacementRule {
   readonly id: string;
   /** Rules of a group apply in the order of their index, then their id. */
   readonly index: number;
-  /** Those of its group in front of it do not apply where it does. */
+  /** If true, the rule disables the earlier rules of its group within its range. */
   readonly override: boolean;
   /** In region keys. */
   readonly start: Key;
@@ -32,9 +32,9 @@ export interface PlacementRule {
   readonly role: RuleRole;
   readonly count: number;
   readonly constraints: readonly LabelConstraint[];
-  /** From the widest place to the narrowest; undefined for those of the cluster. */
+  /** The topology labels, from the largest failure domain to the smallest. Undefined means the cluster's labels. */
   readonly locationLabels: readonly string[] | undefined;
-  /** No two replicas of the rule share a value of this label, or of one in front of it. */
+  /** No two replicas of the rule may be in the same failure domain at the level of this label. */
   readonly isolationLevel: string | undefined;
 }
 
@@ -42,18 +42,18 @@ export interface RuleGroup {
   readonly id: string;
   /** Groups apply in the order of their index, then their id. */
   readonly index: number;
-  /** Groups in front of it do not apply where one of its rules does. */
+  /** If true, the group disables all earlier groups wherever one of its rules applies. */
   readonly override: boolean;
   readonly rules: readonly PlacementRule[];
 }
 
 export type RuleGroups = ReadonlyMap<string, RuleGroup>;
 
-/** Where the rule lies that holds for everything else: `max-replicas` voters, unless somebody puts another in its place. */
+/** The ids of the default rule, which covers all keys. Unless it is replaced, it requires `max-replicas` voters. */
 export const DEFAULT_GROUP = 'pd';
 export const DEFAULT_RULE = 'default';
 
-/** Stores with such a label take only what asks for them. */
+/** A store with a label that has this prefix matches only rules with a constraint on that label. */
 const EXCLUSIVE_PREFIX = '$';
 
 export type Labels = StoreDescriptor['labels'];
@@ -82,19 +82,19 @@ function holds({ op, values }: LabelConstraint, value: string): boolean {
   }
 }
 
-/** `region in a, b` */
+/** Formats a constraint like `region in a, b`. */
 export function constraintText({ key, op, values }: LabelConstraint): string {
-  const words = { in: 'in', notIn: 'not in', exists: 'is there', notExists: 'is not there' };
+  const words = { in: 'in', notIn: 'not in', exists: 'exists', notExists: 'does not exist' };
   return [key, words[op], values.join(', ')].join(' ').trimEnd();
 }
 
-/** `2 voters where region in a, b` */
+/** Formats a rule like `2 voters where region in a, b`. */
 export function ruleText({ role, count, constraints }: PlacementRule): string {
   const what = `${count} ${role}${count === 1 ? '' : 's'}`;
   return constraints.length === 0 ? what : `${what} where ${constraints.map(constraintText).join(' and ')}`;
 }
 
-/** The rule that everything has which no other is for. */
+/** Returns the default rule, which applies wherever no other rule overrides it. */
 export function defaultRule(config: { readonly maxReplicas: number; readonly isolationLevel: string }): PlacementRule {
   return {
     groupId: DEFAULT_GROUP,

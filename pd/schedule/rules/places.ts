@@ -1,6 +1,6 @@
 /**
- * Where stores stand: their values of the location labels, from the widest place to the narrowest (zone, rack, host). Stores
- * that share a place share its fate. Pure.
+ * Computes replica isolation from the stores' location labels, which are ordered from the largest failure domain to the
+ * smallest (zone, rack, host). Stores in the same failure domain can fail together.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -11,12 +11,12 @@ import { type Labels, labelOf, type PlacementRule } from './placement-rule.ts';
 
 type Stores = ClusterView['stores'];
 
-/** Each label counts for more than any number of replicas can make up for with the labels behind it. */
+/** The weight of one label level. It is large enough that no number of replicas outweighs it at a lower level. */
 const LABEL_WEIGHT = 100;
 
 const labelsOfStores = new WeakMap<Stores, readonly string[]>();
 
-/** The `location-labels` of the cluster; where there are none, all labels of its stores in their order. */
+/** Returns the cluster's `location-labels` or, if there are none, all store labels in their order. */
 function clusterLabels({ config, stores }: ClusterView): readonly string[] {
   if (config.locationLabels.length > 0) return config.locationLabels;
   let labels = labelsOfStores.get(stores);
@@ -31,7 +31,10 @@ export function placesOf(view: ClusterView, { locationLabels }: PlacementRule): 
   return locationLabels ?? clusterLabels(view);
 }
 
-/** How far apart two stores are; 0 in the same place. One without the label is nowhere, and near to all. */
+/**
+ * Returns the distance between two stores, which is 0 if they share all failure domains. A missing label matches every
+ * value.
+ */
 function distance(a: Labels, b: Labels, places: readonly string[]): number {
   const at = places.findIndex((key) => {
     const [one, other] = [labelOf(a, key), labelOf(b, key)];
@@ -40,12 +43,15 @@ function distance(a: Labels, b: Labels, places: readonly string[]): number {
   return at < 0 ? 0 : LABEL_WEIGHT ** (places.length - at - 1);
 }
 
-/** Where the replicas lie that another one is to be apart from: what only copies does not keep a region alive. */
+/**
+ * Returns the stores from which a replica should be isolated. A voter ignores learners, which do not contribute to
+ * availability.
+ */
 export function apartFrom(isVoter: boolean, peers: readonly PeerDescriptor[]): readonly StoreId[] {
   return (isVoter ? peers.filter(isFutureVoter) : peers).map(({ storeId }) => storeId);
 }
 
-/** How far a store is apart from others, all of them together. */
+/** Returns the sum of the distances from a store to the others. */
 export function isolationOf(
   stores: Stores,
   places: readonly string[],
@@ -62,7 +68,7 @@ export function isolationOf(
   return isolation;
 }
 
-/** Whether the rule's isolation level lets a replica lie there beside the others. */
+/** Returns whether the rule's isolation level allows a replica on this store, given the other replicas. */
 export function isApart(
   view: ClusterView,
   rule: PlacementRule,
@@ -79,7 +85,7 @@ export function isApart(
   });
 }
 
-/** The place of a store as one text. */
+/** Returns the store's location as one string. */
 export function placeText({ store }: StoreView, places: readonly string[]): string {
   return places.map((key) => labelOf(store.labels, key)).join('\n');
 }

@@ -1,6 +1,6 @@
 /**
- * Which rules hold for which keys: all groups laid over each other, as stretches of the key space within which the same rules
- * apply. Pure.
+ * Resolves the placement rules that apply to each key. All groups are overlaid into a sorted list of key ranges, within
+ * each of which the same rules apply.
  */
 
 import { type Key, type KeyRange, MIN_KEY } from '../../../base/index.ts';
@@ -18,19 +18,19 @@ interface Ranked {
 }
 
 export class RuleBook {
-  /** In key order; the first begins at the first key, each ends where the next begins. */
+  /** The ranges in key order. The first starts at the lowest key, and each ends where the next one starts. */
   readonly stretches: readonly Stretch[];
 
   constructor(groups: RuleGroups, fallback: PlacementRule) {
     this.stretches = layOver(ranked(withDefault(groups, fallback)));
   }
 
-  /** The rules for the keys from the start of a region on, in their order. */
+  /** Returns the rules that apply at the start of the range, in order. */
   rulesOf({ start }: KeyRange): readonly PlacementRule[] {
     return this.stretches[this.#indexOf(start)]?.rules ?? [];
   }
 
-  /** Where a region has to be split because other rules begin, in key order, `limit` of them at most. */
+  /** Returns up to `limit` rule boundaries inside the range, in key order. A region must be split at them. */
   bordersIn({ start, end }: KeyRange, limit: number): readonly Key[] {
     const borders: Key[] = [];
     for (let at = this.#indexOf(start) + 1; at < this.stretches.length && borders.length < limit; at++) {
@@ -41,12 +41,12 @@ export class RuleBook {
     return borders;
   }
 
-  /** Whether other rules begin at the key. */
+  /** Returns whether the applicable rules change at this key. */
   isBorder(key: Key): boolean {
     return key !== MIN_KEY && this.stretches[this.#indexOf(key)]?.start === key;
   }
 
-  /** The last stretch that begins at or before the key. */
+  /** Returns the index of the last range that starts at or before the key. */
   #indexOf(key: Key): number {
     let low = 0;
     let high = this.stretches.length - 1;
@@ -80,7 +80,7 @@ function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
     .map((one, rank) => ({ ...one, rank }));
 }
 
-/** Goes along the keys with the rules that hold at the moment. */
+/** Sweeps over the key space, tracking the rules that are active at each point. */
 function layOver(rules: readonly Ranked[]): readonly Stretch[] {
   const begins = groupedBy(rules, ({ rule }) => rule.start);
   const ends = groupedBy(rules, ({ rule }) => rule.end);
@@ -112,12 +112,12 @@ function groupedBy(
   return groups;
 }
 
-/** Neighbours with rules that mean the same need no border between them. */
+/** Returns the fields that determine a rule's effect. Adjacent ranges with equivalent rules need no boundary. */
 function meaningOf({ role, count, constraints, locationLabels, isolationLevel }: PlacementRule): unknown {
   return [role, count, constraints, locationLabels ?? null, isolationLevel ?? null];
 }
 
-/** Without those that a later rule of the group, or a later group, puts out of force. */
+/** Removes the rules that a later rule of the same group, or a later group, overrides. */
 function applying(rules: readonly Ranked[]): readonly PlacementRule[] {
   let former: readonly PlacementRule[] = [];
   let own: PlacementRule[] = [];

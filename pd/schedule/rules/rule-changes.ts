@@ -1,6 +1,6 @@
 /**
- * Changes of the placement rules. What certainly cannot be kept is refused at once, with what would be right; what only lacks
- * stores for now is taken, and the checker of regions names it. Pure.
+ * Validates and applies changes to the placement rules. A rule that cannot be satisfied is rejected with a hint. A rule
+ * that only lacks enough stores for now is accepted, and the affected regions are reported as lacking replicas.
  */
 
 import { keyToBytes } from '../../../base/index.ts';
@@ -18,11 +18,11 @@ import {
 import { RuleBook } from './rule-book.ts';
 
 export interface RuleChange {
-  /** Put in the place of groups of the same id. */
+  /** Each group replaces the group with the same id. */
   readonly groups?: readonly RuleGroup[];
-  /** Put in the place of rules of the same id; the others of their groups stay. */
+  /** Each rule replaces the rule with the same id. The other rules of its group are kept. */
   readonly rules?: readonly PlacementRule[];
-  /** Without an id the whole group goes. */
+  /** The rules to delete. An entry without `id` deletes a whole group. */
   readonly dropped?: readonly { readonly groupId: string; readonly id?: string | undefined }[];
 }
 
@@ -33,7 +33,7 @@ export interface RuleSurroundings {
 }
 
 const MAX_GROUPS = 50_000;
-/** Replicas of one region, all rules together. */
+/** The maximum number of replicas of one region, summed over its rules. */
 const MAX_REPLICAS = 15;
 const SHOWN_VALUES = 20;
 
@@ -46,7 +46,7 @@ export function changedRules(groups: RuleGroups, change: RuleChange, surrounding
     const group = next.get(rule.groupId) ?? { id: rule.groupId, index: 0, override: false, rules: [] };
     next.set(group.id, { ...group, rules: [...group.rules.filter(({ id }) => id !== rule.id), rule] });
   }
-  if (next.size > MAX_GROUPS) refuse(`there can be ${MAX_GROUPS} groups of rules`);
+  if (next.size > MAX_GROUPS) refuse(`there can be at most ${MAX_GROUPS} rule groups`);
   const changed = [...(change.groups ?? []).flatMap(({ rules }) => rules), ...(change.rules ?? [])];
   const stores = [...surroundings.stores].filter(({ state }) => state !== 'tombstone');
   for (const rule of distinct(changed)) checkRule(rule, stores);
@@ -70,7 +70,7 @@ function drop(groups: Map<string, RuleGroup>, groupId: string, id: string | unde
   else groups.set(groupId, { ...group, rules });
 }
 
-/** A table with many partitions has the same rule many times. */
+/** Returns one rule for each distinct effect. A partitioned table has the same rule once per partition. */
 function distinct(rules: readonly PlacementRule[]): Iterable<PlacementRule> {
   const byMeaning = new Map<string, PlacementRule>();
   for (const rule of rules) {
@@ -85,7 +85,7 @@ function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, '
   const { constraints, isolationLevel, locationLabels, role, count } = rule;
   if (role === 'leader' && count !== 1) refuse(`${about}: a region has one leader, not ${count}`);
   if (isolationLevel !== undefined && locationLabels !== undefined && !locationLabels.includes(isolationLevel)) {
-    refuse(`${about}: its isolation_level ${isolationLevel} is none of its location_labels`);
+    refuse(`${about}: its isolation_level ${isolationLevel} is not one of its location_labels`);
   }
   const conflict = conflictOf(constraints);
   if (conflict !== undefined) refuse(`${about}: no store can have ${conflict.map(constraintText).join(' and ')}`);
@@ -95,7 +95,7 @@ function checkRule(rule: PlacementRule, stores: readonly Pick<StoreDescriptor, '
   refuse(`${about}: no store has ${asked}; ${labelsText(lonely === undefined ? constraints : [lonely], stores)}`);
 }
 
-/** `region is us-east-1 or us-west-1 on the stores there are`: what somebody may have meant. */
+/** Lists the values that the stores have for the constrained labels, as a hint in an error message. */
 function labelsText(
   constraints: readonly LabelConstraint[],
   stores: readonly Pick<StoreDescriptor, 'labels'>[],
@@ -106,17 +106,17 @@ function labelsText(
       const values = [...new Set(stores.map(({ labels }) => labelOf(labels, key)))]
         .filter((value) => value !== '')
         .sort();
-      if (values.length === 0) return `no store has a label ${key}, which \`shoal store --labels ${key}=…\` gives it`;
-      return `the stores there are have ${key} ${values.slice(0, SHOWN_VALUES).join(', ')}`;
+      if (values.length === 0) return `no store has a label ${key}; set it with \`shoal store --labels ${key}=…\``;
+      return `the existing stores have ${key} ${values.slice(0, SHOWN_VALUES).join(', ')}`;
     })
     .join('; ');
 }
 
-/** Constraints of one label that exclude each other. */
+/** Returns the constraints on one label that contradict each other, if any. */
 function conflictOf(constraints: readonly LabelConstraint[]): readonly LabelConstraint[] | undefined {
   for (const key of new Set(constraints.map((one) => one.key))) {
     const own = constraints.filter((one) => one.key === key);
-    // Any value that nobody names stands for all others.
+    // One value that no constraint mentions represents all such values.
     const candidates = ['', `${own.flatMap(({ values }) => values).join()}+`, ...own.flatMap(({ values }) => values)];
     const isPossible = candidates.some((value) =>
       admitsStore({ constraints: own }, value === '' ? [] : [{ key, value }]),
@@ -126,7 +126,10 @@ function conflictOf(constraints: readonly LabelConstraint[]): readonly LabelCons
   return undefined;
 }
 
-/** What holds for one key must add up to a region: a voter at least, one leader at most. */
+/**
+ * Checks that the rules for every key describe a valid region: at least one replica that may lead, and at most one
+ * leader.
+ */
 function checkTogether({ stretches }: RuleBook): void {
   for (const { start, rules } of stretches) {
     const countOf = (role: PlacementRule['role']): number =>
@@ -134,8 +137,9 @@ function checkTogether({ stretches }: RuleBook): void {
     const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ');
     const where = `the rules that hold from key ${keyToBytes(start).toString('hex') || "''"} on (${names})`;
     if (countOf('leader') > 1) refuse(`${where} ask for ${countOf('leader')} leaders`);
-    if (countOf('leader') + countOf('voter') === 0) refuse(`${where} leave nobody to lead: add a voter or a leader`);
+    if (countOf('leader') + countOf('voter') === 0)
+      refuse(`${where} allow no replica to lead: add a voter or a leader`);
     const total = rules.reduce((sum, { count }) => sum + count, 0);
-    if (total > MAX_REPLICAS) refuse(`${where} ask for ${total} replicas; there can be ${MAX_REPLICAS}`);
+    if (total > MAX_REPLICAS) refuse(`${where} ask for ${total} replicas; the maximum is ${MAX_REPLICAS}`);
   }
 }

@@ -1,4 +1,4 @@
-/** Placement rules as JSON, in PD's form: from files and other programs, and as they are kept. Pure. */
+/** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
 import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
 import { PdError } from '../../client/pd-client.ts';
@@ -30,7 +30,7 @@ export interface RuleJson {
   readonly isolation_level?: string;
 }
 
-/** PD's bundle. */
+/** A rule group with its rules, which TiKV's PD calls a bundle. */
 export interface RuleGroupJson {
   readonly group_id: string;
   readonly group_index: number;
@@ -75,7 +75,7 @@ function hexOf(key: Key): string {
   return keyToBytes(key).toString('hex');
 }
 
-/** Throws PdError 'invalid-value' that names what is wrong. */
+/** Parses a rule group. Throws PdError 'invalid-value' with a description of the problem. */
 export function groupOf(value: unknown): RuleGroup {
   const fields = record(value, 'a group of rules');
   const id = nameIn(fields, 'group_id');
@@ -92,7 +92,7 @@ export function groupOf(value: unknown): RuleGroup {
   };
 }
 
-/** Throws PdError 'invalid-value' that names what is wrong. */
+/** Parses a rule. Throws PdError 'invalid-value' with a description of the problem. */
 export function ruleOf(value: unknown): PlacementRule {
   const fields = record(value, 'a rule');
   const groupId = nameIn(fields, 'group_id');
@@ -100,9 +100,10 @@ export function ruleOf(value: unknown): PlacementRule {
   const about = `rule ${groupId}/${id}`;
   const start = keyIn(fields, 'start_key', about);
   const end = keyIn(fields, 'end_key', about);
-  if (end !== '' && start >= end) refuse(`${about}: its end_key does not lie behind its start_key`);
+  if (end !== '' && start >= end) refuse(`${about}: its end_key must be greater than its start_key`);
   const role = RULE_ROLES.find((known) => known === fields['role']);
-  if (role === undefined) refuse(`${about}: its role is one of ${RULE_ROLES.join(', ')}, not ${shown(fields['role'])}`);
+  if (role === undefined)
+    refuse(`${about}: its role must be one of ${RULE_ROLES.join(', ')}, not ${shown(fields['role'])}`);
   const locationLabels =
     fields['location_labels'] === undefined
       ? undefined
@@ -132,7 +133,7 @@ function constraintOf(value: unknown, about: string): LabelConstraint {
   const op = CONSTRAINT_OPERATORS.find((known) => known === fields['op']);
   if (op === undefined) {
     refuse(
-      `${about}: the op of a label constraint is one of ${CONSTRAINT_OPERATORS.join(', ')}, not ${shown(fields['op'])}`,
+      `${about}: the op of a label constraint must be one of ${CONSTRAINT_OPERATORS.join(', ')}, not ${shown(fields['op'])}`,
     );
   }
   const values = listIn(fields, 'values', MAX_ITEMS).map((one) => textOf(one, `${about}: a value of label ${key}`));
@@ -141,9 +142,12 @@ function constraintOf(value: unknown, about: string): LabelConstraint {
   return { key, op, values };
 }
 
-/* ------------------------------------------------------------------ what is kept */
+/* ------------------------------------------------------------------ storage */
 
-/** Groups are many and change rarely, but the state around them is written often. */
+/**
+ * Caches the JSON of each group. There are many groups and they rarely change, but the state that contains them is
+ * written often.
+ */
 const texts = new WeakMap<RuleGroup, string>();
 
 export function groupText(group: RuleGroup): string {
@@ -159,7 +163,7 @@ export function groupsOfRecord(groups: readonly unknown[]): RuleGroups {
         const group = groupOf(value);
         return [[group.id, group] as const];
       } catch {
-        // Another version allowed it; the other rules are better than no placement driver.
+        // Another version accepted this group. Skipping it is better than failing to start PD.
         return [];
       }
     }),
@@ -180,12 +184,12 @@ function shown(value: unknown): string {
 
 function record(value: unknown, what: string): Fields {
   if (typeof value === 'object' && value !== null && !Array.isArray(value)) return value as Fields;
-  refuse(`${what} is an object, not ${shown(value)}`);
+  refuse(`${what} must be an object, not ${shown(value)}`);
 }
 
 function textOf(value: unknown, what: string): string {
   if (typeof value === 'string' && value !== '' && value.length <= MAX_TEXT) return value;
-  refuse(`${what} is a text of 1 to ${MAX_TEXT} characters, not ${shown(value)}`);
+  refuse(`${what} must be a string of 1 to ${MAX_TEXT} characters, not ${shown(value)}`);
 }
 
 function nameIn(fields: Fields, name: string): string {
@@ -195,23 +199,23 @@ function nameIn(fields: Fields, name: string): string {
 function listIn(fields: Fields, name: string, most: number): readonly unknown[] {
   const value = fields[name] ?? [];
   if (Array.isArray(value) && value.length <= most) return value;
-  refuse(`${name} is a list of at most ${most}, not ${shown(value)}`);
+  refuse(`${name} must be a list of at most ${most} items, not ${shown(value)}`);
 }
 
 function flagIn(fields: Fields, name: string): boolean {
   const value = fields[name] ?? false;
   if (typeof value === 'boolean') return value;
-  refuse(`${name} is true or false, not ${shown(value)}`);
+  refuse(`${name} must be true or false, not ${shown(value)}`);
 }
 
 function wholeIn(fields: Fields, name: string, least: number, most: number, absent: number | undefined): number {
   const value = fields[name] ?? absent;
   if (Number.isSafeInteger(value) && (value as number) >= least && (value as number) <= most) return value as number;
-  refuse(`${name} is a whole number from ${least} to ${most}, not ${shown(value)}`);
+  refuse(`${name} must be an integer from ${least} to ${most}, not ${shown(value)}`);
 }
 
 function keyIn(fields: Fields, name: string, about: string): Key {
   const value = fields[name] ?? '';
   if (typeof value === 'string' && HEX.test(value)) return keyFromBytes(Buffer.from(value, 'hex'));
-  refuse(`${about}: its ${name} is a key in hexadecimal, not ${shown(value)}`);
+  refuse(`${about}: its ${name} must be a key in hexadecimal, not ${shown(value)}`);
 }

@@ -1,6 +1,7 @@
 /**
- * Takes work off the busiest stores: hands the leadership of a hot region to a store that has less to do, or, where none of its
- * followers has, moves the replica. A single region that is too hot for any store is split by the store that leads it.
+ * The hot region scheduler: moves load off the busiest stores. It transfers the leader of a hot region to a less loaded
+ * follower or, if there is none, moves the replica. A single region that is too hot for any store is split by the store
+ * that leads it.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -13,10 +14,13 @@ import { mayLeadBy } from '../rules/fit.ts';
 import { canTakePeer } from '../scores.ts';
 import { isAsGoodAPlace, isMovable, planMove } from './balance-region.ts';
 
-/** More than the average that is let be; and what must be left between two stores after a move. */
+/**
+ * TOLERANCE is the accepted load above the average. LEAST_GAP is the margin by which a move must improve on the
+ * source's load.
+ */
 const TOLERANCE = 0.15;
 const LEAST_GAP = 0.05;
-/** In requests per second: less is no load. */
+/** A store with less load than this, in requests per second, is never relieved. */
 const LEAST_LOAD = 200;
 const CANDIDATES = 64;
 
@@ -50,7 +54,7 @@ function averageOf(loads: ReadonlyMap<StoreId, number>): number {
 
 interface Busy {
   readonly hot: HotRegions;
-  /** Of the stores that serve, with what was begun in this round. */
+  /** The load of each store that is up, including the moves started in this round. */
   readonly loads: ReadonlyMap<StoreId, number>;
   readonly average: number;
   readonly from: StoreId;
@@ -83,7 +87,7 @@ interface Candidate extends Busy {
   readonly info: RegionInfo;
 }
 
-/** Whether the other has clearly less to do even with it: else it would come back. */
+/** Returns whether the target stays clearly below the source's current load. Otherwise, the region would move back. */
 function isWorth({ loads, from }: Busy, to: StoreId, work: number): boolean {
   const [source, target] = [loads.get(from) ?? 0, loads.get(to)];
   return target !== undefined && target + work <= source * (1 - LEAST_GAP);

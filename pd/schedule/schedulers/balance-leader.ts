@@ -1,4 +1,4 @@
-/** Moves leaderships from stores with many to stores with few, each move to one of the region's own followers. */
+/** The balance-leader scheduler: transfers leaders from stores with many to followers on stores with few. */
 
 import type { StoreId } from '../../../base/index.ts';
 import { keepsUp, type RegionInfo } from '../../cluster/region-info.ts';
@@ -10,12 +10,12 @@ import { mayLeadBy } from '../rules/fit.ts';
 import { Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
-/** A difference that is let be, as a share of what the fuller store has. */
+/** The accepted difference in leader count, as a fraction of the higher count. */
 const TOLERANCE = 0.05;
-/** Searches in vain after which only stores are looked at that stand out from the middle. */
+/** After this many stores yielded no transfer, only stores that differ from the median are examined. */
 const MAX_MISSES = 16;
 
-/** Transfers, one after the other; the next counts with those before, if they were taken. */
+/** Yields leader transfers. Each one takes into account the earlier ones that the caller started. */
 export function* balanceLeader(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
   const search = new Search(view, operators);
   for (let hasFound = true; hasFound; ) {
@@ -31,7 +31,7 @@ class Search {
   readonly #view: ClusterView;
   readonly #operators: OperatorController;
   readonly #scores: Scores;
-  /** Stores at which nothing was found. */
+  /** The stores for which no transfer was found. */
   readonly #missed = new Set<StoreId>();
 
   constructor(view: ClusterView, operators: OperatorController) {
@@ -41,8 +41,8 @@ class Search {
   }
 
   /**
-   * One transfer for each store that has too many. Beside a store that has just joined, that is all others, of which few share a
-   * region with it: then its own regions are looked at.
+   * Yields one transfer for each store with too many leaders. After a store has joined, all others have too many but
+   * few share a region with it, so the search then starts from the regions of the stores with too few.
    */
   *round(): Generator<OperatorPlan> {
     const stores = byLeaders(this.#view, this.#scores);
@@ -89,7 +89,7 @@ class Search {
   }
 }
 
-/** The store with most leaders first. */
+/** Returns the stores in descending order of leader count. */
 function byLeaders({ stores }: ClusterView, scores: Scores): readonly StoreView[] {
   const counted = [...stores.values()].map((store) => ({ store, leaders: scores.leaders(store.store.storeId) }));
   return counted
@@ -101,7 +101,7 @@ function isEven(more: number, fewer: number): boolean {
   return more - fewer < Math.max(2, more * TOLERANCE);
 }
 
-/** Of the stores whose replicas could take over at once the one that leads least. */
+/** Returns the store with the fewest leaders among the followers that could take over immediately. */
 export function bestFollower(view: ClusterView, info: RegionInfo, scores: Scores): StoreId | undefined {
   let best: StoreId | undefined;
   for (const peer of info.region.peers) {

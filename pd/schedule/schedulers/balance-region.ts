@@ -1,4 +1,7 @@
-/** Moves replicas from full stores to empty ones, as long as the difference shrinks by more than it would swing. */
+/**
+ * The balance-region scheduler: moves replicas from fuller stores to emptier ones, unless a move would overshoot and be
+ * reversed.
+ */
 
 import type { StoreId } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo, weightOf } from '../../cluster/region-info.ts';
@@ -12,10 +15,10 @@ import { fitRegion, isKept, mayMoveBy } from '../rules/fit.ts';
 import { canTakePeer, Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
-/** A difference that is let be, as a share of what the fuller store has. */
+/** The accepted difference in region score, as a fraction of the higher score. */
 const TOLERANCE = 0.05;
 
-/** Moves, one after the other; the next counts with those before, if they were taken. */
+/** Yields replica moves. Each one takes into account the earlier ones that the caller started. */
 export function* balanceRegion(view: ClusterView, operators: OperatorController): Generator<OperatorPlan> {
   const scores = new Scores(view, operators);
   const mayLose = ({ store }: StoreView): boolean => operators.admitsStore('remove', store.storeId, view);
@@ -34,7 +37,7 @@ export function* balanceRegion(view: ClusterView, operators: OperatorController)
   }
 }
 
-/** The fullest first. */
+/** Returns the stores in descending order of region score. */
 function byScore(stores: readonly StoreView[], scores: Scores): StoreView[] {
   return stores
     .map((store) => ({ store, score: scores.region(store) }))
@@ -42,7 +45,7 @@ function byScore(stores: readonly StoreView[], scores: Scores): StoreView[] {
     .map(({ store }) => store);
 }
 
-/** No region is small enough to make them more even. */
+/** Returns whether two scores are within the tolerance. */
 function isEven(fuller: number, emptier: number): boolean {
   return fuller - emptier <= fuller * TOLERANCE;
 }
@@ -65,7 +68,7 @@ class Targets {
     this.stores.reverse();
   }
 
-  /** A store is about to get something: it moves to its place in the order, or out of it. */
+  /** Repositions a store that is about to receive a peer, or removes it if it can take no more. */
   changed(store: StoreView): void {
     this.stores.splice(this.stores.indexOf(store), 1);
     if (!canTakePeer(this.#view, store, this.#operators)) return;
@@ -76,7 +79,7 @@ class Targets {
 }
 
 interface Among {
-  /** The emptiest first. */
+  /** The candidate stores, the emptiest first. */
   readonly targets: readonly StoreView[];
   readonly scores: Scores;
   readonly operators: OperatorController;
@@ -108,7 +111,7 @@ export function isMovable(view: ClusterView, info: RegionInfo, operators: Operat
   return isHealthy(info) && !isJoint(region) && isKept(fitRegion(view, info));
 }
 
-/** The emptiest store that is as good a place for the replica, unless even that would only swing. */
+/** Returns the emptiest store that the placement rules allow, or undefined if the move would overshoot. */
 function targetOf(
   view: ClusterView,
   info: RegionInfo,
@@ -132,7 +135,7 @@ export function isAsGoodAPlace(view: ClusterView, info: RegionInfo, from: StoreI
 interface Route {
   readonly from: StoreId;
   readonly to: StoreId;
-  /** The new replica leads in the end, if it may. */
+  /** If true, the new replica becomes the leader, unless the rules choose one. */
   readonly leads: boolean;
 }
 

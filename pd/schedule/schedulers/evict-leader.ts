@@ -1,4 +1,7 @@
-/** Takes the leaderships from stores that are being emptied, so that their removal disturbs nobody, and from a slow one. */
+/**
+ * The evict-leader scheduler: transfers all leaders off offline stores, the slow store, and the stores listed in
+ * `evict-leader-stores`.
+ */
 
 import type { ClusterView } from '../cluster-view.ts';
 import type { OperatorPlan } from '../operator.ts';

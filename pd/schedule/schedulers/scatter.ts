@@ -1,4 +1,7 @@
-/** Spreads a group of regions evenly: each gets the stores, and the leader, of which the group has least so far. */
+/**
+ * Scatters a group of regions evenly: each region gets the stores, and the leader, that the group has used least so
+ * far.
+ */
 
 import type { RegionId, StoreId } from '../../../base/index.ts';
 import { isFutureVoter, isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
@@ -10,7 +13,7 @@ import { mayLeadBy, mayMoveBy } from '../rules/fit.ts';
 
 export interface ScatterResult {
   readonly plans: readonly OperatorPlan[];
-  /** Regions that are unknown or just not fit to be moved. */
+  /** The regions that are unknown or cannot be moved now. */
   readonly unfit: readonly RegionId[];
 }
 
@@ -50,8 +53,8 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
 }
 
 /**
- * Each peer of the region on the store of which the group has least among those that serve and are as good a place for it by
- * the placement rules; where it is if that is as good.
+ * Chooses for each peer the store that the group has used least, among those that are up and that the placement rules
+ * allow. On a tie, the peer stays where it is.
  */
 function choosePeers(
   view: ClusterView,
@@ -77,7 +80,7 @@ function choosePeers(
   return peers;
 }
 
-/** The store with the smallest count, the preferred one of several. */
+/** Returns the store with the lowest count. `preferred` wins a tie. */
 function least(
   stores: readonly StoreId[],
   counts: ReadonlyMap<StoreId, number>,

@@ -62,7 +62,7 @@ test('what an earlier version kept is there, and no timestamp or id is repeated'
   // Versions that know only the file must not go on with it.
   await assert.rejects(
     world.settle(PlacementDriver.open({ env: machine, directory: '/pd' })),
-    /one of several now, which `shoal pd` runs/,
+    /now belongs to a PD group; start it with `shoal pd`/,
   );
 });
 

@@ -47,20 +47,20 @@ test('settings are kept as text, checked, and heeded at once', async () => {
 
 test('a region whose replica is lost says which rule it waits for', async () => {
   const made = await cluster(2);
-  assert.match(await why(made, 'region', FIRST), /^replicas fine: 3 of 3, all on stores that serve$/m);
+  assert.match(await why(made, 'region', FIRST), /^replicas fine: 3 of 3, all on stores that are up$/m);
   made.kill(3);
   await made.world.run(2 * MINUTE_MS);
   const waiting = await why(made, 'region', FIRST);
   assert.match(
     waiting,
-    /replicas waiting: its replica on store 3 is made anew elsewhere after max-store-down-time \(30m\), in 2[78]m/,
+    /replicas waiting: its replica on store 3 is rebuilt elsewhere after max-store-down-time \(30m\), in 2[78]m/,
   );
   await ask(made, { kind: 'set', name: 'max-store-down-time', value: '30s' });
   await made.world.run(MINUTE_MS);
   const forbidden = await why(made, 'region', FIRST);
   assert.match(
     forbidden,
-    /replicas forbidden: 1 of 3 replicas needs a store, and each of the 3 there are has one already: add a store/,
+    /replicas forbidden: 1 of 3 replicas needs a store, and each of the 3 stores already has one: add a store/,
   );
   assert.match(await why(made, 'store', 3), /^store under-way: is down: silent for [23]m/m);
   await made.addStore(4);
@@ -98,13 +98,13 @@ test('an operator of an administrator is carried out, or refused with the reason
   const moved = (await ask(made, { kind: 'region', regionId: FIRST })).peers.map(({ storeId }) => storeId);
   assert.ok(moved.includes(free as never) && !moved.includes(other as never), String(moved));
   await assert.rejects(ask(made, { kind: 'add-operator', operator: move }), /has no replica|has a replica/);
-  await assert.rejects(ask(made, { kind: 'cancel-operator', regionId: FIRST }), /nothing is under way/);
+  await assert.rejects(ask(made, { kind: 'cancel-operator', regionId: FIRST }), /no operator is running/);
   await assert.rejects(why(made, 'region', 5), /region 5 is not known/);
 });
 
 test('what is no question is refused', () => {
   for (const text of ['', 'null', '[]', '{"kind":"toString"}', '{"kind":"region"}', '{"kind":"region","regionId":"1"}'])
-    assert.throws(() => parseQuestion(text), /does not know what it is asked/, text);
+    assert.throws(() => parseQuestion(text), /malformed or not supported/, text);
   assert.deepEqual(parseQuestion('{"kind":"region","regionId":1}'), { kind: 'region', regionId: 1 });
 });
 

@@ -64,7 +64,7 @@ test('a store that is removed is emptied, buried and never comes back', async ()
   assert.ok(await world.run(20 * MINUTE_MS, isBuried));
   assert.equal(cluster.peersOn(3), 0);
   assert.ok(cluster.isComplete(3));
-  await assert.rejects(cluster.addStore(3), /removed for good/);
+  await assert.rejects(cluster.addStore(3), /permanently removed/);
 });
 
 test('the limit of a store bounds how many peers it gets in a minute', async () => {

@@ -44,7 +44,7 @@ test('an empty disk takes the place of a lost store at its address', async () =>
   const asking = made.driver.putStore(newcomer(7, 2));
   await assert.rejects(made.world.settle(asking), (error: PdError) => {
     assert.equal(error.kind, 'unavailable', 'it is to ask again');
-    assert.match(error.message, /store 2 had the address store-2:20160 a moment ago/);
+    assert.match(error.message, /store 2 was recently running at store-2:20160/);
     return true;
   });
   await made.world.run(31_000);
@@ -54,7 +54,7 @@ test('an empty disk takes the place of a lost store at its address', async () =>
   made.joined(7);
   assert.ok(await made.world.run(5 * MINUTE_MS, () => made.isComplete(3)), 'its replicas are made anew');
   assert.equal(made.peersOn(7), 30);
-  await assert.rejects(made.world.settle(made.driver.putStore(aStore(2))), /store 2 was removed for good/);
+  await assert.rejects(made.world.settle(made.driver.putStore(aStore(2))), /store 2 was permanently removed/);
 });
 
 test('the address of a store that lives is not given away', async () => {
@@ -62,7 +62,7 @@ test('the address of a store that lives is not given away', async () => {
   const put = (): Promise<void> => made.world.settle(made.driver.putStore(newcomer(7, 2)));
   await assert.rejects(put(), { kind: 'unavailable' });
   await made.world.run(15_000);
-  await assert.rejects(put(), /store 2 serves at store-2:20160: give this one an address of its own/);
+  await assert.rejects(put(), /store 2 is running at store-2:20160; give the new store a different address/);
   assert.equal(await stateOf(made, 2), 'up');
 });
 

@@ -167,7 +167,7 @@ const REFUSED: readonly (readonly [name: string, rules: readonly RuleJson[], mes
   [
     'an unknown value',
     [rule('x', 'voter', 1, inZone('mars'))],
-    /no store has zone in mars; the stores there are have zone a, b, c/,
+    /no store has zone in mars; the existing stores have zone a, b, c/,
   ],
   [
     'what excludes itself',
@@ -182,15 +182,15 @@ const REFUSED: readonly (readonly [name: string, rules: readonly RuleJson[], mes
     /no store can have zone in a and zone not in a/,
   ],
   ['two leaders', [rule('x', 'leader', 1), rule('y', 'leader', 1)], /ask for 2 leaders/],
-  ['nobody to lead', [rule('x', 'follower', 3)], /leave nobody to lead/],
-  ['no role', [rule('x', 'king', 3)], /its role is one of voter, leader, follower, learner, not "king"/],
-  ['no count', [rule('x', 'voter', 0)], /count is a whole number from 1 to 64, not 0/],
+  ['nobody to lead', [rule('x', 'follower', 3)], /allow no replica to lead/],
+  ['no role', [rule('x', 'king', 3)], /its role must be one of voter, leader, follower, learner, not "king"/],
+  ['no count', [rule('x', 'voter', 0)], /count must be an integer from 1 to 64, not 0/],
   [
     'a range that ends before it begins',
     [rule('x', 'voter', 3, { start_key: 'ff', end_key: '01' })],
-    /does not lie behind/,
+    /must be greater than its start_key/,
   ],
-  ['too many', [rule('x', 'voter', 16)], /ask for 16 replicas; there can be 15/],
+  ['too many', [rule('x', 'voter', 16)], /ask for 16 replicas; the maximum is 15/],
 ];
 
 test('what cannot be kept is refused with the reason, and nothing changes', async () => {
@@ -213,7 +213,7 @@ test('a rule that lacks stores is named by why, until there is one', async () =>
     (await ask(made, { kind: 'why-region', regionId })).map(({ verdict, text }) => `${verdict}: ${text}`).join('\n');
   assert.match(
     await why(),
-    /forbidden: 1 of 3 replicas needs a store by the rule 3 voters where zone in a \(test\/three\); 2 of 6 stores have such labels/,
+    /forbidden: 1 of 3 replicas needs a store by the rule 3 voters where zone in a \(test\/three\); 2 of 6 stores match its labels/,
   );
   assert.equal(made.regions[0]?.peers.length, 3, 'another one stands in');
   assert.equal(await scheduled(made), 'pending');
@@ -221,7 +221,7 @@ test('a rule that lacks stores is named by why, until there is one', async () =>
   await made.addStore(7, 'zone=a,host=h7');
   await made.world.run(2 * MINUTE_MS);
   assert.match(shapes(made), /^a a a\*$/);
-  assert.match(await why(), /fine: 3 of 3, all on stores that serve; the rules are 3 voters where zone in a/);
+  assert.match(await why(), /fine: 3 of 3, all on stores that are up; the rules are 3 voters where zone in a/);
 });
 
 test('rules survive a restart of the placement driver', async () => {
