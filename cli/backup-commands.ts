@@ -35,11 +35,13 @@ async function ask(login: LoginFlags, statements: readonly string[]): Promise<vo
 export function addBackupCommands(program: Command, portOf: (text: string) => number): void {
   const withServer = (command: Command): Command => withLoginFlags(command, portOf);
 
-  withServer(program.command('backup').description('copy everything that a server has to a directory or a bucket'))
-    .argument('[target]', 'a directory of the server, or s3://BUCKET/FOLDER; without one: what was done lately')
-    .option('--log', 'from now on the binary log goes there, too, for `restore --until`')
-    .option('--incremental', 'write only what the newest copy there does not have')
-    .option('--rate-limit <MB/s>', 'no faster than that', positive)
+  withServer(
+    program.command('backup').description('back up all data of a running server to a directory or an S3 bucket'),
+  )
+    .argument('[target]', 'a directory on the server, or s3://BUCKET/FOLDER; omit it to list recent backups')
+    .option('--log', 'also back up the binlog continuously, which `restore --until` needs')
+    .option('--incremental', 'write only the changes since the newest backup in the target')
+    .option('--rate-limit <MB/s>', 'the maximum backup speed', positive)
     .action(async (target: string | undefined, flags: BackupFlags) => {
       if (target === undefined) return ask(flags, ['SHOW BACKUPS', 'SHOW BACKUP LOGS STATUS']);
       const { urlFor } = await import('./backup-targets.ts');
@@ -51,9 +53,9 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
       await ask(flags, flags.log === true ? [`BACKUP LOGS TO ${url}`, copy] : [copy]);
     });
 
-  withServer(program.command('restore').description('bring a backup into a server that has no data yet'))
-    .argument('<target>', 'where the backup is')
-    .option('--until <moment>', "replay the log up to '2026-03-01 12:00:00', with a GTID, or to its end")
+  withServer(program.command('restore').description('restore a backup into an empty server'))
+    .argument('<target>', 'the directory or S3 URL of the backup')
+    .option('--until <moment>', "replay the binlog up to a time ('2026-03-01 12:00:00'), a TSO, a GTID, or 'end'")
     .action(async (target: string, { until, ...server }: RestoreFlags) => {
       const name = until !== undefined && GTID.test(until) ? 'RESTORED_GTID' : 'RESTORED_TS';
       const option = until === undefined ? '' : ` ${name} = ${quote(until)}`;
@@ -63,8 +65,8 @@ export function addBackupCommands(program: Command, portOf: (text: string) => nu
 
   program
     .command('verify')
-    .description('read a backup and compare everything with its checksums; needs no server')
-    .argument('<target>', 'where the backup is')
+    .description('verify the checksums of a backup; no server is needed')
+    .argument('<target>', 'the directory or S3 URL of the backup')
     .action(async (target: string) => {
       const { printVerified } = await import('./backup-targets.ts');
       process.exitCode = await printVerified(target);

@@ -13,6 +13,7 @@ import {
 import { type BinlogNode, endLog, openBinlogNode } from '../binlog/index.ts';
 import type { ChangeFeed, Storage } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
+import { exportMetric } from './status/metric-definitions.ts';
 
 /** What storage and log know of each other: garbage collection waits for what is not written yet. */
 export class BinlogPlace {
@@ -43,18 +44,10 @@ export async function openBinlog(
 }
 
 export function registerBinlogMetrics(metrics: Metrics, clock: Pick<Clock, 'nowMs'>, node: BinlogNode): void {
-  metrics.gauge('shoal_binlog_transactions', 'Transactions in the binary log.', () =>
-    Number(node.written.executed.last(node.serverUuid)),
-  );
-  metrics.gauge('shoal_binlog_delay_seconds', 'Age of the newest moment whose commits are all in the log.', () =>
+  exportMetric(metrics, 'shoal_binlog_transactions', () => Number(node.written.executed.last(node.serverUuid)));
+  exportMetric(metrics, 'shoal_binlog_delay_seconds', () =>
     Math.max(0, (clock.nowMs() - physicalMsOf(node.writtenUpTo)) / 1000),
   );
-  metrics.gauge(
-    'shoal_binlog_history_lost',
-    '1 while the binlog is stopped because history that it needs was collected.',
-    () => Number(node.hasLostHistory || node.hasSideLogLostHistory),
-  );
-  metrics.gauge('shoal_binlog_held_up_by', 'The region that keeps newer commits out of the log; 0: none.', () =>
-    Number(node.holdUp?.regionId ?? 0),
-  );
+  exportMetric(metrics, 'shoal_binlog_history_lost', () => Number(node.hasLostHistory || node.hasSideLogLostHistory));
+  exportMetric(metrics, 'shoal_binlog_held_up_by', () => Number(node.holdUp?.regionId ?? 0));
 }

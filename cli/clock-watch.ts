@@ -2,6 +2,7 @@
 
 import { type Logger, type Metrics, Rounds, type Timers } from '../base/index.ts';
 import type { ClockSkew } from '../sql/index.ts';
+import { exportMetric } from './status/metric-definitions.ts';
 
 const INTERVAL_MS = 5000;
 
@@ -15,11 +16,7 @@ export interface ClockWatchOptions {
 }
 
 export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatchOptions): Rounds {
-  metrics.gauge(
-    'shoal_clock_skew_seconds',
-    'How far timestamps are ahead of the clock of this process; negative if they are behind.',
-    () => skew.skewMs / 1000,
-  );
+  exportMetric(metrics, 'shoal_clock_skew_seconds', () => skew.skewMs / 1000);
   let wasSkewed = false;
   const report = (): void => {
     const isSkewed = skew.largeSkewMs !== 0;

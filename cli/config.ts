@@ -1,9 +1,38 @@
-/** All settings of Shoal's processes: what they are called, their defaults and their limits. One file serves all roles. */
+/**
+ * The configuration schema: every key with its type, range, default and description. One TOML file serves all commands.
+ * `npm run docs` generates docs/configuration.md from this file, and `--help` shows the first sentence of a description.
+ */
 
 import { z } from 'zod';
 
+/** The commands that run a server process. */
+export const SERVER_COMMANDS = ['start', 'pd', 'store', 'sql', 'binlog', 'columnar'] as const;
+export type ServerCommand = (typeof SERVER_COMMANDS)[number];
+export type ConfigurableCommand = ServerCommand | 'ctl';
+
+export interface KeyDocumentation {
+  /** The commands that read the key. */
+  readonly commands: readonly ConfigurableCommand[];
+  readonly description: string;
+}
+
+const documentation = new Map<z.ZodType, KeyDocumentation>();
+
+function key<T extends z.ZodType>(schema: T, commands: readonly ConfigurableCommand[], description: string): T {
+  documentation.set(schema, { commands, description });
+  return schema;
+}
+
+const SQL = ['start', 'sql'] as const;
+const SCHEDULING = ['start', 'pd'] as const;
+const STORAGE = ['start', 'store'] as const;
+const COLUMNAR = ['start', 'sql', 'columnar'] as const;
+const PD_CLIENTS = ['store', 'sql', 'binlog', 'columnar', 'ctl'] as const;
+const CLUSTER = ['pd', ...PD_CLIENTS] as const;
+
 const port = z.number().int().min(0).max(65_535);
 const megabytes = z.number().int().min(1).max(1_048_576);
+const optionalMegabytes = z.number().int().min(0).max(1_048_576);
 const address = z.string().regex(/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/, 'an address is written HOST:PORT');
 const optionalAddress = z.union([z.literal(''), address]);
 const path = z.string();
@@ -13,195 +42,307 @@ const seconds = z.number().int().min(1).max(86_400);
 const labelKey = z.string().regex(/^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'not the key of a label');
 const labelValue = z.string().regex(/^([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'not the value of a label');
 
-/** `zone=z1,host=h1`, as flags and variables have it. */
+/** Parses `zone=z1,host=h1`, the form that flags and environment variables use. */
 function parseLabels(text: unknown): unknown {
   if (typeof text !== 'string') return text;
   const pairs = text === '' ? [] : text.split(',').map((pair) => pair.trim().split('='));
   return pairs.every((pair) => pair.length === 2) ? Object.fromEntries(pairs) : text;
 }
 
-/** Where a process stands: a table of text, or `zone=z1,host=h1`. */
-const labels = z
-  .preprocess(parseLabels, z.record(labelKey, labelValue, 'labels are written KEY=VALUE,KEY=VALUE'))
-  .default({});
-
-/** The SQL front end, embedded or as a gateway. */
-const server = z.strictObject({
-  /** Address of the MySQL port and of the status port. */
-  host: z.string().min(1).default('127.0.0.1'),
-  /** MySQL protocol; 0 takes a free port. */
-  'sql-port': port.default(4000),
-  /** Metrics and health over HTTP; 0 takes a free port. */
-  'status-port': port.default(10_080),
-  /** All data of the embedded cluster; a gateway keeps only its certificate there. */
-  'data-dir': z.string().min(1).default('shoal-data'),
-  /** Processes that `start` runs as stores, for a machine with many cores; 0: as many as the directory has, one at first. */
-  stores: z.number().int().min(0).max(20).default(0),
-  /** MySQL gateways in front of several stores, on `sql-port` and the ports behind it; 0: one. */
-  gateways: z.number().int().min(0).max(10).default(0),
-  /** Keeps everything in memory instead, until the process ends. */
-  memory: z.boolean().default(false),
-  /** Statements that a server without databases begins with. */
-  init: path.default(''),
-  /**
-   * A gateway that is asked to stop is unready from then on, but serves as before for so long, so that load balancers notice.
-   * TiDB's graceful-wait-before-shutdown.
-   */
-  'graceful-wait-s': z.number().int().min(0).max(3600).default(0),
-  /** Then it ends connections between their transactions, and cuts those that are left after so long. */
-  'drain-s': z.number().int().min(0).max(3600).default(15),
-  'max-connections': z.number().int().min(1).max(100_000).default(1000),
-  /** MySQL's option: the folder for files that statements read and write on this machine; NULL: none are; empty: anywhere. */
-  'secure-file-priv': path.default('NULL'),
-  /** The initial value of shoal_strict_compatibility. */
-  'strict-compatibility': z.boolean().default(false),
-  /** Stores with the same `zone` are the closest ones (tidb_replica_read = 'closest-replicas'). */
-  labels,
-});
+const labels = z.preprocess(parseLabels, z.record(labelKey, labelValue, 'labels are written KEY=VALUE,KEY=VALUE'));
 
 function parseList(text: unknown): unknown {
   if (typeof text !== 'string') return text;
   return text === '' ? [] : text.split(',').map((part) => part.trim());
 }
 
-/** PD's users write addresses as URLs. */
+/** Also accepts a URL, which is how users of TiKV's PD write addresses. */
 const bareAddress = z.preprocess(
   (text) => (typeof text === 'string' ? text.replace(/^https?:\/\//, '').replace(/\/$/, '') : text),
   address,
 );
-const addresses = z.preprocess(parseList, z.array(bareAddress)).default([]);
+const addresses = z.preprocess(parseList, z.array(bareAddress));
+
+const STATUS_PORT = 'The HTTP port for metrics and health checks, or 0 for any free port.';
+
+/** The keys that every process with a gRPC listener has, apart from its `addr`. */
+function nodeKeys(command: ServerCommand, statusPort: number) {
+  return {
+    'advertise-addr': key(
+      optionalAddress.default(''),
+      [command],
+      'The address that other processes connect to, if it differs from the listening address.',
+    ),
+    'status-port': key(port.default(statusPort), [command], STATUS_PORT),
+    'data-dir': key(z.string().min(1).default(`shoal-${command}`), [command], 'The data directory.'),
+  };
+}
+
+const server = z.strictObject({
+  host: key(z.string().min(1).default('127.0.0.1'), SQL, 'The address that the MySQL and status ports listen on.'),
+  'sql-port': key(port.default(4000), SQL, 'The port for MySQL clients, or 0 for any free port.'),
+  'status-port': key(port.default(10_080), SQL, STATUS_PORT),
+  'data-dir': key(
+    z.string().min(1).default('shoal-data'),
+    SQL,
+    'The data directory. A gateway stores no table data there, only its certificate, logs and temporary files.',
+  ),
+  stores: key(
+    z.number().int().min(0).max(20).default(0),
+    ['start'],
+    'The number of store processes, for a machine with many cores, or 0 to keep the current number. A new data directory has one store.',
+  ),
+  gateways: key(
+    z.number().int().min(0).max(10).default(0),
+    ['start'],
+    'The number of gateways when there are several stores (0 means one). They listen on consecutive ports from `sql-port`.',
+  ),
+  memory: key(
+    z.boolean().default(false),
+    ['start'],
+    'Keep all data in memory, and lose it when the process exits. The flag also turns the binlog off, unless `--binlog on` is given.',
+  ),
+  init: key(
+    path.default(''),
+    SQL,
+    'A SQL script to run at startup if the server has no databases yet. If a statement fails, the server exits and keeps the effects of the earlier statements.',
+  ),
+  'graceful-wait-s': key(
+    z.number().int().min(0).max(3600).default(0),
+    ['sql'],
+    "How long a gateway keeps serving after SIGTERM while `/health` already fails, so that load balancers can notice. This is TiDB's `graceful-wait-before-shutdown`.",
+  ),
+  'drain-s': key(
+    z.number().int().min(0).max(3600).default(15),
+    ['sql'],
+    'How long a stopping gateway then waits for open transactions to finish before it closes their connections.',
+  ),
+  'max-connections': key(
+    z.number().int().min(1).max(100_000).default(1000),
+    SQL,
+    'The initial value of `max_connections`. It is lowered if the limit on open files is too small for it.',
+  ),
+  'secure-file-priv': key(
+    path.default('NULL'),
+    SQL,
+    'The directory that INTO OUTFILE, LOAD DATA and LOAD_FILE() may use: NULL for none, "" for any.',
+  ),
+  'strict-compatibility': key(
+    z.boolean().default(false),
+    SQL,
+    'Refuse statements that have no effect or that a MySQL replica cannot follow, instead of warning. This is the initial value of `shoal_strict_compatibility`.',
+  ),
+  labels: key(
+    labels.default({}),
+    ['sql'],
+    "The location of the gateway, such as zone=z1. With `tidb_replica_read = 'closest-replicas'`, it reads from stores with the same `zone`.",
+  ),
+});
 
 const pd = z.strictObject({
-  /** Where the placement driver serves gRPC, and where stores and gateways look for it. */
-  addr: address.default('127.0.0.1:2379'),
-  /** Where stores and gateways look for several of them, a list or HOST:PORT,HOST:PORT; empty: `addr`. */
-  endpoints: addresses,
-  /** What a placement driver is called among others. */
-  name: z
-    .string()
-    .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/, 'a name has letters, digits, dots, dashes and underscores')
-    .default('pd'),
-  /** NAME=HOST:PORT,NAME=HOST:PORT,…: those who begin a cluster together, this one among them. */
-  'initial-cluster': z.string().default(''),
-  /** Placement drivers of a cluster that this one joins. */
-  join: addresses,
-  /** Stores of a cluster that lost most of its placement drivers for good: this one is made anew from what they know. */
-  'recover-from': addresses,
-  /** How others reach it; empty: `addr`. */
-  'advertise-addr': optionalAddress.default(''),
-  'status-port': port.default(2378),
-  'data-dir': z.string().min(1).default('shoal-pd'),
-  /** The replicas of a store that was silent for so long are made anew on others. */
-  'max-store-down-s': z.number().int().min(30).max(604_800).default(1800),
-  /** Merges of small regions at a time; 0 merges nothing. */
-  'merge-schedule-limit': z.number().int().min(0).max(64).default(8),
-  /** A region that is neither larger nor holds more keys is merged into a neighbour. */
-  'max-merge-region-mb': megabytes.default(54),
-  'max-merge-region-keys': z.number().int().min(0).default(540_000),
-  /** A region is not merged for so long after a split. */
-  'split-merge-interval-s': z.number().int().min(0).max(604_800).default(3600),
+  addr: key(
+    address.default('127.0.0.1:2379'),
+    CLUSTER,
+    'The address that PD serves gRPC on. Other processes connect to it if `endpoints` is empty.',
+  ),
+  endpoints: key(
+    addresses.default([]),
+    PD_CLIENTS,
+    'The addresses of all PD members (default: 127.0.0.1:2379, or `pd.addr` if that is set).',
+  ),
+  name: key(
+    z
+      .string()
+      .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/, 'a name has letters, digits, dots, dashes and underscores')
+      .default('pd'),
+    ['pd'],
+    'The name of this PD member, unique in the cluster.',
+  ),
+  'initial-cluster': key(
+    z.string().default(''),
+    ['pd'],
+    'The PD members that form a new cluster, including this one. The form is `NAME=HOST:PORT,NAME=HOST:PORT`.',
+  ),
+  join: key(addresses.default([]), ['pd'], 'The addresses of the PD members of a running cluster to join.'),
+  'recover-from': key(
+    addresses.default([]),
+    ['pd'],
+    'The addresses of all stores, to rebuild PD from them after most PD members are permanently lost.',
+  ),
+  ...nodeKeys('pd', 2378),
+  'max-store-down-s': key(
+    z.number().int().min(30).max(604_800).default(1800),
+    SCHEDULING,
+    'How long a store may be unreachable before PD recreates its replicas on other stores.',
+  ),
+  'merge-schedule-limit': key(
+    z.number().int().min(0).max(64).default(8),
+    SCHEDULING,
+    'The maximum number of concurrent region merges. 0 turns merging off.',
+  ),
+  'max-merge-region-mb': key(
+    megabytes.default(54),
+    SCHEDULING,
+    'A region is merged into a neighbor only if it is no larger than this.',
+  ),
+  'max-merge-region-keys': key(
+    z.number().int().min(0).default(540_000),
+    SCHEDULING,
+    'A region is merged into a neighbor only if it has no more keys than this.',
+  ),
+  'split-merge-interval-s': key(
+    z.number().int().min(0).max(604_800).default(3600),
+    SCHEDULING,
+    'How long after a split a region is protected from merging.',
+  ),
 });
 
 const store = z.strictObject({
-  /** Where a store serves gRPC. */
-  addr: address.default('127.0.0.1:20160'),
-  /** How others reach it; empty: `addr`. */
-  'advertise-addr': optionalAddress.default(''),
-  'status-port': port.default(20_180),
-  'data-dir': z.string().min(1).default('shoal-store'),
-  /** What the placement driver tells others of its place. */
-  labels,
-  /** Quota of the in-memory cache of hot ranges; never more than a fifth of what the heap may grow to. */
-  'range-cache-mb': megabytes.default(256),
-  /** LevelDB's block cache. */
-  'block-cache-mb': megabytes.default(128),
-  /** What a region has after a split; half as much again is split. `shoal start` splits only if one of these two is changed. */
-  'region-split-mb': megabytes.default(256),
-  'region-split-keys': z.number().int().min(2).default(2_560_000),
-  /** How often regions that grew are measured. */
-  'split-check-interval-s': seconds.default(10),
-  /** How often the placement driver is told of every region, changed or not. */
-  'pd-heartbeat-interval-s': seconds.default(60),
+  addr: key(
+    address.default('127.0.0.1:20160'),
+    ['store'],
+    'The address that the store serves gRPC on. The port cannot be 0, because the store is registered under it.',
+  ),
+  ...nodeKeys('store', 20_180),
+  labels: key(
+    labels.default({}),
+    ['store'],
+    'The location of the store, such as zone=z1,host=h1. PD uses it to place replicas.',
+  ),
+  'range-cache-mb': key(
+    megabytes.default(256),
+    STORAGE,
+    "The size of the in-memory cache of hot key ranges. It is capped at a fifth of Node's heap limit.",
+  ),
+  'block-cache-mb': key(megabytes.default(128), STORAGE, "The size of LevelDB's block cache."),
+  'region-split-mb': key(
+    megabytes.default(256),
+    STORAGE,
+    'The target size of a region. A region is split when it reaches 1.5 times this size. A server with one store splits regions only if this key or `region-split-keys` is changed.',
+  ),
+  'region-split-keys': key(
+    z.number().int().min(2).default(2_560_000),
+    STORAGE,
+    'The target number of keys in a region. A region is split when it reaches 1.5 times this number.',
+  ),
+  'split-check-interval-s': key(seconds.default(10), STORAGE, 'How often the size of growing regions is checked.'),
+  'pd-heartbeat-interval-s': key(
+    seconds.default(60),
+    STORAGE,
+    'How often each region is reported to PD even if it has not changed.',
+  ),
 });
 
-/** Mutual TLS between the processes of a cluster: all three PEM files, or none. */
 const security = z
   .strictObject({
-    'ca-path': path.default(''),
-    'cert-path': path.default(''),
-    'key-path': path.default(''),
+    'ca-path': key(
+      path.default(''),
+      CLUSTER,
+      'The CA certificate (PEM) for mutual TLS between the processes of a cluster. Set all three keys or none.',
+    ),
+    'cert-path': key(path.default(''), CLUSTER, 'The certificate (PEM) of this process for mutual TLS.'),
+    'key-path': key(path.default(''), CLUSTER, 'The private key (PEM) of this process for mutual TLS.'),
   })
   .refine((files) => new Set(Object.values(files).map((file) => file === '')).size === 1, {
     message: 'ca-path, cert-path and key-path go together',
   });
 
 const limits = z.strictObject({
-  /** Memory one running statement may hold; it goes on on disk at half of it, and what cannot fails with error 1037 beyond. */
-  'statement-memory-mb': megabytes.default(512),
-  /** Memory all running statements may hold together; never more than a third of what the heap may grow to. */
-  'server-memory-mb': megabytes.default(2048),
+  'statement-memory-mb': key(
+    megabytes.default(512),
+    SQL,
+    'The memory limit of one statement. A statement spills to disk at half of the limit, and fails with error 1037 if it still exceeds the limit. A small heap lowers the limit.',
+  ),
+  'server-memory-mb': key(
+    megabytes.default(2048),
+    SQL,
+    "The memory limit of all running statements together. It is capped at a third of Node's heap limit.",
+  ),
 });
 
-/** The process beside a server that runs its heavy queries. */
 const helper = z.strictObject({
-  /** auto: queries that are heavy by their plan; all: whatever can run there, for tests; off: there is none. */
-  mode: z.enum(['auto', 'all', 'off']).default('auto'),
-  /** What its heap may grow to; 0: a quarter of the machine's memory, at most 4096. */
-  'memory-mb': z.number().int().min(0).max(1_048_576).default(0),
+  mode: key(
+    z.enum(['auto', 'all', 'off']).default('auto'),
+    SQL,
+    'Whether expensive queries run in a separate helper process: auto or off. `all` sends every eligible query there, and is meant for tests.',
+  ),
+  'memory-mb': key(
+    optionalMegabytes.default(0),
+    COLUMNAR,
+    "The heap limit of a helper process. 0 means a quarter of the machine's memory, between 256 and 4096.",
+  ),
 });
 
-/** The process beside a server that holds the columnar copies of its tables (ALTER TABLE … SET TIFLASH REPLICA). */
 const columnar = z.strictObject({
-  /** off: there are none, and queries read rows. */
-  mode: z.enum(['on', 'off']).default('on'),
-  /** What all of them may take; 0: a quarter of the machine's memory. A table that would take more is read from its rows. */
-  'memory-mb': z.number().int().min(0).max(1_048_576).default(0),
-  /** Large tables that queries often read whole get a copy by themselves, which together take no more than the next two. */
-  auto: z.boolean().default(false),
-  /** 0: half of `memory-mb`. */
-  'auto-memory-mb': z.number().int().min(0).max(1_048_576).default(0),
-  /** 0: as much as `auto-memory-mb`. */
-  'auto-disk-mb': z.number().int().min(0).max(1_048_576).default(0),
-  /** Where a columnar node of a cluster serves gateways and the others over gRPC. */
-  addr: address.default('127.0.0.1:20150'),
-  /** How others reach it, and what it is called; empty: `addr`. */
-  'advertise-addr': optionalAddress.default(''),
-  'status-port': port.default(20_191),
-  'data-dir': z.string().min(1).default('shoal-columnar'),
+  mode: key(
+    z.enum(['on', 'off']).default('on'),
+    COLUMNAR,
+    'Whether columnar replicas are maintained. With `off`, all queries read the row store.',
+  ),
+  'memory-mb': key(
+    optionalMegabytes.default(0),
+    COLUMNAR,
+    "The memory limit of all columnar replicas together. 0 means a quarter of the machine's memory. A table that does not fit is read from the row store.",
+  ),
+  auto: key(
+    z.boolean().default(false),
+    SQL,
+    'Create columnar replicas automatically for large tables that are often scanned.',
+  ),
+  'auto-memory-mb': key(
+    optionalMegabytes.default(0),
+    SQL,
+    'The memory limit of all automatic replicas together. 0 means half of `memory-mb`.',
+  ),
+  'auto-disk-mb': key(
+    optionalMegabytes.default(0),
+    SQL,
+    'The disk limit of all automatic replicas together. 0 means the same as `auto-memory-mb`.',
+  ),
+  addr: key(address.default('127.0.0.1:20150'), ['columnar'], 'The address that the columnar node serves gRPC on.'),
+  ...nodeKeys('columnar', 20_191),
 });
 
-/** Arrow Flight SQL: results as columns, for pandas, Polars and whatever speaks ADBC. */
 const flight = z.strictObject({
-  mode: z.enum(['on', 'off']).default('off'),
-  host: z.string().min(1).default('127.0.0.1'),
-  /** 0 takes a free port. */
-  port: port.default(31_337),
-  /** auto: with the certificate of the MySQL port, unless only this machine can connect. */
-  tls: z.enum(['auto', 'on', 'off']).default('auto'),
+  mode: key(z.enum(['on', 'off']).default('off'), SQL, 'Whether the Arrow Flight SQL endpoint is open.'),
+  host: key(z.string().min(1).default('127.0.0.1'), SQL, 'The address that the endpoint listens on.'),
+  port: key(port.default(31_337), SQL, 'The port of the endpoint, or 0 for any free port.'),
+  tls: key(
+    z.enum(['auto', 'on', 'off']).default('auto'),
+    SQL,
+    'Whether the endpoint uses TLS, with the certificate of the MySQL port. `auto` uses TLS unless `host` is a loopback address.',
+  ),
 });
 
-/** The binary log that replicas and CDC tools read. */
 const binlog = z.strictObject({
-  /** off: none is written, and gateways say so. */
-  mode: z.enum(['on', 'off']).default('on'),
-  /** Where a binlog node of a cluster serves gateways over gRPC. */
-  addr: address.default('127.0.0.1:20170'),
-  /** How others reach it; empty: `addr`. */
-  'advertise-addr': optionalAddress.default(''),
-  'status-port': port.default(20_190),
-  'data-dir': z.string().min(1).default('shoal-binlog'),
+  mode: key(
+    z.enum(['on', 'off']).default('on'),
+    SQL,
+    'Whether the server has a binary log for replicas and CDC tools: on or off.',
+  ),
+  addr: key(address.default('127.0.0.1:20170'), ['binlog'], 'The address that the binlog node serves gRPC on.'),
+  ...nodeKeys('binlog', 20_190),
 });
 
 const log = z.strictObject({
-  level: z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('warn'),
+  level: key(
+    z.enum(['trace', 'debug', 'info', 'warn', 'error', 'fatal', 'silent']).default('warn'),
+    SERVER_COMMANDS,
+    'The log level: trace, debug, info, warn, error, fatal or silent.',
+  ),
 });
 
-/** Spans for an OpenTelemetry collector. */
 const trace = z.strictObject({
-  /** http://HOST:4318; spans go to /v1/traces there. Empty: that of OTEL_EXPORTER_OTLP_ENDPOINT; without it there are none. */
-  'otlp-endpoint': z.union([z.literal(''), z.url({ protocol: /^https?$/ })]).default(''),
-  /** Of the statements whose client does not say; 1: all. */
-  'sample-ratio': z.number().min(0).max(1).default(1),
+  'otlp-endpoint': key(
+    z.union([z.literal(''), z.url({ protocol: /^https?$/ })]).default(''),
+    SERVER_COMMANDS,
+    'The URL of an OpenTelemetry collector, such as `http://HOST:4318`. If it is empty, `OTEL_EXPORTER_OTLP_ENDPOINT` is used. Without either, tracing is off.',
+  ),
+  'sample-ratio': key(
+    z.number().min(0).max(1).default(1),
+    SERVER_COMMANDS,
+    'The fraction of statements to trace, among those for which the client has made no sampling decision.',
+  ),
 });
 
 export const configSchema = z.strictObject({
@@ -219,3 +360,23 @@ export const configSchema = z.strictObject({
 });
 
 export type Config = z.infer<typeof configSchema>;
+
+/** The full name of a key, such as `server.sql-port`. */
+export type KeyName = { [Table in keyof Config]: `${Table}.${keyof Config[Table] & string}` }[keyof Config];
+
+export interface ConfigKey extends KeyDocumentation {
+  readonly table: string;
+  readonly key: string;
+  readonly schema: z.ZodType;
+}
+
+/** Every key by its full name, in the order of the schema. */
+export const CONFIG_KEYS: ReadonlyMap<string, ConfigKey> = new Map(
+  Object.entries(configSchema.shape).flatMap(([table, tableSchema]) =>
+    Object.entries<z.ZodType>(tableSchema.unwrap().shape).map(([key, schema]) => {
+      const documented = documentation.get(schema);
+      if (documented === undefined) throw new Error(`declare the configuration key ${table}.${key} with key()`);
+      return [`${table}.${key}`, { table, key, schema, ...documented }] as const;
+    }),
+  ),
+);

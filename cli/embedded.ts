@@ -22,11 +22,12 @@ import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE, scheduleOf, splitLimitsOf } from './schedule-options.ts';
 import { openSqlFrontEnd } from './sql-front-end.ts';
+import { exportMetric } from './status/metric-definitions.ts';
 import { registerStoreMetrics } from './status/store-metrics.ts';
 
 function registerMetrics(metrics: Metrics, store: Store, storage: LocalStorage): void {
-  metrics.gauge('shoal_txn_locks', 'Locks held by transactions.', () => storage.state.locks);
-  metrics.gauge('shoal_txn_waiting', 'Transactions that wait for a lock.', () => storage.state.waiting);
+  exportMetric(metrics, 'shoal_txn_locks', () => storage.state.locks);
+  exportMetric(metrics, 'shoal_txn_waiting', () => storage.state.waiting);
   registerStoreMetrics(metrics, store);
 }
 

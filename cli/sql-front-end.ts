@@ -45,6 +45,7 @@ import { type OwnMember, ownReport } from './members/own-report.ts';
 import type { RunningRole } from './run-role.ts';
 import { MEGABYTE } from './schedule-options.ts';
 import { secureFolder } from './secure-folder.ts';
+import { exportMetric } from './status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from './status/process-metrics.ts';
 import { startStatusServer } from './status/status-server.ts';
 import { certificateIn, passwordKeyIn } from './tls-files.ts';
@@ -176,23 +177,19 @@ async function openLayer(
 
 function registerBackupMetrics(metrics: Metrics, sql: SqlLayer): void {
   const { context } = sql;
-  metrics.gauge('shoal_backup_failed', 'Whether the last backup that ended here has failed.', () =>
-    Number(hasFailed(sql)),
-  );
+  exportMetric(metrics, 'shoal_backup_failed', () => Number(hasFailed(sql)));
   const shipped = (of: (status: LogBackupStatus) => number) => (): ReadonlyMap<string, number> => {
     const status = context.backups?.shipped;
     return new Map(status === undefined ? [] : [[status.target, of(status)]]);
   };
-  metrics.gaugesBy(
-    'target',
+  exportMetric(
+    metrics,
     'shoal_backup_log_lag_seconds',
-    'Age of the newest moment whose commits are all in the backup.',
     shipped(({ lagSeconds }) => lagSeconds),
   );
-  metrics.gaugesBy(
-    'target',
+  exportMetric(
+    metrics,
     'shoal_backup_log_behind_bytes',
-    'What of the binary log is not in the backup.',
     shipped(({ behindBytes }) => behindBytes),
   );
 }
@@ -203,37 +200,40 @@ function hasFailed({ context }: SqlLayer): boolean {
 }
 
 function registerQueryMetrics(metrics: Metrics, { figures }: MySqlServer): void {
-  metrics.histogramOf('shoal_sql_query_seconds', 'Time from a query to its answer.', () => ({
+  exportMetric(metrics, 'shoal_sql_query_seconds', () => ({
     bounds: QueryFigures.boundsSeconds,
     counts: figures.counts,
     sum: figures.totalMs / 1000,
   }));
-  metrics.countersBy('errno', 'shoal_sql_errors', 'Errors that clients were answered.', () => figures.errors);
+  exportMetric(metrics, 'shoal_sql_errors', () => figures.errors);
 }
 
 function registerResourceMetrics(metrics: Metrics, { context: { resources } }: SqlLayer): void {
   const byGroup = (figure: (share: ResourceShare) => number) => () =>
     new Map(resources.shares().map((share) => [share.name, figure(share)]));
-  const gauges: [name: string, help: string, figure: (share: ResourceShare) => number][] = [
-    ['units', 'Request units that a resource group has taken since the start.', ({ units }) => units],
-    ['cpu_seconds', 'Time of the event loop that it has taken since the start.', ({ cpuMs }) => cpuMs / SECOND_MS],
-    ['waiting', 'Its statements that wait for their turn.', ({ waiting }) => waiting.length],
-  ];
-  for (const [name, help, figure] of gauges) {
-    metrics.gaugesBy('resource_group', `shoal_resource_group_${name}`, help, byGroup(figure));
-  }
+  exportMetric(
+    metrics,
+    'shoal_resource_group_units',
+    byGroup(({ units }) => units),
+  );
+  exportMetric(
+    metrics,
+    'shoal_resource_group_cpu_seconds',
+    byGroup(({ cpuMs }) => cpuMs / SECOND_MS),
+  );
+  exportMetric(
+    metrics,
+    'shoal_resource_group_waiting',
+    byGroup(({ waiting }) => waiting.length),
+  );
 }
 
 function registerHelperMetrics(metrics: Metrics, offload: Offload): void {
   const { helpers } = offload;
-  metrics.gauge('shoal_helper_processes', 'Processes that run heavy queries.', () => helpers.processIds.length);
-  metrics.gauge('shoal_helper_running', 'Queries that run in helper processes.', () => helpers.load);
-  metrics.gauge(
-    'shoal_helper_queries',
-    'Queries that went to helper processes since the start.',
-    () => offload.queries,
-  );
-  metrics.gauge('shoal_helper_deaths', 'Helper processes that ended unexpectedly.', () => helpers.deaths);
+  exportMetric(metrics, 'shoal_helper_processes', () => helpers.processIds.length);
+  exportMetric(metrics, 'shoal_helper_running', () => helpers.load);
+  exportMetric(metrics, 'shoal_helper_queries', () => offload.queries);
+  exportMetric(metrics, 'shoal_helper_deaths', () => helpers.deaths);
 }
 
 function registerColumnarMetrics(
@@ -241,15 +241,11 @@ function registerColumnarMetrics(
   clock: ClockSkew,
   { replicas, queries }: NonNullable<SqlLayer['columnar']>,
 ): void {
-  metrics.gauge('shoal_columnar_delay_seconds', 'How far the last of the columnar copies is behind.', () =>
+  exportMetric(metrics, 'shoal_columnar_delay_seconds', () =>
     replicas.reachedTs === undefined ? 0 : Math.max(0, (clock.nowMs() - physicalMsOf(replicas.reachedTs)) / SECOND_MS),
   );
-  metrics.gauge('shoal_columnar_copies', 'Tables that can be read from a columnar copy.', () => replicas.readyCount);
-  metrics.gauge(
-    'shoal_columnar_queries',
-    'Queries that columnar copies answered since the start.',
-    () => queries.queries,
-  );
+  exportMetric(metrics, 'shoal_columnar_copies', () => replicas.readyCount);
+  exportMetric(metrics, 'shoal_columnar_queries', () => queries.queries);
 }
 
 function registerReaderMetrics(
@@ -258,15 +254,10 @@ function registerReaderMetrics(
   { context, slots }: SqlLayer,
   binlog: BinaryLog,
 ): void {
-  metrics.gaugesBy(
-    'slot',
-    'shoal_binlog_slot_behind_bytes',
-    'What the reader of a slot has not read of the binary log.',
-    () => slots?.behindBytes ?? new Map(),
-  );
+  exportMetric(metrics, 'shoal_binlog_slot_behind_bytes', () => slots?.behindBytes ?? new Map());
   const readers = (): LogReader[] => [...context.replicas.reading.values()].map(({ reader }) => reader);
-  metrics.gauge('shoal_binlog_readers', 'Clients that read the binary log here.', () => readers().length);
-  metrics.gauge('shoal_binlog_reader_delay_seconds', 'How far the slowest of them is behind.', () =>
+  exportMetric(metrics, 'shoal_binlog_readers', () => readers().length);
+  exportMetric(metrics, 'shoal_binlog_reader_delay_seconds', () =>
     Math.max(0, ...readers().map((reader) => reader.secondsBehind(binlog, clock.nowMs()))),
   );
 }
@@ -300,13 +291,9 @@ export async function openSqlFrontEnd(
   let isStopping = false;
   const metrics = new Metrics();
   metrics.collectProcessFigures();
-  metrics.gauge('shoal_sql_connections', 'Open client connections.', () => server.connectionCount);
-  metrics.gauge(
-    'shoal_sql_connection_limit',
-    'Client connections that are taken at most.',
-    () => server.connectionLimit,
-  );
-  metrics.gauge('shoal_sql_connections_accepted', 'Client connections since the start.', () => server.acceptedCount);
+  exportMetric(metrics, 'shoal_sql_connections', () => server.connectionCount);
+  exportMetric(metrics, 'shoal_sql_connection_limit', () => server.connectionLimit);
+  exportMetric(metrics, 'shoal_sql_connections_accepted', () => server.acceptedCount);
   registerQueryMetrics(metrics, server);
   registerResourceMetrics(metrics, sql);
   if (sql.offload !== undefined) registerHelperMetrics(metrics, sql.offload);

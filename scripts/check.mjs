@@ -1,4 +1,4 @@
-/** `npm run check`: format and lint (Biome), promise rules (oxlint), and the house rules (tidy). */
+/** `npm run check`: format and lint (Biome), promise rules (oxlint), structure (tidy) and the generated docs. */
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
 
@@ -8,6 +8,7 @@ const steps = [
   ['biome', bin('biome'), ['check', '--max-diagnostics=50', '.']],
   ['oxlint', bin('oxlint'), ['--type-aware', '--quiet']],
   ['tidy', process.execPath, [join(root, 'scripts', 'tidy.mjs')]],
+  ['docs', process.execPath, [join(root, 'scripts', 'docs.mjs'), '--check']],
 ];
 let failed = 0;
 for (const [name, command, args] of steps) {

@@ -37,7 +37,7 @@ function argumentText(name: string): string {
 export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
   ctl
     .command('members')
-    .description('the placement drivers, and which one leads')
+    .description('list the PD members and their leader')
     .action(() => ask({ kind: 'members' }));
   addStoreCommands(ctl, ask);
   addColumnarCommands(ctl, ask);
@@ -47,18 +47,20 @@ export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
   addRuleCommands(ctl, ask);
   ctl
     .command('safe-points')
-    .description('up to where garbage may be collected, and who holds it')
+    .description('show the GC safe points and the barriers that hold them back')
     .action(() => ask({ kind: 'safe-points' }));
   ctl
     .command('recover')
-    .description('bring regions back that lost their majority for good; says first what may be lost')
-    .argument('[stores...]', 'lost for good (default: those that are silent and missed)')
-    .option('--yes', 'you agree to what may be lost')
-    .option('--status', 'how far the last one is')
+    .description('recover regions that have permanently lost their quorum; asks before accepting data loss')
+    .argument('[stores...]', 'the ids of the lost stores (default: the unreachable stores that block a region)')
+    .option('--yes', 'accept the possible data loss without asking')
+    .option('--status', 'show the progress of the most recent recovery')
     .action((stores: readonly string[], { yes, status }: { yes?: boolean; status?: boolean }) =>
       status === true ? ask({ kind: 'recovery' }) : recover(stores.map(id), yes === true),
     );
-  const why = ctl.command('why').description('what is scheduled, what is not, and which rule or limit forbids it');
+  const why = ctl
+    .command('why')
+    .description('explain the scheduling of a region or store, and which rule or limit blocks it');
   why.command('region <id>').action((text: string) => ask({ kind: 'why-region', regionId: id(text) }));
   why.command('store <id>').action((text: string) => ask({ kind: 'why-store', storeId: id(text) }));
 }
@@ -66,29 +68,29 @@ export function addCtlCommands(ctl: Command, ask: Ask, recover: Recover): void {
 function addStoreCommands(ctl: Command, ask: Ask): void {
   ctl
     .command('stores')
-    .description('every store and how it is doing')
+    .description('list the stores and their states')
     .action(() => ask({ kind: 'stores' }));
-  const store = ctl.command('store').description('take a store out of the cluster');
+  const store = ctl.command('store').description('remove a store from the cluster, or cancel its removal');
   store
     .command('remove <id>')
-    .description('move everything off a store; it is gone for good when it is empty')
+    .description('move all replicas off a store, then mark it as a tombstone')
     .action((text: string) => ask({ kind: 'remove-store', storeId: id(text) }));
   store
     .command('keep <id>')
-    .description('keep a store that is being emptied')
+    .description('cancel the removal of a store')
     .action((text: string) => ask({ kind: 'keep-store', storeId: id(text) }));
 }
 
 function addColumnarCommands(ctl: Command, ask: Ask): void {
   ctl
     .command('columnar-nodes')
-    .description('those that hold the columnar copies, in the order of their shares')
+    .description('list the columnar nodes in shard order')
     .action(() => ask({ kind: 'columnar-nodes' }));
   ctl
     .command('columnar-node')
-    .description('take a columnar node out of the cluster')
+    .description('remove a columnar node from the cluster')
     .command('remove <address>')
-    .description('the others make their copies anew, with its share of the rows')
+    .description('remove the node; the remaining nodes rebuild their replicas to cover its rows')
     .action((address: string) => ask({ kind: 'remove-columnar-node', address }));
 }
 
@@ -102,43 +104,43 @@ interface RegionFlags {
 function addRegionCommands(ctl: Command, ask: Ask): void {
   ctl
     .command('regions')
-    .description('regions in the order of their keys')
-    .option('--store <id>', 'only those with a replica there', id)
-    .addOption(new Option('--fault <fault>', 'only those with something wrong').choices(REGION_FAULTS))
-    .option('--lost', 'only those without a majority of their replicas: `recover` brings them back')
-    .option('--limit <count>', 'no more of them', id, DEFAULT_LIMIT)
+    .description('list the regions in key order')
+    .option('--store <id>', 'only regions with a replica on this store', id)
+    .addOption(new Option('--fault <fault>', 'only regions with this problem').choices(REGION_FAULTS))
+    .option('--lost', 'only regions that have lost their quorum; see `recover`')
+    .option('--limit <count>', 'the maximum number of regions to list', id, DEFAULT_LIMIT)
     .action(({ store, fault, lost, limit }: RegionFlags) =>
       ask({ kind: 'regions', limit, storeId: store, fault: lost === true ? 'no-majority' : fault }),
     );
   ctl
     .command('region <id>')
-    .description('one region')
+    .description('show one region')
     .action((text: string) => ask({ kind: 'region', regionId: id(text) }));
 }
 
 function addHotCommands(ctl: Command, ask: Ask): void {
-  const hot = ctl.command('hot').description('the regions and stores that are read and written most');
+  const hot = ctl.command('hot').description('show hot regions and the load on each store');
   hot
     .command('read')
-    .description('regions that are read much, by requests')
+    .description('list the regions with the most read requests')
     .action(() => ask({ kind: 'hot-regions', flow: 'read' }));
   hot
     .command('write')
-    .description('regions that are written much, by requests')
+    .description('list the regions with the most write requests')
     .action(() => ask({ kind: 'hot-regions', flow: 'write' }));
   hot
     .command('store')
-    .description('what is read and written on each store')
+    .description('show the read and write load of each store')
     .action(() => ask({ kind: 'hot-stores' }));
 }
 
 function addSchedulingCommands(ctl: Command, ask: Ask): void {
   ctl
     .command('operators')
-    .description('what is under way')
+    .description('list the running operators (scheduling actions on regions)')
     .action(() => ask({ kind: 'operators' }));
-  const operator = ctl.command('operator').description('do something with a region, or stop it');
-  const add = operator.command('add').description('begin something');
+  const operator = ctl.command('operator').description('add or cancel an operator');
+  const add = operator.command('add').description('start an operator on a region');
   for (const [kind, names] of Object.entries(OPERATORS)) {
     add.command([kind, ...names.map(argumentText)].join(' ')).action((...texts: unknown[]) => {
       const fields = names.map((name, at) => [name, id(String(texts[at]))]);
@@ -147,27 +149,27 @@ function addSchedulingCommands(ctl: Command, ask: Ask): void {
   }
   operator
     .command('cancel <region>')
-    .description('give up what is under way with a region')
+    .description('cancel the running operator of a region')
     .action((text: string) => ask({ kind: 'cancel-operator', regionId: id(text) }));
   ctl
     .command('schedulers')
-    .description('what moves regions by itself')
+    .description('list the schedulers, which move leaders and replicas automatically')
     .action(() => ask({ kind: 'schedulers' }));
-  const scheduler = ctl.command('scheduler').description('stop moving regions, or leaders off a store');
+  const scheduler = ctl.command('scheduler').description('pause or resume a scheduler, or move leaders off a store');
   scheduler.command('pause <name>').action((name: string) => ask({ kind: 'pause-scheduler', name }));
   scheduler.command('resume <name>').action((name: string) => ask({ kind: 'resume-scheduler', name }));
   scheduler
     .command('evict-leaders <store>')
-    .description('let a store lead nothing')
+    .description('move all leaders off a store and keep them away')
     .action((text: string) => ask({ kind: 'evict-leaders', storeId: id(text) }));
   scheduler
     .command('allow-leaders <store>')
-    .description('let it lead again')
+    .description('allow leaders on the store again')
     .action((text: string) => ask({ kind: 'allow-leaders', storeId: id(text) }));
-  const config = ctl.command('config').description('how regions are scheduled: the settings, or `config set`');
+  const config = ctl.command('config').description('show or change the scheduling settings');
   config.action(() => ask({ kind: 'settings' }));
   config
     .command('set <name> <value>')
-    .description('from now on, also after restarts: max-store-down-time 10m')
+    .description('change a setting persistently, such as: max-store-down-time 10m')
     .action((name: string, value: string) => ask({ kind: 'set', name, value }));
 }

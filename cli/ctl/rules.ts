@@ -7,15 +7,15 @@ import type { RuleChangeQuestion, RuleGroupJson, RuleJson } from '../../pd/index
 import type { CtlQuestion } from './commands.ts';
 
 export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Promise<void>): void {
-  const rules = ctl.command('rules').description('where replicas and leaders lie: the placement rules, or one of');
+  const rules = ctl.command('rules').description('show or change the placement rules');
   rules.action(() => ask({ kind: 'rules', prefix: '' }));
   rules
     .command('set <file>')
-    .description('JSON as `--json rules` prints it: groups, put in the place of those there are, or single rules')
+    .description('replace rule groups or single rules from a JSON file in the format of `--json rules`')
     .action(async (path: string) => ask(await changeIn(path)));
   rules
     .command('delete <group> [rule]')
-    .description('a group of rules, or one of its rules')
+    .description('delete a rule group, or one rule of it')
     .action((groupId: string, id: string | undefined) => ask({ kind: 'change-rules', dropped: [{ groupId, id }] }));
 }
 

@@ -22,6 +22,7 @@ import type { Config } from '../config.ts';
 import { columnarSettings } from '../helper-settings.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { startStatusServer } from '../status/status-server.ts';
 
@@ -91,11 +92,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     const running = node;
     const metrics = new Metrics();
     metrics.collectProcessFigures();
-    metrics.gauge(
-      'shoal_columnar_copies',
-      'Tables that can be read from a columnar copy.',
-      () => running.replicas?.readyCount ?? 0,
-    );
+    exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     registerDisk(metrics, disk, directory);
     registerCertificates(metrics, { cluster: security?.cert });
     const status = opened.add(

@@ -29,6 +29,7 @@ import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { startStatusServer } from '../status/status-server.ts';
 
@@ -80,30 +81,25 @@ function metricsOf(member: ReplicatedDriver): Metrics {
   metrics.collectProcessFigures();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
     member.driver?.isBootstrapped === true ? figure(member.driver) : 0;
-  metrics.gauge('shoal_pd_leader', 'Whether this placement driver leads.', () => (member.driver === undefined ? 0 : 1));
-  metrics.gauge('shoal_pd_members', 'Placement drivers of the cluster.', () => member.members.length);
-  metrics.gauge(
+  exportMetric(metrics, 'shoal_pd_leader', () => (member.driver === undefined ? 0 : 1));
+  exportMetric(metrics, 'shoal_pd_members', () => member.members.length);
+  exportMetric(
+    metrics,
     'shoal_pd_stores',
-    'Stores that are not gone; 0 where it does not lead.',
     ofDriver((driver) => driver.getAllStores().length),
   );
-  metrics.gaugesBy(
-    'state',
-    'shoal_pd_store_states',
-    'Stores by how they are doing; none where it does not lead.',
-    () => {
-      const conditions = [...(member.driver?.conditions.values() ?? [])];
-      return new Map(STORE_CONDITIONS.map((state) => [state, conditions.filter((one) => one === state).length]));
-    },
-  );
-  metrics.gauge(
+  exportMetric(metrics, 'shoal_pd_store_states', () => {
+    const conditions = [...(member.driver?.conditions.values() ?? [])];
+    return new Map(STORE_CONDITIONS.map((state) => [state, conditions.filter((one) => one === state).length]));
+  });
+  exportMetric(
+    metrics,
     'shoal_pd_regions',
-    'Regions that are known; 0 where it does not lead.',
     ofDriver((driver) => driver.scanRegions({ start: MIN_KEY }, ALL_REGIONS).length),
   );
-  metrics.gauge(
+  exportMetric(
+    metrics,
     'shoal_pd_regions_without_majority',
-    'Regions that nobody can lead, as too many of their stores are missing; 0 where it does not lead.',
     ofDriver((driver) => driver.recovery.regionsWithoutMajority.length),
   );
   return metrics;

@@ -24,6 +24,7 @@ import { clusterMembers } from '../members/member-service.ts';
 import type { OwnMember } from '../members/own-report.ts';
 import type { RunningRole } from '../run-role.ts';
 import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
 
 /** For what a gateway tells others when it ends. */
 const GOODBYE_MS = 5000;
@@ -106,16 +107,14 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient): void {
   type Link = ReturnType<GrpcStoreClient['links']> extends ReadonlyMap<StoreId, infer T> ? T : never;
   const byStore = (figure: (link: Link) => number) => () =>
     new Map([...stores.links()].map(([id, link]) => [String(id), figure(link)]));
-  metrics.gaugesBy(
-    'store',
+  exportMetric(
+    metrics,
     'shoal_store_calls_refused',
-    'Calls to a store that were refused at once, since it did not answer others.',
     byStore(({ refused }) => refused),
   );
-  metrics.gaugesBy(
-    'store',
+  exportMetric(
+    metrics,
     'shoal_store_unreachable',
-    '1 while calls to the store are refused.',
     byStore(({ isRefusing }) => (isRefusing ? 1 : 0)),
   );
 }

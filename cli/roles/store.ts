@@ -24,6 +24,7 @@ import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { MEGABYTE, splitLimitsOf } from '../schedule-options.ts';
+import { exportMetric } from '../status/metric-definitions.ts';
 import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
 import { startStatusServer } from '../status/status-server.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
@@ -33,7 +34,7 @@ function metricsOf({ store }: StoreNode): Metrics {
   metrics.collectProcessFigures();
   registerStoreMetrics(metrics, store);
   const leaders = (): number => store.regions.filter(({ isLeader }) => isLeader).length;
-  metrics.gauge('shoal_store_leaders', 'Regions that the store leads.', leaders);
+  exportMetric(metrics, 'shoal_store_leaders', leaders);
   return metrics;
 }
 

@@ -25,12 +25,12 @@ function sslModeOf(text: string): SslMode {
 
 export function withLoginFlags(command: Command, portOf: (text: string) => number): Command {
   return command
-    .option('--host <address>', 'where the server is', '127.0.0.1')
-    .option('--port <port>', 'its port', portOf, 4000)
-    .option('--user <name>', 'who you are', 'root')
-    .option('--password <password>', 'better given as MYSQL_PWD, which no list of processes shows')
+    .option('--host <address>', 'the host of the server', '127.0.0.1')
+    .option('--port <port>', 'the MySQL port of the server', portOf, 4000)
+    .option('--user <name>', 'the account to log in as', 'root')
+    .option('--password <password>', 'the password; prefer MYSQL_PWD, which does not appear in process lists')
     .option('--ssl-mode <mode>', `${SSL_MODES.join(', ')} (default: PREFERRED, or VERIFY_CA with --ssl-ca)`, sslModeOf)
-    .option('--ssl-ca <file>', "the authority that has signed the server's certificate (PEM)")
+    .option('--ssl-ca <file>', "the CA certificate that signed the server's certificate (PEM)")
     .option('--ssl-cert <file>', "the client's certificate (PEM)")
-    .option('--ssl-key <file>', 'its private key (PEM)');
+    .option('--ssl-key <file>', "the client's private key (PEM)");
 }

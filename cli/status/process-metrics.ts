@@ -2,9 +2,10 @@
 
 import { X509Certificate } from 'node:crypto';
 import type { Disk, Metrics } from '../../base/index.ts';
+import { exportMetric } from './metric-definitions.ts';
 
 export function registerDisk(metrics: Metrics, disk: Disk, directory: string): void {
-  metrics.gauge('shoal_disk_free_bytes', 'What is free where the files of the process are.', () =>
+  exportMetric(metrics, 'shoal_disk_free_bytes', () =>
     // A disk that does not even say that has other alerts.
     disk.freeBytes(directory).catch(() => Number.NaN),
   );
@@ -17,7 +18,7 @@ export function registerCertificates(
   metrics: Metrics,
   uses: Readonly<Record<string, Pem | (() => Promise<Pem>) | undefined>>,
 ): void {
-  metrics.gaugesBy('use', 'shoal_certificate_expires_seconds', 'When certificates end, since 1970.', async () => {
+  exportMetric(metrics, 'shoal_certificate_expires_seconds', async () => {
     const ends = new Map<string, number>();
     for (const [use, given] of Object.entries(uses)) {
       if (given === undefined) continue;

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { type ClusterProcesses, startCluster } from '../support/cluster-process.ts';
+import { assertDocumentedMetrics } from '../support/documented-metrics.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
 
@@ -132,9 +133,10 @@ test('stores and gateways know their place', async () => {
 });
 
 test('every role answers on its status port', async () => {
-  for (const { name, host, statusPort } of cluster.members) {
+  for (const { name, kind, host, statusPort } of cluster.members) {
     const metrics = await (await fetch(`http://${host}:${statusPort}/metrics`)).text();
     assert.match(metrics, /^shoal_process_cpu_seconds_total \d/m, name);
+    assertDocumentedMetrics(kind, metrics);
   }
   const { pd } = cluster;
   const status = (await (await fetch(`http://${pd.host}:${pd.statusPort}/status`)).json()) as { stores: unknown[] };

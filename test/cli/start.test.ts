@@ -7,6 +7,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { createConnection, type RowDataPacket } from 'mysql2/promise';
+import { assertDocumentedMetrics } from '../support/documented-metrics.ts';
 import { type ServerProcess, startServer } from '../support/server-process.ts';
 
 const mainScript = join(import.meta.dirname, '..', '..', 'cli', 'shoal.cjs');
@@ -70,6 +71,7 @@ test('the status port answers metrics, status and health', async () => {
   const metrics = await (await fetch(`${base}/metrics`)).text();
   assert.match(metrics, /^shoal_process_cpu_seconds_total \d/m);
   assert.match(metrics, /^shoal_sql_connections \d/m);
+  assertDocumentedMetrics('start', metrics);
   assert.match(metrics, /^shoal_disk_free_bytes [1-9]/m);
   assert.match(metrics, /^shoal_certificate_expires_seconds\{use="clients"\} [1-9]/m);
   const status = (await (await fetch(`${base}/status`)).json()) as Record<string, unknown>;

@@ -19,7 +19,7 @@ async function renew() {
       for (const part of ['header', 'main']) document.querySelector(part).replaceWith(next.querySelector(part));
     } catch {
       const state = document.querySelector('#health');
-      state.textContent = 'no answer';
+      state.textContent = 'not responding';
       state.className = 'bad';
     }
   }

@@ -83,15 +83,15 @@ function course(values: readonly number[]): Html | string {
   const highest = Math.max(1, ...values);
   const points = values.map((value, at) => `${at},${(23 - (22 * value) / highest).toFixed(1)}`).join(' ');
   return html`<svg viewBox="0 0 ${values.length - 1} 24" preserveAspectRatio="none" role="img"
-    aria-label="queries a second lately, at most ${grouped(highest)}"><polyline points="${points}"/></svg>`;
+    aria-label="recent queries per second, peak ${grouped(highest)}"><polyline points="${points}"/></svg>`;
 }
 
 function figures({ load, connections }: PageState): Html {
   return html`<div class="figures">
-${figure('queries a second', grouped(load.queriesPerSecond), course(load.course))}
-${figure('half take at most', milliseconds(load.medianMs))}
-${figure('99 of 100 at most', milliseconds(load.slowestMs))}
-${figure('errors a second', load.errorsPerSecond.toFixed(load.errorsPerSecond > 0 && load.errorsPerSecond < 10 ? 1 : 0))}
+${figure('queries per second', grouped(load.queriesPerSecond), course(load.course))}
+${figure('p50 latency', milliseconds(load.medianMs))}
+${figure('p99 latency', milliseconds(load.slowestMs))}
+${figure('errors per second', load.errorsPerSecond.toFixed(load.errorsPerSecond > 0 && load.errorsPerSecond < 10 ? 1 : 0))}
 ${figure('connections', grouped(connections))}
 </div>`;
 }
@@ -114,7 +114,7 @@ function endButton(token: string): Column {
   return {
     title: '',
     cell: ({ ID }) => html`<form method="post" action="/kill"><input type="hidden" name="token" value="${token}"/>
-<input type="hidden" name="id" value="${String(ID)}"/><button>end</button></form>`,
+<input type="hidden" name="id" value="${String(ID)}"/><button>kill</button></form>`,
   };
 }
 
@@ -124,47 +124,47 @@ function sections({ view, token }: PageState): readonly Html[] {
   const account: Column = { title: 'account', cell: ({ USER, HOST }) => `${String(USER)}@${String(HOST)}` };
   return [
     section(
-      'Running',
+      'Running statements',
       view.running,
       [endButton(token), query, number('seconds', 'TIME'), text('state', 'STATE'), account, number('id', 'ID', String)],
-      'No statement runs just now.',
+      'No statement is running.',
     ),
     section(
-      'Waiting for a lock',
+      'Lock waits',
       view.waits,
-      [query, number('seconds', 'SECONDS'), number('id', 'WAITING', String), number('held by', 'HOLDER', String)],
-      'Nobody waits.',
+      [query, number('seconds', 'SECONDS'), number('id', 'WAITING', String), number('blocked by', 'HOLDER', String)],
+      'No statement on this server is waiting for a lock.',
     ),
     section(
-      'Failed, the latest first',
+      'Recent errors',
       view.failed,
       [
         query,
         {
-          title: 'why',
+          title: 'error',
           isText: true,
           cell: ({ LAST_ERRNO, LAST_MESSAGE }) => `${String(LAST_ERRNO)}: ${String(LAST_MESSAGE ?? '')}`,
         },
-        number('times', 'TIMES'),
+        number('count', 'TIMES'),
         database,
       ],
-      'No statement has failed since the start.',
+      'No statement has failed since this server started.',
     ),
     section(
-      'Where the time went',
+      'Top statements by total time',
       view.slowest,
       [
         query,
-        number('times', 'TIMES'),
-        number('mean', 'MEAN_MS', milliseconds),
-        number('99 of 100', 'SLOWEST_MS', milliseconds),
-        number('together', 'SECONDS', (seconds) => `${seconds.toFixed(1)} s`),
+        number('count', 'TIMES'),
+        number('mean latency', 'MEAN_MS', milliseconds),
+        number('p99 latency', 'SLOWEST_MS', milliseconds),
+        number('total time', 'SECONDS', (seconds) => `${seconds.toFixed(1)} s`),
         database,
       ],
       'No statement has run yet.',
     ),
     section(
-      'Tables, the largest first',
+      'Largest tables',
       view.tables,
       [
         {
@@ -172,22 +172,22 @@ function sections({ view, token }: PageState): readonly Html[] {
           isText: true,
           cell: ({ TABLE_SCHEMA, TABLE_NAME }) => `${String(TABLE_SCHEMA)}.${String(TABLE_NAME)}`,
         },
-        number('rows, about', 'TABLE_ROWS'),
+        number('estimated rows', 'TABLE_ROWS'),
         number('size', 'BYTES', bytes),
       ],
-      'There is no table yet.',
+      'There are no tables yet.',
     ),
     section(
-      'Readers of the binary log',
+      'Binlog readers',
       view.readers,
       [
         account,
         text('file', 'FILE'),
         number('position', 'POSITION', String),
-        number('behind', 'BEHIND_BYTES', bytes),
-        number('seconds', 'BEHIND_SECONDS'),
+        number('lag (bytes)', 'BEHIND_BYTES', bytes),
+        number('lag (seconds)', 'BEHIND_SECONDS'),
       ],
-      'Nobody follows. A replica, Debezium or Canal connects to the port above.',
+      'No client is reading the binlog. Replicas and CDC tools connect to the MySQL port above.',
     ),
     section(
       'Stores',
@@ -197,11 +197,11 @@ function sections({ view, token }: PageState): readonly Html[] {
         text('address', 'ADDRESS'),
         text('state', 'STORE_STATE_NAME'),
         number('regions', 'REGIONS'),
-        number('leads', 'LEADERS'),
-        text('free', 'AVAILABLE'),
-        text('of', 'CAPACITY'),
+        number('leaders', 'LEADERS'),
+        text('available', 'AVAILABLE'),
+        text('capacity', 'CAPACITY'),
       ],
-      'No store is known.',
+      'No stores are registered.',
     ),
   ];
 }
@@ -210,7 +210,7 @@ export function renderPage(state: PageState): Html {
   const { problem, version, nonce } = state;
   const health =
     problem === undefined
-      ? html`<span id="health" class="good">serves</span>`
+      ? html`<span id="health" class="good">healthy</span>`
       : html`<span id="health" class="bad">${problem}</span>`;
   return html`<!doctype html>
 <html lang="en">

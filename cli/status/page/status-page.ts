@@ -131,7 +131,7 @@ export class StatusPage {
   async #kill(context: Context, session: SqlSession): Promise<Response> {
     const { token, id } = await context.req.parseBody();
     if (!this.#isToken(token) || typeof id !== 'string' || !/^\d{1,10}$/.test(id)) {
-      return context.text('This did not come from the status page.', 403);
+      return context.text('The request was refused because it did not come from the status page.', 403);
     }
     try {
       await resultOf(session, `KILL QUERY ${id}`);

@@ -1,0 +1,109 @@
+/** The command-line flags that set configuration keys. A flag takes its help text and its default from its key. */
+
+import { type Command, InvalidArgumentError, Option } from 'commander';
+import { assert } from '../base/index.ts';
+import { CONFIG_KEYS, type ConfigKey, type ConfigurableCommand, type KeyName } from './config.ts';
+
+/** Maps a flag, as `--help` shows it, to the key that it sets. */
+type Flags = Readonly<Record<string, KeyName>>;
+
+const LOG: Flags = { '--log-level <level>': 'log.level' };
+const PD: Flags = { '--pd <host:port,…>': 'pd.endpoints' };
+const TLS: Flags = {
+  '--ca <file>': 'security.ca-path',
+  '--cert <file>': 'security.cert-path',
+  '--key <file>': 'security.key-path',
+};
+const SQL: Flags = {
+  '--data-dir <dir>': 'server.data-dir',
+  '--host <address>': 'server.host',
+  '--sql-port <port>': 'server.sql-port',
+  '--status-port <port>': 'server.status-port',
+  '--helper <mode>': 'helper.mode',
+  '--secure-file-priv <dir>': 'server.secure-file-priv',
+  '--strict-compatibility': 'server.strict-compatibility',
+  ...LOG,
+};
+
+function nodeFlags(table: 'pd' | 'store' | 'binlog' | 'columnar'): Flags {
+  return {
+    '--data-dir <dir>': `${table}.data-dir`,
+    '--addr <host:port>': `${table}.addr`,
+    '--advertise-addr <host:port>': `${table}.advertise-addr`,
+    '--status-port <port>': `${table}.status-port`,
+    ...TLS,
+    ...LOG,
+  };
+}
+
+export const CONFIG_FLAGS: Readonly<Record<ConfigurableCommand, Flags>> = {
+  start: {
+    ...SQL,
+    '--memory': 'server.memory',
+    '--init <file>': 'server.init',
+    '--binlog <mode>': 'binlog.mode',
+    '--stores <count>': 'server.stores',
+    '--gateways <count>': 'server.gateways',
+  },
+  pd: {
+    ...nodeFlags('pd'),
+    '--name <name>': 'pd.name',
+    '--initial-cluster <name=host:port,…>': 'pd.initial-cluster',
+    '--join <host:port,…>': 'pd.join',
+    '--recover-from <host:port,…>': 'pd.recover-from',
+  },
+  store: { ...PD, ...nodeFlags('store'), '--labels <key=value,…>': 'store.labels' },
+  sql: { ...PD, ...SQL, ...TLS, '--labels <key=value,…>': 'server.labels' },
+  binlog: { ...PD, ...nodeFlags('binlog') },
+  columnar: { ...PD, ...nodeFlags('columnar') },
+  ctl: { ...PD, ...TLS },
+};
+
+export function parsePort(text: string): number {
+  const port = Number(text);
+  if (!/^\d+$/.test(text) || port > 65_535) throw new InvalidArgumentError('a port is a number from 0 to 65535.');
+  return port;
+}
+
+export function parseCount(text: string): number {
+  if (!/^\d{1,3}$/.test(text)) throw new InvalidArgumentError('a count is a number from 0 to 999.');
+  return Number(text);
+}
+
+function keyNamed(name: KeyName): ConfigKey {
+  const key = CONFIG_KEYS.get(name);
+  assert(key !== undefined, `unknown configuration key ${name}`);
+  return key;
+}
+
+/** Returns the first sentence of the key's description, with its default, in the style of `--help`. */
+export function helpFor(name: KeyName): string {
+  const { description, schema } = keyNamed(name);
+  const [sentence = ''] = description.split(/\.(?: |$)/);
+  const text = sentence.charAt(0).toLowerCase() + sentence.slice(1);
+  const value = schema.parse(undefined);
+  return typeof value === 'number' || (typeof value === 'string' && value !== '')
+    ? `${text} (default: ${value})`
+    : text;
+}
+
+export function withConfigFlags(command: Command, name: ConfigurableCommand): Command {
+  for (const [flag, key] of Object.entries(CONFIG_FLAGS[name])) {
+    const option = new Option(flag, helpFor(key));
+    if (flag.endsWith('<port>')) option.argParser(parsePort);
+    if (flag.endsWith('<count>')) option.argParser(parseCount);
+    command.addOption(option);
+  }
+  return command.option('--config <file>', 'a TOML configuration file; see docs/configuration.md');
+}
+
+/** Returns the values of the flags that were given, in the shape of the configuration. */
+export function flagValues(name: ConfigurableCommand, given: object): Record<string, Record<string, unknown>> {
+  const tables: Record<string, Record<string, unknown>> = {};
+  for (const [flag, keyName] of Object.entries(CONFIG_FLAGS[name])) {
+    const value: unknown = Reflect.get(given, new Option(flag).attributeName());
+    const { table, key } = keyNamed(keyName);
+    if (value !== undefined) tables[table] = { ...tables[table], [key]: value };
+  }
+  return tables;
+}

@@ -1,0 +1,153 @@
+/**
+ * Every Prometheus metric that Shoal defines, with its type, label, help text and the commands that export it.
+ * `npm run docs` generates docs/metrics.md from this table. Values are read when the metrics are scraped.
+ */
+
+import type { Metrics } from '../../base/index.ts';
+import { SERVER_COMMANDS, type ServerCommand } from '../config.ts';
+
+type Commands = readonly ServerCommand[];
+
+export interface MetricDefinition<Read = never> {
+  readonly type: 'gauge' | 'counter' | 'histogram';
+  readonly label?: string;
+  readonly commands: Commands;
+  readonly help: string;
+  readonly register: (metrics: Metrics, name: string, read: Read) => void;
+}
+
+function gauge(commands: Commands, help: string): MetricDefinition<Parameters<Metrics['gauge']>[2]> {
+  return { type: 'gauge', commands, help, register: (metrics, name, read) => metrics.gauge(name, help, read) };
+}
+
+function gaugeBy(
+  label: string,
+  commands: Commands,
+  help: string,
+): MetricDefinition<Parameters<Metrics['gaugesBy']>[3]> {
+  return { type: 'gauge', label, commands, help, register: (to, name, read) => to.gaugesBy(label, name, help, read) };
+}
+
+function counterBy(
+  label: string,
+  commands: Commands,
+  help: string,
+): MetricDefinition<Parameters<Metrics['countersBy']>[3]> {
+  return {
+    type: 'counter',
+    label,
+    commands,
+    help,
+    register: (to, name, read) => to.countersBy(label, name, help, read),
+  };
+}
+
+function histogram(commands: Commands, help: string): MetricDefinition<Parameters<Metrics['histogramOf']>[2]> {
+  return { type: 'histogram', commands, help, register: (to, name, read) => to.histogramOf(name, help, read) };
+}
+
+const SQL: Commands = ['start', 'sql'];
+const STORE: Commands = ['start', 'store'];
+const BINLOG: Commands = ['start', 'binlog'];
+
+export const METRICS = {
+  shoal_sql_connections: gauge(SQL, 'Open client connections.'),
+  shoal_sql_connection_limit: gauge(SQL, 'The maximum number of client connections.'),
+  shoal_sql_connections_accepted: gauge(SQL, 'Client connections accepted since the process started.'),
+  shoal_sql_query_seconds: histogram(SQL, 'Query latency, from receiving a query to sending its result.'),
+  shoal_sql_errors: counterBy('errno', SQL, 'Errors returned to clients, by MySQL error number.'),
+  shoal_txn_locks: gauge(['start'], 'Locks currently held by transactions.'),
+  shoal_txn_waiting: gauge(['start'], 'Transactions that are waiting for a lock.'),
+
+  shoal_resource_group_units: gaugeBy(
+    'resource_group',
+    SQL,
+    'Request units that the group has used since the process started.',
+  ),
+  shoal_resource_group_cpu_seconds: gaugeBy(
+    'resource_group',
+    SQL,
+    'Event loop time that the group has used since the process started.',
+  ),
+  shoal_resource_group_waiting: gaugeBy(
+    'resource_group',
+    SQL,
+    'Statements of the group that are waiting to be scheduled.',
+  ),
+
+  shoal_helper_processes: gauge(SQL, 'Running helper processes, which execute expensive queries.'),
+  shoal_helper_running: gauge(SQL, 'Queries currently running in helper processes.'),
+  shoal_helper_queries: gauge(SQL, 'Queries sent to helper processes since the process started.'),
+  shoal_helper_deaths: gauge(SQL, 'Helper processes that have exited unexpectedly.'),
+
+  shoal_columnar_copies: gauge([...SQL, 'columnar'], 'Tables whose columnar replica is ready for queries.'),
+  shoal_columnar_delay_seconds: gauge(SQL, 'The replication lag of the slowest columnar replica.'),
+  shoal_columnar_queries: gauge(SQL, 'Queries served from columnar replicas since the process started.'),
+
+  shoal_binlog_transactions: gauge(BINLOG, 'Transactions written to the binlog.'),
+  shoal_binlog_delay_seconds: gauge(
+    BINLOG,
+    'The lag of the binlog: all commits older than this have been written to it.',
+  ),
+  shoal_binlog_held_up_by: gauge(BINLOG, 'The id of the region that the binlog is waiting for, or 0 if there is none.'),
+  shoal_binlog_history_lost: gauge(
+    BINLOG,
+    '1 while the binlog is stopped because changes that it needs were garbage collected.',
+  ),
+  shoal_binlog_readers: gauge(SQL, 'Replicas and CDC clients that are reading the binlog through this server.'),
+  shoal_binlog_reader_delay_seconds: gauge(SQL, 'The lag of the slowest binlog reader of this server.'),
+  shoal_binlog_slot_behind_bytes: gaugeBy('slot', SQL, "Binlog bytes that the slot's reader has not read yet."),
+
+  shoal_backup_failed: gauge(SQL, '1 if the most recent backup on this server failed.'),
+  shoal_backup_log_lag_seconds: gaugeBy(
+    'target',
+    SQL,
+    'The lag of the binlog backup: all commits older than this are in the backup.',
+  ),
+  shoal_backup_log_behind_bytes: gaugeBy('target', SQL, 'Binlog bytes that have not been copied to the backup yet.'),
+
+  shoal_store_regions: gauge(STORE, 'Region replicas on the store.'),
+  shoal_store_leaders: gauge(['store'], 'Regions whose Raft leader is on the store.'),
+  shoal_store_proposal_bytes: gauge(STORE, 'The total size of Raft proposals in flight.'),
+  shoal_store_refused_proposals: gauge(STORE, 'Raft proposals rejected by backpressure since the process started.'),
+  shoal_store_pending_bytes: gauge(STORE, 'Bytes that have been applied but not yet written to the storage engine.'),
+  shoal_store_slow_score: gauge(STORE, 'The slow score of the disk, from 1 (healthy) to 100.'),
+  shoal_store_unreachable: gaugeBy('store', ['sql'], "1 while the gateway's circuit breaker for the store is open."),
+  shoal_store_calls_refused: gaugeBy(
+    'store',
+    ['sql'],
+    'Requests to the store that failed immediately because the circuit breaker was open.',
+  ),
+  shoal_raft_log_bytes: gauge(STORE, 'The size of the Raft log on disk.'),
+  shoal_raft_log_writes: gauge(STORE, 'Synced writes to the Raft log since the process started.'),
+  shoal_raft_applied_entries: gauge(STORE, 'Raft entries applied since the process started.'),
+
+  shoal_pd_leader: gauge(['pd'], '1 if this PD member is the leader.'),
+  shoal_pd_members: gauge(['pd'], 'PD members in the cluster.'),
+  shoal_pd_stores: gauge(['pd'], 'Stores that are not tombstones. Followers report 0.'),
+  shoal_pd_store_states: gaugeBy('state', ['pd'], 'Stores in each state. Only the leader counts them.'),
+  shoal_pd_regions: gauge(['pd'], 'Regions in the cluster. Followers report 0.'),
+  shoal_pd_regions_without_majority: gauge(
+    ['pd'],
+    'Regions that cannot elect a leader because most of their replicas are unreachable. Followers report 0.',
+  ),
+
+  shoal_clock_skew_seconds: gauge(
+    [...SQL, 'binlog'],
+    "How far PD's timestamps are ahead of this process's clock. The value is negative if they are behind.",
+  ),
+  shoal_disk_free_bytes: gauge(SERVER_COMMANDS, 'Free space on the file system of the data directory.'),
+  shoal_certificate_expires_seconds: gaugeBy(
+    'use',
+    SERVER_COMMANDS,
+    'The expiry time of each TLS certificate, as a Unix timestamp.',
+  ),
+} satisfies Record<`shoal_${string}`, MetricDefinition>;
+
+export type MetricName = keyof typeof METRICS;
+type ReadOf<Name extends MetricName> = Parameters<(typeof METRICS)[Name]['register']>[2];
+
+/** Adds the metric to the registry. `read` is called at every scrape. */
+export function exportMetric<Name extends MetricName>(metrics: Metrics, name: Name, read: ReadOf<Name>): void {
+  (METRICS[name] as MetricDefinition<ReadOf<Name>>).register(metrics, name, read);
+}
