@@ -8,7 +8,6 @@ import { type Config, type ConfigurableCommand, configSchema, type ServerCommand
 import { flagValues, helpFor, parseCount, parsePort, withConfigFlags } from './config-flags.ts';
 import { addCtlCommands } from './ctl/commands.ts';
 import type { PlaygroundFlags } from './playground/playground.ts';
-import type { Compiler } from './quick-compiling.ts';
 import { type OpenRole, runRole } from './run-role.ts';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
 import { explainStartError } from './start-error.ts';
@@ -39,14 +38,11 @@ function configOf(command: ConfigurableCommand, flags: CommonFlags): Config {
   return loadConfig(configSchema, { file, environment: process.env, flags: flagValues(command, flags) });
 }
 
-/** Of the executable. */
-let compiler: Compiler | undefined;
-
 async function run(command: ServerCommand, flags: CommonFlags, load: () => Promise<OpenRole>): Promise<void> {
   await orExplain(async () => {
     const config = configOf(command, flags);
     const endsWithInput = flags.endWithInput === true;
-    await runRole(await load(), config, { json: flags.json === true, endsWithInput, compiler });
+    await runRole(await load(), config, { json: flags.json === true, endsWithInput });
   });
 }
 
@@ -179,7 +175,6 @@ Examples:
   shoal backup DIRECTORY --log        take a full backup, then back up the binlog continuously`,
 );
 
-export async function runCommand(given?: Compiler): Promise<void> {
-  compiler = given;
+export async function runCommand(): Promise<void> {
   await program.parseAsync();
 }

@@ -3,7 +3,6 @@
 import { isatty } from 'node:tty';
 import { type Address, createLogger, type Env, type Logger, realEnv } from '../base/index.ts';
 import type { Config } from './config.ts';
-import { type Compiler, compilingQuickly } from './quick-compiling.ts';
 import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
 import { traceSettingsOf } from './tracing/trace-settings.ts';
@@ -33,7 +32,6 @@ export interface RunOptions {
   readonly json: boolean;
   /** For one that is part of something larger: it ends when its standard input does, as when that has died. */
   readonly endsWithInput?: boolean;
-  readonly compiler?: Compiler | undefined;
 }
 
 export type OpenRole = (env: Env, config: Config, log: Logger) => Promise<RunningRole>;
@@ -110,10 +108,7 @@ export async function runRole(open: OpenRole, config: Config, options: RunOption
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endsWithInput);
   const tracer = await tracerOf(config, log);
-  const { compiler } = options;
-  const host =
-    compiler === undefined ? realEnv.host : { ...realEnv.host, noteLongStatement: compilingQuickly(realEnv, compiler) };
-  const env = tracer === undefined ? { ...realEnv, host } : { ...realEnv, host, tracer };
+  const env = tracer === undefined ? realEnv : { ...realEnv, tracer };
   const running = await Promise.race([open(env, config, log), stopped]);
   // Asked to stop while it still starts, e.g. waits for the placement driver: nothing was served, so nothing is to be ended.
   if (typeof running === 'string') process.exit(0);

@@ -5,7 +5,6 @@
  * The code is CommonJS, which every Node and every test runner loads. ES modules get the same objects through a file of
  * their own, so that a program that mixes both has one library.
  */
-import { execFileSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -71,19 +70,8 @@ function licencesOf(modules) {
   return [intro, ...[...folders].sort().map(licenceOf)].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
-/** What every server loads: the files that hold these sources, and those that they import. */
-function filesOfServers(output) {
-  const sources = ['cli/main.ts', 'sql/sql-planner.ts', 'binlog/translate/translator.ts'].map((path) =>
-    join(root, path),
-  );
-  const files = new Set(output.filter(({ moduleIds = [] }) => sources.some((source) => moduleIds.includes(source))));
-  for (const { imports } of files) for (const file of output) if (imports.includes(file.fileName)) files.add(file);
-  return [...files].map(({ fileName }) => fileName);
-}
-
 export async function bundle() {
   const { version } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8'));
-  rmSync(join(root, 'dist', 'bytecode'), { recursive: true, force: true });
   rmSync(target, { recursive: true, force: true });
   const { output } = await build({
     cwd: root,
@@ -112,5 +100,4 @@ export async function bundle() {
   write('package.json', '{ "type": "commonjs" }\n');
   write('index.mjs', `import shoal from './index.js';\n\nexport const { ${face.exports.join(', ')} } = shoal;\n`);
   write('LICENCES.txt', licencesOf(output.flatMap(({ moduleIds = [] }) => moduleIds)));
-  execFileSync(process.execPath, [join(root, 'scripts', 'bytecode.cjs'), ...filesOfServers(output)]);
 }

@@ -35,8 +35,6 @@ export interface Host {
   processSpaceId?(): string;
   /** How long the event loop has had nothing to do, since the start; absent where nobody knows. */
   idleMs?(): number;
-  /** Told with each slice of a statement that has had several. */
-  noteLongStatement?(): void;
 }
 
 export interface Clock {

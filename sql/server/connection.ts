@@ -15,7 +15,6 @@ import type { AuthenticationExchange, Authenticator } from './auth/authenticator
 import { DEFAULT_PLUGIN } from './auth/authenticator.ts';
 import { CommandDispatcher } from './command-dispatcher.ts';
 import { EventStream } from './event-stream.ts';
-import type { Answering, GatheredAnswers } from './gathered-answers.ts';
 import {
   checkClientCharset,
   type HandshakeResponse,
@@ -57,7 +56,6 @@ export interface ConnectionHost {
   /** Without SSL, which is added for each connection that may use TLS. */
   readonly capabilities: number;
   readonly figures: QueryFigures;
-  readonly answers: GatheredAnswers;
   statistics(): string;
   internalError(error: unknown, connectionId: number): void;
   /** Nothing more is answered on it; it may stay until its client closes it, too. */
@@ -67,7 +65,7 @@ export interface ConnectionHost {
 
 type Phase = 'handshake' | 'command' | 'closing' | 'closed';
 
-export class Connection implements TransportListener, ResponseOutput, ConnectionControl, Answering {
+export class Connection implements TransportListener, ResponseOutput, ConnectionControl {
   readonly connectionId: number;
   readonly out = new PacketBuffer();
   capabilities = 0;
@@ -259,7 +257,6 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (this.#phase === 'closed' || this.#phase === 'closing') return;
     this.#lastActivityMs = this.#host.clock.monotonicMs();
     if (this.#stream !== undefined) return;
-    this.sendAnswer();
     try {
       if (this.#compression === undefined) this.#splitter.push(chunk);
       else for (const inner of this.#compression.decode(chunk)) this.#splitter.push(inner);
@@ -298,7 +295,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       }
       this.#runCommand(result.payload);
     }
-    if (!this.#busy && this.out.position > 0) this.#host.answers.add(this, this.connectionId, this.#lastActivityMs);
+    if (!this.#busy) this.#flushNow();
     if (this.#isLeaving) this.#leaveWhenFree();
     // Whoever waits for a packet that is not all here needs the socket, and so do the next commands.
     if (this.#paused && (!this.#busy || this.#waiter !== undefined)) {
@@ -436,10 +433,6 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     });
   }
 
-  sendAnswer(): void {
-    if (!this.#busy && this.#phase === 'command') this.#flushNow();
-  }
-
   #flushNow(): void {
     const { out } = this;
     if (out.position === 0) return;
@@ -518,7 +511,6 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #leaveWhenFree(): void {
     if (this.#busy || this.#phase !== 'command' || this.#splitter.bufferedBytes > 0) return;
     if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
-    this.sendAnswer();
     this.out.sequence = 0;
     this.#writer.error(sqlErrors.serverShutdown());
     this.#finish();
@@ -574,7 +566,6 @@ export class Connection implements TransportListener, ResponseOutput, Connection
 
   /** Closes at once. */
   destroy(): void {
-    this.sendAnswer();
     this.#transport?.destroy();
   }
 

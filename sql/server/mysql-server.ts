@@ -7,7 +7,6 @@ import { type Address, chain, type Env, Rounds, type ValueOrPromise, within } fr
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
-import { GatheredAnswers } from './gathered-answers.ts';
 import { QueryFigures } from './query-statistics.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
@@ -78,7 +77,6 @@ export class MySqlServer {
       clock: env.clock,
       random: env.random,
       timers: env.timers,
-      answers: new GatheredAnswers(env.timers),
       sessions,
       authenticator: new Authenticator(typeof tls === 'function' ? undefined : tls?.key, options.passwordKey),
       version: serverVersion(options.version),

@@ -9,8 +9,6 @@ import { requireHeap } from './heap-headroom.ts';
 
 /** How long a statement may hold the event loop before others get a turn. */
 const SLICE_MS = 1;
-/** With so many slices it is a long one. */
-const LONG_SLICES = 4;
 
 /** The heap is asked for room each time a statement has taken so much more, or has run for so long: not all that it holds is charged. */
 const HEAP_LOOK_BYTES = 1024 * 1024;
@@ -63,11 +61,11 @@ export class Frame implements MemoryTracker {
 
   yieldIfDue(): Promise<void> | undefined {
     if (this.parent !== undefined) return this.parent.yieldIfDue();
-    const { clock, timers, host } = this.#host.env;
+    const { clock, timers } = this.#host.env;
     const nowMs = clock.monotonicMs();
     if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
     if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
-    if (++this.#slices >= LONG_SLICES) host.noteLongStatement?.();
+    this.#slices++;
     return (this.#host.nextTurn?.() ?? untilNextTurn(timers)).then(() => {
       this.#sliceStartMs = clock.monotonicMs();
     });

@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { type AddressInfo, connect, createServer, type Socket } from 'node:net';
 import { buffer } from 'node:stream/consumers';
 import { type TestContext, test } from 'node:test';
-import { readDirectly } from '../../../sql/server/direct-socket.ts';
+import { readDirectly, writeDirectly } from '../../../sql/server/direct-socket.ts';
 import { Transport } from '../../../sql/server/transport.ts';
 
 async function pair(t: TestContext): Promise<{ readonly client: Socket; readonly accepted: Socket }> {
@@ -29,6 +29,15 @@ test('this version of Node reads past its stream, and chunks stay as they were',
   client.end(sent);
   await once(accepted, 'end');
   assert.ok(Buffer.concat(chunks).equals(sent));
+});
+
+test('this version of Node lets a small response bypass its stream', async (t) => {
+  const { client, accepted } = await pair(t);
+  // Windows has no file descriptors for sockets.
+  const expected = process.platform === 'win32' ? '' : 'first';
+  assert.equal(writeDirectly(accepted, Buffer.from('first, not this'), 5), expected.length);
+  accepted.end();
+  assert.equal(String(await buffer(client)), expected);
 });
 
 test('what the operating system does not take at once follows in order', async (t) => {
