@@ -1,6 +1,6 @@
 /** Lets the pages of a copy take their turns one behind the other, and behind the short statements of clients. */
 
-import { pause, type Timers, untilNextTurn } from '../base/index.ts';
+import { pause, type Timers, yieldNow } from '../base/index.ts';
 
 /** A page waits so many milliseconds at most: on a server that is never idle the copy goes on all the same. */
 const MAX_WAITS = 3;
@@ -22,7 +22,7 @@ export class GivingWay {
   }
 
   async #wait(): Promise<void> {
-    await untilNextTurn(this.#timers);
+    await yieldNow(this.#timers);
     for (let waits = 0; waits < MAX_WAITS && this.#areOthersServed(); waits++) await pause(this.#timers, 1);
   }
 }

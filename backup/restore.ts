@@ -1,6 +1,6 @@
 /** A copy on its way back into a cluster without tables. Nobody sees any of it before all of it is there. */
 
-import { type KeyRange, type KvPair, type TableId, type Timers, untilNextTurn } from '../base/index.ts';
+import { type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
 import { isSchemaKey, lastIdIn, reserveTables, restoreSchema, type SqlLayer, whyNotEmpty } from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
@@ -137,7 +137,7 @@ class Filling {
       this.#options.progress(this.#bytes, this.#pairs / Math.max(1, this.#manifest.pairs));
       this.#options.checkInterrupted();
       this.#workers.checkOthers();
-      await untilNextTurn(timers);
+      await yieldNow(timers);
     }
   }
 

@@ -50,7 +50,7 @@ export {
   type PlacedFile,
   type SourceFile,
 } from './env/outside-files.ts';
-export { pause, untilNextTurn, untilSocketsRead, within } from './env/pauses.ts';
+export { pause, within, yieldNow, yieldToSockets } from './env/pauses.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
@@ -95,9 +95,9 @@ export { Opened } from './opened.ts';
 export { ownText } from './own-text.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
+export { mapInSteps, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
 export { SoftMap } from './soft-map.ts';
-export { type GiveWay, sortInTurns } from './sort-in-turns.ts';
-export { atOnce, mapInSteps, type Steps, withRests } from './steps.ts';
+export { cooperativeSort, type YieldPoint } from './sort/cooperative-sort.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

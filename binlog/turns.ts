@@ -1,6 +1,6 @@
 /** Long work in slices of two milliseconds: the rest of the process has its turn in between. */
 
-import { type Clock, type Timers, untilNextTurn } from '../base/index.ts';
+import { type Clock, type Timers, yieldNow } from '../base/index.ts';
 
 const SLICE_MS = 2;
 
@@ -18,7 +18,7 @@ export class Turns {
   /** A promise when others are to have their turn. */
   next(): Promise<void> | undefined {
     if (this.#clock.monotonicMs() < this.#endMs) return undefined;
-    return untilNextTurn(this.#timers).then(() => {
+    return yieldNow(this.#timers).then(() => {
       this.#endMs = this.#clock.monotonicMs() + SLICE_MS;
     });
   }

@@ -3,7 +3,7 @@
  * are the session's own business (SET, SHOW, transactions, accounts) answer undefined.
  */
 
-import { atOnce, type Steps, type TableId, type Ts } from '../base/index.ts';
+import { runToCompletion, type Steps, type TableId, type Ts } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
 import { type FieldType, sqlErrors, type TableInfo } from '../engine/index.ts';
 import type { LoadData, QueryExpression, Statement } from '../parser/index.ts';
@@ -62,8 +62,8 @@ function renewed(plan: ExecutablePlan, values: StatementValues): ExecutablePlan 
 
 /** The query by which a statement finds the rows that it changes, for EXPLAIN. */
 function sourceOfWrite(statement: Statement, environment: PlanEnvironment): PreparedPlan | undefined {
-  if (statement.kind === 'update') return atOnce(bindUpdate(statement, environment)).plan;
-  return statement.kind === 'delete' ? atOnce(bindDelete(statement, environment)).plan : undefined;
+  if (statement.kind === 'update') return runToCompletion(bindUpdate(statement, environment)).plan;
+  return statement.kind === 'delete' ? runToCompletion(bindDelete(statement, environment)).plan : undefined;
 }
 
 export class SqlPlanner implements StatementPlanner {
@@ -353,12 +353,12 @@ export class SqlPlanner implements StatementPlanner {
 
   /** Throws 1235 for statements that are the session's own. */
   plan(statement: Statement, source: Uint8Array, request: PlanRequest): ExecutablePlan {
-    return atOnce(this.planInSteps(statement, source, request));
+    return runToCompletion(this.planInSteps(statement, source, request));
   }
 
   /** For a read as of a timestamp: bound to the schema of that time. Throws 1235. */
   async planAt(statement: Statement, source: Uint8Array, request: PlanRequest, ts: Ts): Promise<ExecutablePlan> {
-    return atOnce(this.planInSteps(statement, source, request, await this.catalog.snapshotAt(ts)));
+    return runToCompletion(this.planInSteps(statement, source, request, await this.catalog.snapshotAt(ts)));
   }
 
   planBehind(
@@ -371,7 +371,7 @@ export class SqlPlanner implements StatementPlanner {
     const over = (schema: CatalogSnapshot): CatalogSnapshot => this.#temporary?.over(schema) ?? schema;
     const hasWritten = (tableId: number): boolean => this.catalog.metadataLocks.holds(owner, tableId);
     const schema = new TransactionSchema(newest, { pinned, hasRead, hasWritten });
-    return atOnce(this.planInSteps(statement, source, request, over(schema)));
+    return runToCompletion(this.planInSteps(statement, source, request, over(schema)));
   }
 
   transactionJoined(transaction: object, joined: object): void {

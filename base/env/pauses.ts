@@ -26,7 +26,7 @@ export async function within<T>(timers: Timers, limitMs: number, awaited: Promis
 }
 
 /** Ends a slice of long work: resolves in a later turn of the event loop, behind the slices of others. */
-export function untilNextTurn(timers: Timers): Promise<void> {
+export function yieldNow(timers: Timers): Promise<void> {
   return new Promise((resolve) => {
     if (timers.ownTurn === undefined) timers.nextTurn(resolve);
     else timers.ownTurn(resolve);
@@ -34,7 +34,7 @@ export function untilNextTurn(timers: Timers): Promise<void> {
 }
 
 /** Between two long calls: resolves once the sockets have been looked at, which the next turn may come before. */
-export async function untilSocketsRead(timers: Timers): Promise<void> {
-  await untilNextTurn(timers);
-  await untilNextTurn(timers);
+export async function yieldToSockets(timers: Timers): Promise<void> {
+  await yieldNow(timers);
+  await yieldNow(timers);
 }

@@ -91,10 +91,10 @@ export class ChunkedJoin implements Operator {
       if (answersPairs) {
         for (let pairs = probe.next(); pairs !== null; pairs = probe.next()) {
           if (pairs !== undefined) yield pairs;
-          await this.#giveWay();
+          await this.#yieldPoint();
         }
       } else {
-        while (!probe.settle()) await this.#giveWay();
+        while (!probe.settle()) await this.#yieldPoint();
         if (asksUnknown) markUnknown(probe, this.#unknown.slice(start, batch.length));
       }
       start += batch.length;
@@ -106,12 +106,12 @@ export class ChunkedJoin implements Operator {
   #leftRows(): () => Promise<Batch | null> {
     this.#left.open();
     return async () => {
-      await this.#giveWay();
+      await this.#yieldPoint();
       return this.#left.next();
     };
   }
 
-  #giveWay(): Promise<void> | undefined {
+  #yieldPoint(): Promise<void> | undefined {
     this.#context.checkInterrupted();
     return this.#context.yieldIfDue?.();
   }

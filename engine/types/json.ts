@@ -14,7 +14,7 @@
  * | OBJECT           | `ReadonlyMap`, keys in MySQL's order: shorter first, then by bytes |
  */
 
-import { type GiveWay, sortInTurns } from '../../base/index.ts';
+import { cooperativeSort, type YieldPoint } from '../../base/index.ts';
 import { compareCodePoints } from '../charset/binary-order.ts';
 import type { DateTime } from './date-time.ts';
 import type { Decimal } from './decimal.ts';
@@ -96,20 +96,20 @@ export function jsonObject(members: Iterable<readonly [string, JsonNode]>): Json
   return object;
 }
 
-const MEMBERS_PER_TURN = 2048;
+const MEMBERS_PER_SLICE = 2048;
 
 /** The same of very many. */
-export async function jsonObjectInTurns(
+export async function largeJsonObject(
   members: Iterable<readonly [string, JsonNode]>,
-  giveWay: GiveWay,
+  yieldPoint: YieldPoint,
 ): Promise<JsonObject> {
   function* sized(): Generator<SizedMember> {
     for (const [key, value] of members) yield { key, value, bytes: Buffer.byteLength(key) };
   }
   const object = new Map<string, JsonNode>();
-  for (const [i, { key, value }] of (await sortInTurns(sized(), giveWay, compareSized)).entries()) {
+  for (const [i, { key, value }] of (await cooperativeSort(sized(), yieldPoint, compareSized)).entries()) {
     object.set(key, value);
-    if (i % MEMBERS_PER_TURN === 0) await giveWay();
+    if (i % MEMBERS_PER_SLICE === 0) await yieldPoint();
   }
   return object;
 }

@@ -1,6 +1,6 @@
 /** INSERT and REPLACE: which column gets which expression. Expressions see the table's columns by their offsets. */
 
-import { atOnce, mapInSteps, type Steps } from '../../base/index.ts';
+import { mapInSteps, runToCompletion, type Steps } from '../../base/index.ts';
 import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
@@ -230,7 +230,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     onDuplicate: [],
     viewChecks: target.viewChecks,
     partitions: target.partitions,
-    initial: atOnce(planLogical(oneRow, context)),
+    initial: runToCompletion(planLogical(oneRow, context)),
     repeatsInitial: context.initialSubqueries.some(
       ({ plan }) => given.length < node.columns.length || plan.kind === 'stored-call',
     ),

@@ -1,6 +1,6 @@
 /** A query from AST to physical plan: bind, optimise, choose. Pure; what executes the plan is `sql/executor`. */
 
-import { atOnce, type Steps } from '../../base/index.ts';
+import { runToCompletion, type Steps } from '../../base/index.ts';
 import type { QueryBody, QueryExpression, Select } from '../../parser/index.ts';
 import { buildPhysical } from '../optimizer/physical-builder.ts';
 import { pushDown } from '../optimizer/push-down.ts';
@@ -46,7 +46,7 @@ export function newBindContext(environment: PlanEnvironment): BindContext {
 }
 
 export function prepareQuery(query: QueryExpression, environment: PlanEnvironment): PreparedQuery {
-  return atOnce(prepareInSteps(query, environment));
+  return runToCompletion(prepareInSteps(query, environment));
 }
 
 export function* prepareInSteps(query: QueryExpression, environment: PlanEnvironment): Steps<PreparedQuery> {

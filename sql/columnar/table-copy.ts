@@ -3,7 +3,7 @@
  * the copy; its owner makes another.
  */
 
-import { type Env, type TemporaryFiles, type Ts, untilNextTurn } from '../../base/index.ts';
+import { type Env, type TemporaryFiles, type Ts, yieldNow } from '../../base/index.ts';
 import { recordRange, type TableInfo } from '../../engine/index.ts';
 import {
   type ChangeFeed,
@@ -122,7 +122,7 @@ export class TableCopy {
       this.loadedRows += count;
       this.#send('load', page);
       await this.#untilTaken();
-      await untilNextTurn(timers);
+      await yieldNow(timers);
     }
   }
 

@@ -3,7 +3,7 @@
  * batches, all in one transaction. Between batches other connections get their turn.
  */
 
-import { defined, InterruptibleWaits, type PlacedFile, type SourceFile, untilNextTurn } from '../../base/index.ts';
+import { defined, InterruptibleWaits, type PlacedFile, type SourceFile, yieldNow } from '../../base/index.ts';
 import {
   type Charset,
   type ColumnInfo,
@@ -267,7 +267,7 @@ class Loader {
     if (this.#rowsPerBatch === 1) this.#fieldsOf(rows[0] as SourceRow);
     await insert(this.#batchOf(rows));
     if (rows.at(-1)?.isTooLong === true) this.#reportTooLong(this.totals.records);
-    await untilNextTurn(this.#session.env.timers);
+    await yieldNow(this.#session.env.timers);
   }
 
   #batchOf(rows: readonly SourceRow[]): LoadBatch {

@@ -1,6 +1,6 @@
 /** What reads tables from end to end: CHECK TABLE and CHECKSUM TABLE, TiDB's ADMIN CHECK TABLE and ADMIN CHECKSUM TABLE. */
 
-import { defined, type Key, keyToBytes, untilNextTurn } from '../../base/index.ts';
+import { defined, type Key, keyToBytes, yieldNow } from '../../base/index.ts';
 import {
   type Datum,
   fieldTypes,
@@ -41,13 +41,13 @@ function storedTable({ server, state }: Session, { schema, name }: TableName): T
 function hostOf(session: Session, reader: Reader): CheckHost {
   const { clock, timers } = session.env;
   let sinceMs = clock.monotonicMs();
-  const breathe = async (): Promise<void> => {
+  const yieldPoint = async (): Promise<void> => {
     if (clock.monotonicMs() - sinceMs < SLICE_MS) return;
-    await untilNextTurn(timers);
+    await yieldNow(timers);
     session.checkKilled();
     sinceMs = clock.monotonicMs();
   };
-  return { reader, zone: UTC, breathe };
+  return { reader, zone: UTC, yieldPoint };
 }
 
 /** Of what is committed; however long the work takes, it stays. */

@@ -34,7 +34,7 @@ export interface FillHost {
   readonly storage: Storage;
   readonly zone: TimeZone;
   /** Between pages: gives way, throws when the statement was killed. */
-  breathe(): Promise<void> | undefined;
+  yieldPoint(): Promise<void> | undefined;
   /** Rows below `position` are in the index; called after each window. */
   reached(position: string, rows: number): Promise<void> | undefined;
 }
@@ -144,7 +144,7 @@ class IndexFiller {
     const commits: Promise<boolean>[] = [];
     try {
       for (let i = 0; i * CHUNK < window.entries.length; i++) {
-        await this.#host.breathe();
+        await this.#host.yieldPoint();
         const written = this.#write(starts[i] as Ts, window.entries.slice(i * CHUNK, (i + 1) * CHUNK));
         // It may fail while the next one is prepared; all of them are asked below.
         written.catch(() => undefined);
@@ -188,7 +188,7 @@ class IndexFiller {
           last = key;
         }
         rows += page.length;
-        await this.#host.breathe();
+        await this.#host.yieldPoint();
       }
     } finally {
       scanner.close();
@@ -211,7 +211,7 @@ class IndexFiller {
         if (value !== undefined && entry.index.decodeHandle(entry.key, value) !== entry.handle)
           throw this.#duplicate(entry);
       }
-      await this.#host.breathe();
+      await this.#host.yieldPoint();
     }
   }
 

@@ -108,7 +108,7 @@ async function openCopier(
       firstRowId: position === undefined ? 0n : await lastRowId(context.catalog, to),
       zone: evaluation.timeZone,
       map: (row, number) => (number === undefined ? silent.map(row, 1) : map(row, number)),
-      breathe: () => {
+      yieldPoint: () => {
         evaluation.checkInterrupted();
         return evaluation.yieldIfDue?.();
       },

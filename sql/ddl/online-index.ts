@@ -50,7 +50,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
       const host: FillHost = {
         storage,
         zone: evaluation.timeZone,
-        breathe: () => {
+        yieldPoint: () => {
           evaluation.checkInterrupted();
           return evaluation.yieldIfDue?.();
         },

@@ -51,7 +51,7 @@ export interface CopyOptions {
   readonly zone: TimeZone;
   /** `number`: of a row that was not copied before, whose warnings are told; else undefined. */
   map(row: readonly Datum[], number: number | undefined): Datum[];
-  breathe(): Promise<void> | undefined;
+  yieldPoint(): Promise<void> | undefined;
 }
 
 export class TableCopier {
@@ -100,7 +100,7 @@ export class TableCopier {
     try {
       for (let pages = 1; this.#position !== undefined; pages++) {
         await this.#copyPage({ start: this.#position, end });
-        await this.#options.breathe();
+        await this.#options.yieldPoint();
         if (pages % GROUP !== 0 || this.#position === undefined) continue;
         await this.#settle();
         await reached(keyToBytes(this.#position).toString('hex'), this.#rows);
@@ -215,7 +215,7 @@ export class TableCopier {
           last = handle;
         }
         yield { handles, keys: page.map(({ key }) => key) };
-        await this.#options.breathe();
+        await this.#options.yieldPoint();
       }
     } finally {
       scanner.close();

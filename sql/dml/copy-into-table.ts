@@ -1,6 +1,6 @@
 /** CREATE TABLE … SELECT's second half: an INSERT … SELECT in a transaction of its own. */
 
-import { atOnce } from '../../base/index.ts';
+import { runToCompletion } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type { CreateTableSelect } from '../../parser/index.ts';
@@ -48,7 +48,7 @@ export async function copyIntoTable(
   const stored = isHidden ? catalog.snapshot().withTable(database, info) : catalog.snapshot();
   const environment: PlanEnvironment = { ...origin.environment, catalog: origin.view?.over(stored) ?? stored };
   const insert = insertNode(table, columns, select, origin.view?.targetName);
-  const plan = atOnce(InsertPlan.of(atOnce(bindInsert(insert, environment)), catalog));
+  const plan = runToCompletion(InsertPlan.of(runToCompletion(bindInsert(insert, environment)), catalog));
   // The binlog has the rows where the table appears; what they were in between is to be known until then.
   const notes = isHidden ? { changeNotes: tell && {} } : origin.context;
   const ts = await catalog.storage.currentTs();
@@ -74,8 +74,8 @@ export async function copyWithStatement(
   columns: readonly string[],
   select: CreateTableSelect,
 ): Promise<number> {
-  const plan = atOnce(
-    InsertPlan.of(atOnce(bindInsert(insertNode(table, columns, select), origin.environment)), catalog),
+  const plan = runToCompletion(
+    InsertPlan.of(runToCompletion(bindInsert(insertNode(table, columns, select), origin.environment)), catalog),
   );
   origin.context.transaction.acceptSchema();
   const outcome = await plan.execute(origin.context);

@@ -4,18 +4,18 @@ import type { ValueOrPromise } from '../../base/index.ts';
 import { type TracedSession, tracedStatement } from '../monitoring/traced-statement.ts';
 import { OWN_CONNECTION } from '../session/limits.ts';
 import type { ServerContext } from '../session/server-context.ts';
-import { StatementTurn, type TurnSession } from './statement-turn.ts';
+import { type GroupedSession, GroupedStatement } from './grouped-statement.ts';
 
 /** Without resource groups and spans statements go on as if there were no such thing. */
 export function isWatching({ resources, env }: Pick<ServerContext, 'resources' | 'env'>): boolean {
   return resources.isOn || env.tracer !== undefined;
 }
 
-export interface WatchedSession extends TurnSession, TracedSession {
+export interface WatchedSession extends GroupedSession, TracedSession {
   readonly server: Pick<ServerContext, 'resources' | 'env'>;
-  readonly state: TurnSession['state'];
+  readonly state: GroupedSession['state'];
   /** Of the running statement. */
-  turn: StatementTurn | undefined;
+  turn: GroupedStatement | undefined;
 }
 
 export function watched(session: WatchedSession, text: Buffer, run: () => ValueOrPromise<void>): ValueOrPromise<void> {
@@ -23,7 +23,7 @@ export function watched(session: WatchedSession, text: Buffer, run: () => ValueO
   if (session.connectionId === OWN_CONNECTION) return run();
   const inTurn = (): ValueOrPromise<void> => {
     if (!resources.isOn) return run();
-    session.turn = new StatementTurn(session, resources, text);
+    session.turn = new GroupedStatement(session, resources, text);
     return session.turn.run(run);
   };
   return env.tracer === undefined ? inTurn() : tracedStatement(env.tracer, session, text, inTurn);

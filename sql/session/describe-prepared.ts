@@ -32,7 +32,7 @@ export function describePrepared(
   const describing = { ...request, describeMarker };
   const plan = session.plans.withLog(() =>
     isLong(statement)
-      ? session.plans.withRests(planner.planInSteps(lookedUp, source, describing))
+      ? session.plans.runSteps(planner.planInSteps(lookedUp, source, describing))
       : planner.plan(lookedUp, source, describing),
   );
   return chain(plan, (ready) => {

@@ -186,7 +186,7 @@ export class PlannedStatements {
   ): ValueOrPromise<void> {
     const { plans, server } = this.#session;
     const { version } = server.planner.schema();
-    const plan = plans.made(request, () => plans.withRests(server.planner.planInSteps(statement, source, request)));
+    const plan = plans.made(request, () => plans.runSteps(server.planner.planInSteps(statement, source, request)));
     return chain(plan, (ready) => {
       if (server.planner.schema().version !== version) throw new SchemaMoved();
       return run(ready);

@@ -1,6 +1,6 @@
 /** Many calls of one function, in turns of the event loop: BENCHMARK. */
 
-import { type Env, untilNextTurn } from '../../base/index.ts';
+import { type Env, yieldNow } from '../../base/index.ts';
 import { StatementSuspended } from '../../engine/index.ts';
 
 /** How long calls are made before others get a turn, and how many before the clock is looked at. */
@@ -35,7 +35,7 @@ export class Repetition {
         throw error;
       }
       const nowMs = clock.monotonicMs();
-      if (nowMs >= endMs && this.#done < this.#times) return untilNextTurn(timers);
+      if (nowMs >= endMs && this.#done < this.#times) return yieldNow(timers);
       const isQuick = nowMs - lookedAtMs < TURN_MS / 4;
       this.#callsPerLook = isQuick
         ? Math.min(MAX_CALLS_PER_LOOK, this.#callsPerLook * 2)

@@ -1,6 +1,6 @@
 /** Makes the plans of a session's statements, in its settings and as of the time that its transaction reads. */
 
-import { isPromise, relieveHeap, type Steps, type ValueOrPromise, withRests } from '../../base/index.ts';
+import { isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { requestPlan } from '../plan-cache/plan-settings.ts';
@@ -50,9 +50,9 @@ export class SessionPlans {
   }
 
   /** Other sessions are served between the steps. */
-  withRests(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
+  runSteps(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
     const { env, status } = this.#session.server;
-    return withRests(steps, env, () => status.queries);
+    return runSteps(steps, env, () => status.queries);
   }
 
   /** Why a plan cannot be made is told only to those who may do what the statement does. */

@@ -10,10 +10,10 @@ import {
   type Env,
   InterruptibleWaits,
   isPromise,
-  untilNextTurn,
-  untilSocketsRead,
   type ValueOrPromise,
   whateverComes,
+  yieldNow,
+  yieldToSockets,
 } from '../../base/index.ts';
 import {
   type Datum,
@@ -49,8 +49,8 @@ import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-acces
 import { splitAccountName } from '../privilege/account-store.ts';
 import { seeingNeed } from '../privilege/show-needs.ts';
 import type { LogReader } from '../replication/binlog-reader.ts';
+import type { GroupedStatement } from '../resource-groups/grouped-statement.ts';
 import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
-import type { StatementTurn } from '../resource-groups/statement-turn.ts';
 import { isWatching, watched } from '../resource-groups/watched-statement.ts';
 import type {
   BoundParameter,
@@ -107,7 +107,7 @@ export interface Answer {
 
 const NO_TEXT = Buffer.alloc(0);
 /** Of a text with many statements, before others get a turn. */
-const STATEMENTS_PER_TURN = 64;
+const STATEMENTS_PER_SLICE = 64;
 
 interface StartedStatement {
   readonly done: ValueOrPromise<void>;
@@ -167,7 +167,7 @@ export class Session implements SqlSession, RunningSession, Process {
   readonly handlers = new OpenHandlers();
   resourceGroup: string | undefined;
   /** Of the running statement, where there are resource groups. */
-  turn: StatementTurn | undefined;
+  turn: GroupedStatement | undefined;
   readonly #activity: AccountActivity;
 
   constructor(server: ServerContext, identity: ConnectionIdentity, control: ConnectionControl, access: SessionAccess) {
@@ -622,7 +622,7 @@ export class Session implements SqlSession, RunningSession, Process {
 
   /** Once it is parsed. */
   #pauseBehind(statement: Statement): Promise<void> | undefined {
-    return isLong(statement) ? untilSocketsRead(this.env.timers) : undefined;
+    return isLong(statement) ? yieldToSockets(this.env.timers) : undefined;
   }
 
   async #runOthers(
@@ -639,7 +639,7 @@ export class Session implements SqlSession, RunningSession, Process {
         this.#tellLogs(this.env.clock.monotonicMs());
         this.#runner.begin();
       }
-      if (count % STATEMENTS_PER_TURN === 0) await untilNextTurn(this.env.timers);
+      if (count % STATEMENTS_PER_SLICE === 0) await yieldNow(this.env.timers);
       started = this.#runNext(statements, started.next, text, writer);
     }
   }

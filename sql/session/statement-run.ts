@@ -4,7 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
-import { defined, type Env, pause, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, pause, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -189,7 +189,7 @@ export class StatementRun extends Frame implements StatementContext, EvaluationC
   async #beforeHelper(step: LongCallStep | undefined): Promise<void> {
     const { timers } = this.#session.env;
     do {
-      await untilNextTurn(timers);
+      await yieldNow(timers);
       this.checkInterrupted();
     } while (step?.() === false);
     await pause(timers, BEFORE_HELPER_MS);

@@ -17,8 +17,8 @@ import {
   type Timers,
   type Tracer,
   type Ts,
-  untilNextTurn,
   type ValueOrPromise,
+  yieldNow,
 } from '../../base/index.ts';
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Checkpoint, Reader, ReadOptions, Snapshot, Spill, Storage, Transaction } from '../../tikv-lite/index.ts';
@@ -310,7 +310,7 @@ export class TransactionControl implements StatementTransaction {
       view: () => defined(this.#view, 'a view'),
       snapshot: this.#snapshot(viewTs, this.#settings.reads()),
       yieldTurn: async () => {
-        await untilNextTurn(this.#settings.timers);
+        await yieldNow(this.#settings.timers);
         this.#checkInterrupted();
       },
     });

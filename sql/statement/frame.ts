@@ -3,7 +3,7 @@
  * inside another one has that one's frame for a parent: what it takes counts for both, and what ends the outer one ends it.
  */
 
-import { type Env, untilNextTurn } from '../../base/index.ts';
+import { type Env, yieldNow } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
 import { requireHeap } from './heap-headroom.ts';
 
@@ -66,7 +66,7 @@ export class Frame implements MemoryTracker {
     if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
     if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
     this.#slices++;
-    return (this.#host.nextTurn?.() ?? untilNextTurn(timers)).then(() => {
+    return (this.#host.nextTurn?.() ?? yieldNow(timers)).then(() => {
       this.#sliceStartMs = clock.monotonicMs();
     });
   }

@@ -1,6 +1,6 @@
 /** From the values of a sample to a distribution. */
 
-import { sortInTurns } from '../../base/index.ts';
+import { cooperativeSort } from '../../base/index.ts';
 import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
 import type { Distribution, FrequentValue } from './distribution.ts';
 
@@ -20,14 +20,14 @@ export interface ColumnSample {
   readonly fraction: number;
 }
 
-export async function buildDistribution(sample: ColumnSample, breathe: () => Promise<void>): Promise<Distribution> {
+export async function buildDistribution(sample: ColumnSample, yieldPoint: () => Promise<void>): Promise<Distribution> {
   const { values, nulls, rows, fraction } = sample;
   const { counts } = values;
   const nullShare = rows === 0 ? 0 : nulls / rows;
   const distinct = estimateDistinct(counts, fraction);
-  const keys = await sortInTurns(values.keys(), breathe);
+  const keys = await cooperativeSort(values.keys(), yieldPoint);
   const byKey = keys.map((key) => [key, values.rowsOf(key)] as const);
-  await breathe();
+  await yieldPoint();
   const isKnownWhole = counts.distinct <= MAX_FREQUENT && (fraction >= 1 || counts.inOnePage === 0);
   const chosen = isKnownWhole ? undefined : mostFrequent(byKey, sample, distinct);
   const frequent: FrequentValue[] = [];

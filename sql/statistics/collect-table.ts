@@ -3,7 +3,7 @@
  * one of them at a time are in memory.
  */
 
-import { defined, type KvPair, type Random, sortInTurns } from '../../base/index.ts';
+import { cooperativeSort, defined, type KvPair, type Random } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -35,7 +35,7 @@ export interface CollectOptions {
   /** Buckets of the histograms that are wanted, by column id. */
   readonly histograms?: ReadonlyMap<number, number> | undefined;
   /** Called after every millisecond or so of work. What it throws ends the collection. */
-  breathe(): Promise<void>;
+  yieldPoint(): Promise<void>;
 }
 
 /** TIMESTAMP values are compared as they are stored. */
@@ -60,7 +60,7 @@ export async function collectTable(table: TableInfo, options: CollectOptions): P
     if (column.state !== 'public' || !hasKeys(column.type)) continue;
     const { values, nulls } = await countValues(codec, sample, [column.offset], options);
     const counted = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
-    const distribution = await buildDistribution(counted, options.breathe);
+    const distribution = await buildDistribution(counted, options.yieldPoint);
     const buckets = options.histograms?.get(column.id);
     const histogram =
       buckets === undefined ? {} : { histogram: await histogramOf(codec, column, buckets, sample, options) };
@@ -89,7 +89,7 @@ async function countValues(
   codec: TableCodec,
   { pages }: RowSample,
   offsets: readonly number[],
-  { breathe }: CollectOptions,
+  { yieldPoint }: CollectOptions,
 ): Promise<CountedValues> {
   const { columns } = codec.table;
   const types = offsets.map((offset) => defined(columns[offset], 'an offset of the table').type);
@@ -102,7 +102,7 @@ async function countValues(
       if (offsets.length === 1 && row[0] === null) nulls++;
       else values.add(combined(row, types), number);
     }
-    await breathe();
+    await yieldPoint();
   }
   return { values, nulls };
 }
@@ -112,7 +112,7 @@ async function histogramOf(
   { offset, type }: ColumnInfo,
   buckets: number,
   sample: RowSample,
-  { breathe, nowMicros }: CollectOptions,
+  { yieldPoint, nowMicros }: CollectOptions,
 ): Promise<string> {
   const decoder = codec.decoder([offset]);
   const counted = new Map<string, { value: Datum; rows: number }>();
@@ -126,9 +126,9 @@ async function histogramOf(
       else if (known === undefined) counted.set(place, { value: datum, rows: 1 });
       else known.rows++;
     }
-    await breathe();
+    await yieldPoint();
   }
-  const keys = await sortInTurns(counted.keys(), breathe);
+  const keys = await cooperativeSort(counted.keys(), yieldPoint);
   const values = keys.map((key) => counted.get(key) as CountedValue);
   const found = { values, nulls, rows: sample.sampledRows, fraction: fractionOf(sample) };
   return histogramDocument(type, found, buckets, nowMicros);

@@ -44,7 +44,7 @@ export interface Sampling {
   /** What others have counted. */
   readonly expectedRows?: number | undefined;
   /** Called between reads: others get their turn. What it throws ends the sampling. */
-  breathe(): Promise<void>;
+  yieldPoint(): Promise<void>;
 }
 
 export async function sampleRows(sampling: Sampling): Promise<RowSample> {
@@ -78,11 +78,11 @@ function pageRows(rows: number, bytes: number): number {
 }
 
 async function readPage(
-  { reader, range, breathe, mayBeLarge }: Sampling,
+  { reader, range, yieldPoint, mayBeLarge }: Sampling,
   start: Key,
   wantedRows: number,
 ): Promise<readonly KvPair[]> {
-  await breathe();
+  await yieldPoint();
   const maxRows = mayBeLarge ? Math.min(FEW_ROWS, wantedRows) : wantedRows;
   const scanner = reader.scan({ start, end: range.end }, { limit: maxRows });
   try {
@@ -103,13 +103,13 @@ interface Begun {
 
 /** Reads on to the end. Of the pages every second, fourth, eighth … is kept, so that they never become too many. */
 async function samplePass(sampling: Sampling, { pages, rows, bytes, start }: Begun): Promise<RowSample> {
-  const { reader, range, breathe, mayBeLarge, wantedRows } = sampling;
+  const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
   const perPage = pageRows(rows, bytes);
   const spread = new SpreadPages(pages, { rows, bytes }, { rows: wantedRows, perPage });
   const scanner = reader.scan({ start, end: range.end }, {});
   try {
     for (;;) {
-      await breathe();
+      await yieldPoint();
       const packed = mayBeLarge ? undefined : await scanner.nextPacked?.(PACKED_PAIRS);
       if (packed !== undefined) {
         spread.addPacked(packed);

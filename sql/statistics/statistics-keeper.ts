@@ -4,7 +4,7 @@
  * A server that nobody writes to does nothing here.
  */
 
-import { defined, type Env, pause, type TimerHandle, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { defined, type Env, pause, type TimerHandle, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
@@ -275,12 +275,12 @@ export class StatisticsKeeper {
         wantedRows,
         expectedRows: counted,
         histograms,
-        breathe: async () => {
+        yieldPoint: async () => {
           const worked = env.clock.monotonicMs() - sinceMs;
           if (worked < SLICE_MS) return;
           workMs += worked;
           await (rest === 0
-            ? untilNextTurn(env.timers)
+            ? yieldNow(env.timers)
             : pause(env.timers, Math.min(MAX_REST_MS, Math.ceil(worked * rest))));
           checkInterrupted();
           sinceMs = env.clock.monotonicMs();

@@ -23,7 +23,7 @@ export interface CheckHost {
   readonly reader: Reader;
   readonly zone: TimeZone;
   /** Between pages: gives way, throws when the statement was killed. */
-  breathe(): Promise<void>;
+  yieldPoint(): Promise<void>;
 }
 
 export interface IndexCheck {
@@ -149,7 +149,7 @@ async function eachEntry(
 }
 
 export async function eachPair(
-  { reader, breathe }: CheckHost,
+  { reader, yieldPoint }: CheckHost,
   range: KeyRange,
   visit: (key: Key, value: Uint8Array) => void,
 ): Promise<void> {
@@ -165,7 +165,7 @@ export async function eachPair(
       scanner.close();
     }
     start = last === undefined ? undefined : nextKey(last);
-    await breathe();
+    await yieldPoint();
   }
 }
 

@@ -11,7 +11,7 @@
  * to be had, the outcome is 'undetermined'.
  */
 
-import { isPromise, type Key, MAX_TS, NO_TS, type Ts, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type Key, MAX_TS, NO_TS, type Ts, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { CommitRequest } from '../mvcc/commands/commit.ts';
 import type { Mutation, PrewriteRequest } from '../mvcc/commands/prewrite.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
@@ -109,11 +109,11 @@ export function commitTransaction(
 }
 
 async function commitInPieces(context: ClientContext, committing: Committing): Promise<{ readonly commitTs: Ts }> {
-  const giveWay = async (): Promise<void> => {
-    await untilNextTurn(context.timers);
+  const yieldPoint = async (): Promise<void> => {
+    await yieldNow(context.timers);
     committing.checkInterrupted?.();
   };
-  const mutations = await manyMutationsOf(committing, giveWay).catch(async (error: unknown) => {
+  const mutations = await manyMutationsOf(committing, yieldPoint).catch(async (error: unknown) => {
     committing.buffer.release();
     await context.background.run(() => unlock(context, committing, newBackOff(context, MAX_CLEAN_UP_BACK_OFF_MS)));
     throw error;
@@ -136,7 +136,7 @@ async function commitNewKeys(
     let sizeBytes = 0;
     for (const { key, value } of piece) sizeBytes += key.length + (value?.length ?? 0);
     if (piece.length > 0) ({ commitTs } = await new Committer(context, { ...committing, sizeBytes }, piece).run());
-    await untilNextTurn(context.timers);
+    await yieldNow(context.timers);
   }
   return { commitTs };
 }

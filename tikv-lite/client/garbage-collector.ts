@@ -18,7 +18,7 @@ import {
   Rounds,
   type Timers,
   type Ts,
-  untilNextTurn,
+  yieldNow,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { GcCursor, RegionService } from '../txn/region-service.ts';
@@ -210,7 +210,7 @@ export class GarbageCollector implements GarbageCollection {
       const slice = await region.collectGarbage(safePoint, cursor);
       removed += slice.removedRecords;
       cursor = slice.next;
-      await untilNextTurn(this.#timers);
+      await yieldNow(this.#timers);
     }
     return removed;
   }

@@ -4,7 +4,7 @@
  * are asked for.
  */
 
-import { type GiveWay, type Key, sortInTurns, type Ts } from '../../base/index.ts';
+import { cooperativeSort, type Key, type Ts, type YieldPoint } from '../../base/index.ts';
 import type { Mutation } from '../mvcc/commands/prewrite.ts';
 import type { BufferedWrite, Membuffer } from './membuffer.ts';
 import type { PackedWrites } from './packed-writes.ts';
@@ -27,7 +27,7 @@ export interface ManyMutations {
 }
 
 /** Locked keys that are looked up in packed writes in one turn. */
-const LOCKED_PER_TURN = 4096;
+const LOCKED_PER_SLICE = 4096;
 
 /** All at once. */
 export function mutationsOf(writes: Writes): Mutation[] {
@@ -49,12 +49,12 @@ export function mutationsOf(writes: Writes): Mutation[] {
 }
 
 /** Of a transaction that writes no more. */
-export async function manyMutationsOf(writes: Writes, giveWay: GiveWay): Promise<ManyMutations> {
+export async function manyMutationsOf(writes: Writes, yieldPoint: YieldPoint): Promise<ManyMutations> {
   const { packed } = writes.buffer;
-  if (packed === undefined) return new SortedMutations(writes, await sortInTurns(touchedKeys(writes), giveWay));
+  if (packed === undefined) return new SortedMutations(writes, await cooperativeSort(touchedKeys(writes), yieldPoint));
   const locked = writes.locked?.keys();
-  while (locked !== undefined && !noteLocked(packed, locked)) await giveWay();
-  return new PackedMutations(writes, packed, await packed.entriesInOrder(giveWay));
+  while (locked !== undefined && !noteLocked(packed, locked)) await yieldPoint();
+  return new PackedMutations(writes, packed, await packed.entriesInOrder(yieldPoint));
 }
 
 /** Whether it has got to their end in this turn. */
@@ -62,7 +62,7 @@ function noteLocked(packed: PackedWrites, rest: MapIterator<Key>): boolean {
   let count = 0;
   for (const key of rest) {
     packed.noteLocked(key);
-    if (++count === LOCKED_PER_TURN) return false;
+    if (++count === LOCKED_PER_SLICE) return false;
   }
   return true;
 }

@@ -4,7 +4,7 @@
  * earlier is made by passing over them. Long values go to a temporary file beyond a quota.
  */
 
-import { type GiveWay, type Key, type KeyRange, MIN_KEY, type TemporaryFiles } from '../../base/index.ts';
+import { type Key, type KeyRange, MIN_KEY, type TemporaryFiles, type YieldPoint } from '../../base/index.ts';
 import { ByteArena } from './byte-arena.ts';
 import type { BufferedWrite } from './membuffer.ts';
 import { type MergedKeys, NO_KEY } from './merged-keys.ts';
@@ -19,7 +19,7 @@ const BYTES_PER_ENTRY = 29;
 const ENTRY_BYTES = 64;
 /** These never go to a file: they are those of indexes, and read in another order than they came in. */
 const SHORT_VALUE = 16;
-const ORDERED_PER_TURN = 4096;
+const ORDERED_PER_SLICE = 4096;
 const NO_ORDER = -1;
 
 const DELETION = 1;
@@ -175,12 +175,12 @@ export class PackedWrites {
   }
 
   /** The newest entries in the order of their keys. Of a transaction that writes no more. */
-  async entriesInOrder(giveWay: GiveWay): Promise<Int32Array> {
+  async entriesInOrder(yieldPoint: YieldPoint): Promise<Int32Array> {
     const numbers = this.#keys.inOrder({ start: MIN_KEY }, false);
     const entries = new Int32Array(this.size);
-    for (let at = 0; at < entries.length; at += ORDERED_PER_TURN) {
-      this.#fill(entries.subarray(at, at + ORDERED_PER_TURN), numbers);
-      await giveWay();
+    for (let at = 0; at < entries.length; at += ORDERED_PER_SLICE) {
+      this.#fill(entries.subarray(at, at + ORDERED_PER_SLICE), numbers);
+      await yieldPoint();
     }
     return entries;
   }

@@ -1,6 +1,6 @@
 /** Work on many keys, region by region, with bounded concurrency; grouped anew when regions changed on the way. */
 
-import { isPromise, type Key, type Timers, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import type { ClientContext } from './client-context.ts';
@@ -44,7 +44,7 @@ export async function inPieces(
   if (keys.length <= size) return work(keys);
   for (let at = 0; at < keys.length; at += size) {
     await work(keys.slice(at, at + size));
-    await untilNextTurn(timers);
+    await yieldNow(timers);
   }
 }
 
@@ -120,7 +120,7 @@ export async function inTurns(timers: Timers, width: number, begin: () => Promis
     );
     underWay.add(ended);
     if (underWay.size >= width) await Promise.race(underWay);
-    await untilNextTurn(timers);
+    await yieldNow(timers);
   }
   await Promise.all(underWay);
   if (failure !== undefined) throw failure.error;

@@ -13,8 +13,8 @@ import {
   optional,
   type TableId,
   type Ts,
-  untilNextTurn,
   type ValueOrPromise,
+  yieldNow,
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
@@ -311,8 +311,8 @@ export class SnapshotReader implements Snapshot {
   }
 
   /** To others, and to a KILL. */
-  async giveWay(): Promise<void> {
-    await untilNextTurn(this.#context.timers);
+  async yieldPoint(): Promise<void> {
+    await yieldNow(this.#context.timers);
     this.#checkInterrupted?.();
   }
 
@@ -432,7 +432,7 @@ class SnapshotScanner implements Scanner {
       if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
       const nowMs = this.#snapshot.nowMs();
       emptySinceMs ??= nowMs;
-      if (nowMs - emptySinceMs >= EMPTY_SLICE_MS) return this.#snapshot.giveWay().then(() => this.next(maxPairs));
+      if (nowMs - emptySinceMs >= EMPTY_SLICE_MS) return this.#snapshot.yieldPoint().then(() => this.next(maxPairs));
     }
     return [];
   }

@@ -13,8 +13,8 @@ import {
   NO_TS,
   type TableId,
   type Ts,
-  untilNextTurn,
   type ValueOrPromise,
+  yieldNow,
 } from '../../base/index.ts';
 import { MAX_STATEMENT_ORDER, nextStatement, sessionKindOf } from '../feed/statement-order.ts';
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
@@ -45,9 +45,9 @@ import {
 import { UnionReader } from './union-reader.ts';
 
 /** Keys that are locked or released one by one in one turn of the event loop. */
-const KEYS_PER_TURN = 256;
+const KEYS_PER_SLICE = 256;
 /** The same with one request for many: a statement that was killed waits for all these turns. */
-const RELEASED_PER_TURN = 2048;
+const RELEASED_PER_SLICE = 2048;
 /** More of them are locked with one request in this process, too. */
 const FEW_KEYS = 32;
 /** How often a wait for a lock looks whether it shall go on. */
@@ -259,13 +259,13 @@ export class ClientTransaction implements Transaction {
         const run = lockBatchAt(region.range, keys, i, (next) => next === obstacle || isSingle(next));
         if (run.length > 1) {
           const met = await this.#lockRun(region, run, locking, mayHold);
-          if (!this.#context.router.isRemote) await this.#giveWay();
+          if (!this.#context.router.isRemote) await this.#yieldPoint();
           if (met === undefined) i += run.length;
           else obstacle = met;
           continue;
         }
         if (!this.#isLockedAlready(key, locking)) await this.#lockKey(key, locking);
-        if (++i % KEYS_PER_TURN === 0) await this.#giveWay();
+        if (++i % KEYS_PER_SLICE === 0) await this.#yieldPoint();
       }
     } catch (error) {
       const strays = [...mayHold].filter((key) => this.#locked?.has(key) !== true);
@@ -316,7 +316,7 @@ export class ClientTransaction implements Transaction {
 
   #lockFrom(locking: Locking, from: number): ValueOrPromise<LockResult> {
     for (let i = from; i < locking.keys.length; i++) {
-      if (i === from + KEYS_PER_TURN) return this.#lockLater(locking, i);
+      if (i === from + KEYS_PER_SLICE) return this.#lockLater(locking, i);
       const key = locking.keys[i]!;
       if (this.#isLockedAlready(key, locking)) continue;
       const reply = this.#lockKey(key, locking);
@@ -326,13 +326,13 @@ export class ClientTransaction implements Transaction {
   }
 
   async #lockLater(locking: Locking, from: number): Promise<LockResult> {
-    await this.#giveWay();
+    await this.#yieldPoint();
     return this.#lockFrom(locking, from);
   }
 
-  async #giveWay(): Promise<void> {
+  async #yieldPoint(): Promise<void> {
     await this.#buffer.whenWritten();
-    await untilNextTurn(this.#context.timers);
+    await yieldNow(this.#context.timers);
     this.#checkInterrupted?.();
     this.#checkActive();
   }
@@ -609,7 +609,7 @@ function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionErro
 /** Drops pessimistic locks; the sooner the better, but failing is harmless: they expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
   if (context.router.isRemote) return releaseSlowly(context, startTs, keys);
-  if (keys.length > KEYS_PER_TURN) return releaseInTurns(context, startTs, keys);
+  if (keys.length > KEYS_PER_SLICE) return releaseInTurns(context, startTs, keys);
   let pending: Promise<unknown>[] | undefined;
   for (const key of keys) {
     const released = releaseHere(context, startTs, key);
@@ -621,9 +621,9 @@ export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly
 }
 
 async function releaseInTurns(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
-  for (let at = 0; at < keys.length; at += RELEASED_PER_TURN) {
-    await releaseSlowly(context, startTs, keys.slice(at, at + RELEASED_PER_TURN));
-    await untilNextTurn(context.timers);
+  for (let at = 0; at < keys.length; at += RELEASED_PER_SLICE) {
+    await releaseSlowly(context, startTs, keys.slice(at, at + RELEASED_PER_SLICE));
+    await yieldNow(context.timers);
   }
 }
 

@@ -8,8 +8,8 @@ import {
   type TemporaryFiles,
   type Timers,
   type Ts,
-  untilNextTurn,
   type ValueOrPromise,
+  yieldNow,
 } from '../../base/index.ts';
 import type { CommittedChange } from './change-feed.ts';
 import type { PrewrittenChange } from './prewritten-versions.ts';
@@ -54,7 +54,7 @@ export class PrewrittenChanges {
     for (const { offset, length } of this.#pages) {
       const read = this.#file.read(offset, length);
       await take(decode(isPromise(read) ? await read : read, { startTs, commitTs }));
-      if (!isPromise(read)) await untilNextTurn(timers);
+      if (!isPromise(read)) await yieldNow(timers);
     }
   }
 

@@ -6,7 +6,7 @@
  * refused, and comes back later with a registration from where it was resolved.
  */
 
-import { type Key, type RegionId, type Timers, type Ts, untilNextTurn } from '../../base/index.ts';
+import { type Key, type RegionId, type Timers, type Ts, yieldNow } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { historyRange } from '../mvcc/keys.ts';
@@ -251,7 +251,7 @@ export class StoreStream implements FeedStream {
       if (this.#isClosed) return;
       if (events.length > 0) await this.#follower.take(events);
       if (this.#waiting.length === 0 && this.#owing.length === 0) return;
-      await untilNextTurn(this.#host.timers);
+      await yieldNow(this.#host.timers);
     }
   }
 

@@ -1,7 +1,7 @@
 /** Pending writes as one batch of LevelDB. A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
 
 import type { ClassicLevel } from 'classic-level';
-import { bufferOver, type Key, lentKeyBytes, type Timers, untilNextTurn } from '../../base/index.ts';
+import { bufferOver, type Key, lentKeyBytes, type Timers, yieldNow } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { TOMBSTONE } from '../kv/merge-scan.ts';
@@ -21,7 +21,7 @@ type ChainedBatch = ReturnType<ClassicLevel<Buffer, Uint8Array>['batch']> & {
 };
 
 /** Made in one turn of the event loop: two milliseconds or so. What an operation costs beside its bytes counts. */
-const BYTES_PER_TURN = 256 << 10;
+const BYTES_PER_SLICE = 256 << 10;
 const BYTES_PER_OPERATION = 200;
 
 /** LevelDB copies keys and values at once: short ones of runs are shown to it here, through a view for each length. */
@@ -39,7 +39,7 @@ export class LevelBatch {
   readonly #deletions: Deletions;
   #isEmpty = true;
   /** Of this turn. */
-  #roomBytes = BYTES_PER_TURN;
+  #roomBytes = BYTES_PER_SLICE;
 
   constructor(database: ClassicLevel<Buffer, Buffer>, deletions: Deletions) {
     this.#batch = database.batch() as unknown as ChainedBatch;
@@ -54,8 +54,8 @@ export class LevelBatch {
   }
 
   #nextTurn(timers: Timers): Promise<void> {
-    this.#roomBytes = BYTES_PER_TURN;
-    return untilNextTurn(timers);
+    this.#roomBytes = BYTES_PER_SLICE;
+    return yieldNow(timers);
   }
 
   /** Answers how far it has got in this turn. */

@@ -3,7 +3,7 @@
  * so commands of many keys wait earlier, and what is left of the queue belongs to small ones.
  */
 
-import { type Timers, untilNextTurn, within } from '../../base/index.ts';
+import { type Timers, within, yieldNow } from '../../base/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from './limits.ts';
 
@@ -22,7 +22,7 @@ export class WriteBackpressure {
   /** Undefined while there is room. An engine that stands still is not waited for: flow control answers for it. */
   untilFree(): Promise<void> | undefined {
     if (this.#isFree()) return undefined;
-    this.#waiting = this.#waiting?.then(() => untilNextTurn(this.#timers)) ?? this.#wait();
+    this.#waiting = this.#waiting?.then(() => yieldNow(this.#timers)) ?? this.#wait();
     return this.#waiting;
   }
 

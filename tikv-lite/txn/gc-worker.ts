@@ -4,16 +4,7 @@
  * hands in the middle is cleaned by its next leader.
  */
 
-import {
-  type Logger,
-  NO_TS,
-  pause,
-  type RegionId,
-  Rounds,
-  type Timers,
-  type Ts,
-  untilNextTurn,
-} from '../../base/index.ts';
+import { type Logger, NO_TS, pause, type RegionId, Rounds, type Timers, type Ts, yieldNow } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { RegionHost } from './region-host.ts';
@@ -99,7 +90,7 @@ export class GcWorker {
         const slice = await region.collectGarbage(safePoint, cursor);
         this.#removedRecords += slice.removedRecords;
         cursor = slice.next;
-        await untilNextTurn(this.#options.timers);
+        await yieldNow(this.#options.timers);
       }
     } catch (error) {
       if (error instanceof RegionError) return false;

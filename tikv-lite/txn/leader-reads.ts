@@ -15,8 +15,8 @@ import {
   MAX_TS,
   type Timers,
   type Ts,
-  untilNextTurn,
   type ValueOrPromise,
+  yieldNow,
 } from '../../base/index.ts';
 import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
@@ -246,7 +246,7 @@ export class LeaderReads
 
   /** Resolves in a later turn of the event loop. */
   pause(): Promise<void> {
-    return untilNextTurn(this.#timers);
+    return yieldNow(this.#timers);
   }
 
   // What is read is told to the region, for whoever balances the load.

@@ -6,7 +6,7 @@
  * proposal whose outcome is not known makes the lock table doubtful: the region is told, and decides what it still serves.
  */
 
-import { chain, isPromise, type Key, type Timers, untilNextTurn, type ValueOrPromise } from '../../base/index.ts';
+import { chain, isPromise, type Key, type Timers, type ValueOrPromise, yieldNow } from '../../base/index.ts';
 import type { KvReader, WriteOperation } from '../kv/kv-engine.ts';
 import type { Changes } from '../mvcc/changes.ts';
 import type { CommandResult } from '../mvcc/commands/commit.ts';
@@ -29,7 +29,7 @@ export const MAX_PROPOSAL_BYTES = 6 * 1024 * 1024;
 export const CHUNK_KEYS = 256;
 
 /** Records that one turn of the event loop reads ahead: a millisecond or two. */
-const RECORDS_PER_TURN = 256;
+const RECORDS_PER_SLICE = 256;
 
 /** A write of few keys and so many bytes is no piece of long work. */
 const SHORT_BYTES = 16 << 10;
@@ -140,10 +140,10 @@ export class LeaderWrites {
   async #readInTurns(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
     const { read, timers } = this.#parts;
     const found = new Map<Key, Uint8Array | undefined>();
-    for (let at = 0; at < keys.length; at += RECORDS_PER_TURN) {
-      if (at > 0) await untilNextTurn(timers);
+    for (let at = 0; at < keys.length; at += RECORDS_PER_SLICE) {
+      if (at > 0) await yieldNow(timers);
       this.#checkEpoch(ticket);
-      const records = await fetchNewest(read(), keys.slice(at, at + RECORDS_PER_TURN));
+      const records = await fetchNewest(read(), keys.slice(at, at + RECORDS_PER_SLICE));
       for (let i = 0; i < records.length; i++) found.set(keys[at + i]!, records[i]);
     }
     return found;

@@ -16,7 +16,7 @@ import {
   type TimerHandle,
   type Timers,
   type Ts,
-  untilNextTurn,
+  yieldNow,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import { RegionError, type RegionKv, type RegionObserver } from '../raftstore/region-kv.ts';
@@ -138,7 +138,7 @@ export class RegionHost implements RegionObserver {
 
   /** Resolves in a later turn of the event loop. */
   pause(): Promise<void> {
-    return untilNextTurn(this.#options.timers);
+    return yieldNow(this.#options.timers);
   }
 
   /** Resolves when all regions led here serve. */

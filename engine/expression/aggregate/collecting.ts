@@ -1,10 +1,10 @@
 /** Aggregates that keep what they see: GROUP_CONCAT, JSON_ARRAYAGG, JSON_OBJECTAGG, and the filter behind DISTINCT. */
 
-import { type GiveWay, sortInTurns } from '../../../base/index.ts';
+import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
-import { Json, type JsonNode, jsonObject, jsonObjectInTurns } from '../../types/json.ts';
+import { Json, type JsonNode, jsonObject, largeJsonObject } from '../../types/json.ts';
 import type { Batch } from '../../vector/batch.ts';
 import { datumBytes } from '../../vector/row-store.ts';
 import { jsonNodeOf } from '../cast/json-cast.ts';
@@ -106,7 +106,7 @@ export class Distinct implements Accumulator, DistinctValues {
 /** Of a group that is not sorted in one go. */
 const MANY_ITEMS = 2048;
 
-function givingWay(context: EvaluationContext): GiveWay {
+function yieldPointOf(context: EvaluationContext): YieldPoint {
   return () => {
     context.checkInterrupted();
     return context.yieldIfDue?.();
@@ -223,7 +223,7 @@ export class GroupConcat implements Accumulator {
     const collected = this.#groups[group]!;
     if (this.#order.length === 0 || collected.pieces.length < MANY_ITEMS) return undefined;
     const compare = (left: Piece, right: Piece): number => this.#compare(left, right);
-    return sortInTurns(collected.pieces.toReversed(), givingWay(context), compare).then((ordered) => {
+    return cooperativeSort(collected.pieces.toReversed(), yieldPointOf(context), compare).then((ordered) => {
       collected.ordered = ordered;
     });
   }
@@ -323,7 +323,7 @@ export class JsonAggregate implements Accumulator {
   finish(group: number, context: EvaluationContext): Promise<void> | undefined {
     const items = this.#items[group]!;
     if (this.#args.length === 1 || items.length < MANY_ITEMS) return undefined;
-    return jsonObjectInTurns(items, givingWay(context)).then((object) => void this.#objects.set(group, object));
+    return largeJsonObject(items, yieldPointOf(context)).then((object) => void this.#objects.set(group, object));
   }
 
   result(group: number): Datum {

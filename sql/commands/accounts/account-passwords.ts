@@ -1,6 +1,6 @@
 /** IDENTIFIED … and SET PASSWORD: an account's next password, held against its policy and the server's. */
 
-import { untilNextTurn } from '../../../base/index.ts';
+import { yieldNow } from '../../../base/index.ts';
 import { isStrongEnough, sqlErrors } from '../../../engine/index.ts';
 import type { UserSpecification } from '../../../parser/index.ts';
 import { type Account, accountName, type FormerPassword } from '../../privilege/account-store.ts';
@@ -126,7 +126,7 @@ async function checkNotUsed(session: Session, account: Account, password: string
   for (const { authentication } of forbidden(session, account, account.formerPasswords ?? [])) {
     if (isPasswordOf(account.plugin, Buffer.from(authentication, 'latin1'), password))
       throw sqlErrors.contradictsPasswordHistory(account.user, account.host);
-    await untilNextTurn(session.env.timers);
+    await yieldNow(session.env.timers);
     session.checkKilled();
   }
 }

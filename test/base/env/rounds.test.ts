@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, Rounds, SimulatedWorld, untilNextTurn } from '../../../base/index.ts';
+import { pause, Rounds, SimulatedWorld, yieldNow } from '../../../base/index.ts';
 
 const INTERVAL_MS = 100;
 
@@ -44,7 +44,7 @@ test('a round that failed is told of, and followed by the next', async () => {
   let count = 0;
   const round = async (): Promise<void> => {
     count++;
-    await untilNextTurn(timers);
+    await yieldNow(timers);
     if (count === 1) throw new Error('out of reach');
   };
   const rounds = new Rounds({

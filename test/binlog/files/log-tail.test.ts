@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLogger, type Disk, type DiskFile, MemoryDisk, realEnv, untilNextTurn } from '../../../base/index.ts';
+import { createLogger, type Disk, type DiskFile, MemoryDisk, realEnv, yieldNow } from '../../../base/index.ts';
 import { LogTail } from '../../../binlog/files/log-tail.ts';
 
 const MB = 1 << 20;
@@ -35,12 +35,12 @@ test('a sync fails with that of a piece which it has met', async () => {
   let syncs = 0;
   const tail = tailWith(async () => {
     if (++syncs > 1) return;
-    while (syncs === 1) await untilNextTurn(realEnv.timers);
+    while (syncs === 1) await yieldNow(realEnv.timers);
     throw new Error('lost');
   });
   tail.put(Buffer.alloc(8 * MB));
   await tail.room();
-  while (syncs === 0) await untilNextTurn(realEnv.timers);
+  while (syncs === 0) await yieldNow(realEnv.timers);
   await assert.rejects(tail.sync(), /lost/);
   await tail.close();
 });

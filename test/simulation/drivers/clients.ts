@@ -1,6 +1,6 @@
 /** Clients of several placement drivers: each asks whoever it takes for the leader, and looks for another when that fails. */
 
-import { type Key, type PeerId, type RegionId, type StoreId, untilNextTurn } from '../../../base/index.ts';
+import { type Key, type PeerId, type RegionId, type StoreId, yieldNow } from '../../../base/index.ts';
 import { PdError, type PlacementDriver, type Region, type StoreDescriptor } from '../../../pd/index.ts';
 import { CallLost, type Fabric } from '../cluster/fabric.ts';
 import type { Host } from '../cluster/host.ts';
@@ -109,7 +109,7 @@ export class DriverClient {
         if (driver === undefined) throw new PdError('unavailable', 'not leader');
         const answer = await request(driver);
         // As over a network: the answer leaves in a later turn.
-        await untilNextTurn(target.host.machine.timers);
+        await yieldNow(target.host.machine.timers);
         return answer;
       });
     } catch (error) {

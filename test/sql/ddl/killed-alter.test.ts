@@ -9,7 +9,7 @@ import {
   prefixRange,
   realEnv,
   type Ts,
-  untilNextTurn,
+  yieldNow,
 } from '../../../base/index.ts';
 import { tableRange } from '../../../engine/index.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
@@ -126,7 +126,7 @@ for (const { change, query, ingests = false } of [
       for (;;) {
         const { rows } = await sql.query("SELECT COUNT(*) FROM information_schema.DDL_JOBS WHERE STATE = 'running'");
         if (rows[0]?.[0] === '0') break;
-        await untilNextTurn(realEnv.timers);
+        await yieldNow(realEnv.timers);
       }
       const job = await sql.query('SELECT STATE, ROW_COUNT FROM information_schema.DDL_JOBS LIMIT 1');
       assert.deepEqual(job.rows, [['synced', '3000']], `killed after ${transactions} transactions`);

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
-import { realEnv, untilNextTurn } from '../../../base/index.ts';
+import { realEnv, yieldNow } from '../../../base/index.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -100,7 +100,7 @@ test('somebody who has locked a key is waited for', async () => {
     const inserted = outcome(() => sql.query(`INSERT INTO w VALUES ${ids}`));
     let isOver = false;
     void inserted.then(() => (isOver = true));
-    while (!isOver && store.storage.state.waiting === 0) await untilNextTurn(realEnv.timers);
+    while (!isOver && store.storage.state.waiting === 0) await yieldNow(realEnv.timers);
     assert.equal(isOver, false);
     await other.query(end);
     const late = String(await inserted);

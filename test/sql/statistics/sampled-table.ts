@@ -63,7 +63,7 @@ export async function collectRows(
     random: new SeededRandom(looking.seed ?? 7),
     nowMicros: 1_000_000,
     ...looking,
-    breathe: () => Promise.resolve(),
+    yieldPoint: () => Promise.resolve(),
   });
   return { table, collected, readRows };
 }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, sortInTurns, untilNextTurn } from '../../../base/index.ts';
+import { cooperativeSort, type Key, keyOf, yieldNow } from '../../../base/index.ts';
 import { familyRange, STATUS_FAMILY } from '../../../tikv-lite/mvcc/keys.ts';
 import { bytes, type Cluster, openCluster, read, text, write } from './cluster.ts';
 
@@ -55,7 +55,7 @@ test('a commit that is interrupted while its keys are put in order ends in the n
   for (const name of names) txn.put(keyOf(name), bytes(name));
   isKilled = true;
   const ended = assert.rejects(Promise.resolve(txn.commit()), /killed/).then(() => 'ended');
-  const later = untilNextTurn(machine.timers).then(() => untilNextTurn(machine.timers));
+  const later = yieldNow(machine.timers).then(() => yieldNow(machine.timers));
   assert.equal(await world.settle(Promise.race([ended, later])), 'ended');
   await world.settle(storage.close());
   assert.equal(storage.state.locks, 0);
@@ -107,13 +107,13 @@ for (const isCommitted of [true, false]) {
 
 test('keys are put in order in turns, whatever their order was', async () => {
   const { machine, world } = await openCluster();
-  const giveWay = () => untilNextTurn(machine.timers);
+  const yieldPoint = () => yieldNow(machine.timers);
   for (const step of [1, 7919, 9999]) {
     const keys = Array.from({ length: KEYS }, (_, i) => String((i * step) % KEYS).padStart(5, '0') as Key);
-    const sorted = await world.settle(sortInTurns(keys, giveWay));
+    const sorted = await world.settle(cooperativeSort(keys, yieldPoint));
     assert.deepEqual(sorted, keys.toSorted());
   }
-  assert.deepEqual(await world.settle(sortInTurns([], giveWay)), []);
+  assert.deepEqual(await world.settle(cooperativeSort([], yieldPoint)), []);
 });
 
 test('ten thousand locks in two regions are given up within ten turns', async () => {
@@ -124,7 +124,7 @@ test('ten thousand locks in two regions are given up within ten turns', async ()
   await world.settle(Promise.resolve(txn.lockKeys(names.map(keyOf).sort(), options)));
   assert.equal(storage.state.locks, KEYS);
   const locksAfter = async (turns: number): Promise<number> => {
-    for (let turn = 0; turn < turns; turn++) await untilNextTurn(machine.timers);
+    for (let turn = 0; turn < turns; turn++) await yieldNow(machine.timers);
     return storage.state.locks;
   };
   const [, early, late] = await world.settle(Promise.all([txn.rollback(), locksAfter(1), locksAfter(10)]));

@@ -3,7 +3,7 @@ import { randomBytes } from 'node:crypto';
 import { mkdir, readdir, rmdir, stat } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { DiskError, keyOf, realEnv, type Timers, untilNextTurn } from '../../../base/index.ts';
+import { DiskError, keyOf, realEnv, type Timers, yieldNow } from '../../../base/index.ts';
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
 import { engineConformance, put, readable } from '../kv/engine-conformance.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
@@ -107,7 +107,7 @@ test('the space of many deleted keys comes back without further writes', async (
   );
   await engine.flush();
   while (delays.length > 0) delays.shift()!();
-  while ((await engine.approximateSizeBytes(range)) > 1 << 20) await untilNextTurn(realEnv.timers);
+  while ((await engine.approximateSizeBytes(range)) > 1 << 20) await yieldNow(realEnv.timers);
   assert.equal((await engine.scan(range, 1000, false)).length, 100);
   await engine.close();
   await directory.remove();

@@ -10,7 +10,7 @@ import {
   realEnv,
   type StoreId,
   type Timers,
-  untilNextTurn,
+  yieldNow,
 } from '../../../base/index.ts';
 import { GrpcServer, tikvpb } from '../../../base/rpc/index.ts';
 import type { RequestContext } from '../../../tikv-lite/index.ts';
@@ -122,7 +122,7 @@ test('a store that falls silent is given up long before a call is overdue, and u
   cable.cut();
   const lost = assert.rejects(get('a'), { name: 'StoreUnreachableError', mayHaveRun: true, message: SILENT });
   // The call leaves at the end of the turn.
-  await untilNextTurn(timers);
+  await yieldNow(timers);
   for (let check = 0; check < QUIET_CHECKS_BEFORE_GIVING_UP; check++) {
     assert.equal(client.isReachable(STORE), true);
     timers.ring();
@@ -132,7 +132,7 @@ test('a store that falls silent is given up long before a call is overdue, and u
   assert.equal(client.isReachable(STORE), false);
   cable.mend();
   timers.ring();
-  while (!client.isReachable(STORE)) await untilNextTurn(timers);
+  while (!client.isReachable(STORE)) await yieldNow(timers);
   await get('a');
 });
 
@@ -156,7 +156,7 @@ test('a store that answers nothing but signs of life is left alone, and has to a
   await Promise.all(overdue);
   await assert.rejects(get('a'), { mayHaveRun: false, message: /3 calls got no answer in time/ });
   assert.equal(client.links().get(STORE)?.isRefusing, true);
-  while (!client.isReachable(STORE)) await untilNextTurn(realEnv.timers);
+  while (!client.isReachable(STORE)) await yieldNow(realEnv.timers);
   const trial = get('slow');
   await assert.rejects(get('a'), { mayHaveRun: false });
   release();

@@ -1,6 +1,6 @@
 /** An SSTable that is held open to verify its blocks. It stays readable after a compaction has deleted its file. */
 
-import { type DiskFile, type Timers, untilNextTurn } from '../../../base/index.ts';
+import { type DiskFile, type Timers, yieldNow } from '../../../base/index.ts';
 import { type Block, DamagedTableError, problemOf, TRAILER_BYTES, verifyBlock } from '../sstable/sstable.ts';
 import { BlockMap, type ReadBytes } from './block-map.ts';
 
@@ -109,7 +109,7 @@ export class HeldTable {
 
   /** Verifies every block, including the index and the filter. */
   async verifyAll(timers: Timers): Promise<void> {
-    await untilNextTurn(timers);
+    await yieldNow(timers);
     this.#dropMap();
     await this.verify(0, this.map.blocks, { isSlow: true });
   }

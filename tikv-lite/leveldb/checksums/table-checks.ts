@@ -3,7 +3,7 @@
  * start, and then one table after the other, once a day.
  */
 
-import { type Disk, DiskError, type TimerHandle, type Timers, untilNextTurn } from '../../../base/index.ts';
+import { type Disk, DiskError, type TimerHandle, type Timers, yieldNow } from '../../../base/index.ts';
 import { DamagedTableError, damageOf } from '../sstable/sstable.ts';
 
 /** Looked at before the engine opens: a gigabyte takes about a second. */
@@ -79,7 +79,7 @@ export class TableChecks {
       const table = await this.#read(path);
       const blocks = damageOf(table);
       for (let step = blocks.next(); ; step = blocks.next()) {
-        if (step.done !== true) await untilNextTurn(this.#options.timers);
+        if (step.done !== true) await yieldNow(this.#options.timers);
         else if (step.value === undefined || this.#isClosed) return { size: table.length };
         else return { size: table.length, problem: new DamagedTableError(step.value, name) };
       }

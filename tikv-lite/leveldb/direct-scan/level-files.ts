@@ -13,7 +13,7 @@ import {
   type DiskFile,
   type TimerHandle,
   type Timers,
-  untilNextTurn,
+  yieldNow,
 } from '../../../base/index.ts';
 import { forgetSpareMemory } from '../../kv/buffer-pool.ts';
 import { type ListedTable, levelsIn } from '../sstable/table-list.ts';
@@ -174,7 +174,7 @@ export class LevelFiles {
     if (size === from) return { size, runs };
     const start = from - (from % LOG_ALIGNMENT);
     const bytes = await file.read(start, size - start);
-    const run = await WalReader.read(bytes as Buffer, from - start, () => untilNextTurn(this.#options.timers));
+    const run = await WalReader.read(bytes as Buffer, from - start, () => yieldNow(this.#options.timers));
     return { size, runs: [run, ...runs] };
   }
 

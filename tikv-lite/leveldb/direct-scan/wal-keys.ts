@@ -1,17 +1,17 @@
 /** The writes of a log whose keys begin alike, in key order, the newest of each key. Sorted when they are first asked for. */
 
-import { type GiveWay, sortInTurns, viewOf } from '../../../base/index.ts';
+import { cooperativeSort, viewOf, type YieldPoint } from '../../../base/index.ts';
 import { compareBytes, type Entries, PLACES } from '../../kv/entries.ts';
 
 const FIRST_WRITES = 64;
 const HEAD_BYTES = 4;
-const WRITES_PER_TURN = 8192;
+const WRITES_PER_SLICE = 8192;
 
 export class WalKeys {
   readonly #bytes: Buffer;
   readonly #prefixStart: number;
   readonly #prefixLength: number;
-  readonly #giveWay: GiveWay;
+  readonly #yieldPoint: YieldPoint;
   #places = new Int32Array(PLACES * FIRST_WRITES);
   #count = 0;
   /** The keys ascend, none comes twice. */
@@ -20,9 +20,9 @@ export class WalKeys {
   /** Bytes that all keys begin with. */
   #sharedLength = Number.POSITIVE_INFINITY;
 
-  constructor(bytes: Buffer, prefixStart: number, prefixEnd: number, giveWay: GiveWay) {
+  constructor(bytes: Buffer, prefixStart: number, prefixEnd: number, yieldPoint: YieldPoint) {
     this.#bytes = bytes;
-    this.#giveWay = giveWay;
+    this.#yieldPoint = yieldPoint;
     this.#prefixStart = prefixStart;
     this.#prefixLength = prefixEnd - prefixStart;
   }
@@ -72,27 +72,27 @@ export class WalKeys {
 
   /** Once for all who ask. */
   sort(): Promise<void> {
-    this.#sorting ??= this.#sort(this.#giveWay);
+    this.#sorting ??= this.#sort(this.#yieldPoint);
     return this.#sorting;
   }
 
   /** By the four bytes behind what all keys share, as numbers; only keys that are alike there are compared. */
-  async #sort(giveWay: GiveWay): Promise<void> {
+  async #sort(yieldPoint: YieldPoint): Promise<void> {
     const count = this.#count;
     const heads = new Uint32Array(count);
     for (let write = 0; write < count; write++) {
-      if (write % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
+      if (write % WRITES_PER_SLICE === WRITES_PER_SLICE - 1) await yieldPoint();
       heads[write] = this.#head(write);
     }
     const compare = (a: number, b: number): number => {
       if (heads[a] === heads[b]) return this.#compare(a, b);
       return heads[a]! < heads[b]! ? -1 : 1;
     };
-    const order = await sortInTurns(heads.keys(), giveWay, compare);
+    const order = await cooperativeSort(heads.keys(), yieldPoint, compare);
     const places = new Int32Array(PLACES * count);
     let kept = 0;
     for (let i = 0; i < count; i++) {
-      if (i % WRITES_PER_TURN === WRITES_PER_TURN - 1) await giveWay();
+      if (i % WRITES_PER_SLICE === WRITES_PER_SLICE - 1) await yieldPoint();
       const write = order[i]!;
       // Of one key the newest write comes last.
       if (i + 1 < count && compare(write, order[i + 1]!) === 0) continue;

@@ -5,7 +5,7 @@
  * https://github.com/google/leveldb/blob/main/doc/log_format.md
  */
 
-import type { GiveWay, Key, KeyRange } from '../../../base/index.ts';
+import type { Key, KeyRange, YieldPoint } from '../../../base/index.ts';
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
 import { findEntry } from '../../kv/entries.ts';
 import { endOf } from '../../kv/key-tree.ts';
@@ -27,15 +27,15 @@ const SLICE_BYTES = 2 << 20;
 
 export class WalReader {
   readonly #bytes: Buffer;
-  readonly #giveWay: GiveWay;
+  readonly #yieldPoint: YieldPoint;
   readonly #groups = new Map<string, WalKeys>();
   /** In order, once all are known. */
   #sorted: readonly string[] = [];
 
   /** `bytes` begin at a multiple of 32 KB of the file. */
-  static async read(bytes: Buffer, from: number, giveWay: GiveWay): Promise<WalReader> {
-    const run = new WalReader(bytes, giveWay);
-    const end = await joinFragments(bytes, from, giveWay);
+  static async read(bytes: Buffer, from: number, yieldPoint: YieldPoint): Promise<WalReader> {
+    const run = new WalReader(bytes, yieldPoint);
+    const end = await joinFragments(bytes, from, yieldPoint);
     let left = 0;
     let operations = 0;
     for (let at = 0; at < end; ) {
@@ -46,16 +46,16 @@ export class WalReader {
       }
       at = run.#addOperation(at);
       left--;
-      if (++operations % SLICE === 0) await giveWay();
+      if (++operations % SLICE === 0) await yieldPoint();
     }
     if (left > 0) throw new RangeError('a batch that is cut off');
     run.#sorted = [...run.#groups.keys()].sort();
     return run;
   }
 
-  private constructor(bytes: Buffer, giveWay: GiveWay) {
+  private constructor(bytes: Buffer, yieldPoint: YieldPoint) {
     this.#bytes = bytes;
-    this.#giveWay = giveWay;
+    this.#yieldPoint = yieldPoint;
   }
 
   #last: WalKeys | undefined;
@@ -90,7 +90,7 @@ export class WalReader {
     const prefix = this.#bytes.toString('latin1', start, prefixEnd);
     let group = this.#groups.get(prefix);
     if (group === undefined) {
-      group = new WalKeys(this.#bytes, start, prefixEnd, this.#giveWay);
+      group = new WalKeys(this.#bytes, start, prefixEnd, this.#yieldPoint);
       this.#groups.set(prefix, group);
     }
     this.#last = group;
@@ -144,7 +144,7 @@ class LogSource extends EntriesSource {
  * Batches are cut into fragments with a header each, none of which crosses a boundary of 32 KB. Moves what `bytes` hold of
  * them from `from` on together, to the beginning; returns where it ends. Throws RangeError for a wrong checksum.
  */
-async function joinFragments(bytes: Buffer, from: number, giveWay: GiveWay): Promise<number> {
+async function joinFragments(bytes: Buffer, from: number, yieldPoint: YieldPoint): Promise<number> {
   let filled = 0;
   let yieldAt = SLICE_BYTES;
   for (let at = from; at + HEADER_BYTES <= bytes.length; ) {
@@ -164,7 +164,7 @@ async function joinFragments(bytes: Buffer, from: number, giveWay: GiveWay): Pro
     filled += length;
     if (filled < yieldAt) continue;
     yieldAt = filled + SLICE_BYTES;
-    await giveWay();
+    await yieldPoint();
   }
   return filled;
 }

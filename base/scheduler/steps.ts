@@ -1,8 +1,8 @@
 /** Pure work that may be interrupted where it says so. Whoever runs it decides whether it is. */
 
-import type { Env } from './env/env.ts';
-import { pause } from './env/pauses.ts';
-import type { ValueOrPromise } from './value-or-promise.ts';
+import type { Env } from '../env/env.ts';
+import { pause } from '../env/pauses.ts';
+import type { ValueOrPromise } from '../value-or-promise.ts';
 
 export type Steps<T> = Generator<void, T, void>;
 
@@ -22,7 +22,7 @@ export function* mapInSteps<T, R>(items: readonly T[], map: (item: T, at: number
   return mapped;
 }
 
-export function atOnce<T>(steps: Steps<T>): T {
+export function runToCompletion<T>(steps: Steps<T>): T {
   for (;;) {
     const next = steps.next();
     if (next.done === true) return next.value;
@@ -30,13 +30,13 @@ export function atOnce<T>(steps: Steps<T>): T {
 }
 
 /** `served` counts what others get done: a rest goes on while they catch up. A promise only where the work takes long. */
-export function withRests<T>(steps: Steps<T>, env: RestEnv, served: () => number): ValueOrPromise<T> {
+export function runSteps<T>(steps: Steps<T>, env: RestEnv, served: () => number): ValueOrPromise<T> {
   const beganAtMs = env.clock.monotonicMs();
   for (;;) {
     const next = steps.next();
     if (next.done === true) return next.value;
     const tookMs = env.clock.monotonicMs() - beganAtMs;
-    if (tookMs >= WORK_MS) return rest(env, tookMs * REST_SHARE, served).then(() => withRests(steps, env, served));
+    if (tookMs >= WORK_MS) return rest(env, tookMs * REST_SHARE, served).then(() => runSteps(steps, env, served));
   }
 }
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { atOnce, mapInSteps, withRests } from '../../base/index.ts';
+import { mapInSteps, runSteps, runToCompletion } from '../../../base/index.ts';
 
 /** Each item takes a millisecond. */
 function squares(count: number) {
@@ -26,7 +26,7 @@ function squares(count: number) {
 
 test('steps that take long have rests between them, and the result that they have at once', async () => {
   const { env, steps, restsAtMs } = squares(200);
-  assert.deepEqual(await withRests(steps, env, () => 0), atOnce(squares(200).steps));
+  assert.deepEqual(await runSteps(steps, env, () => 0), runToCompletion(squares(200).steps));
   assert.deepEqual(restsAtMs, [64, 128, 192]);
 });
 
@@ -36,7 +36,7 @@ test('a rest goes on while others are served, for a quarter of the work at most'
     [100, 4],
   ] as const) {
     const { env, steps, restsAtMs } = squares(100);
-    await withRests(steps, env, () => Math.min(others, restsAtMs.length));
+    await runSteps(steps, env, () => Math.min(others, restsAtMs.length));
     assert.deepEqual(restsAtMs, new Array(rounds).fill(64));
   }
 });
@@ -44,12 +44,12 @@ test('a rest goes on while others are served, for a quarter of the work at most'
 test('short work makes no promise', () => {
   const { env, steps } = squares(3);
   assert.deepEqual(
-    withRests(steps, env, () => 0),
+    runSteps(steps, env, () => 0),
     [0, 1, 4],
   );
 });
 
 test('a step that fails after a rest rejects', async () => {
   const { env, steps } = squares(2000);
-  await assert.rejects(async () => withRests(steps, env, () => 0), /too many/);
+  await assert.rejects(async () => runSteps(steps, env, () => 0), /too many/);
 });

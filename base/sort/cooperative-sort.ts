@@ -5,14 +5,14 @@ const RUN_ITEMS = 2048;
 const MERGED_ITEMS = 8192;
 
 /** Lets others have their turn; throws when the work shall end. */
-export type GiveWay = () => Promise<void> | undefined;
+export type YieldPoint = () => Promise<void> | undefined;
 
 type Compare<T> = (left: T, right: T) => number;
 
 /** Without `compare` the items are strings, and go by their code units, as keys do. */
-export async function sortInTurns<T>(
+export async function cooperativeSort<T>(
   items: Iterable<T>,
-  giveWay: GiveWay,
+  yieldPoint: YieldPoint,
   compare?: Compare<T>,
 ): Promise<readonly T[]> {
   const isBefore = (one: T, other: T): boolean => (compare === undefined ? one < other : compare(one, other) < 0);
@@ -29,14 +29,14 @@ export async function sortInTurns<T>(
   for (const item of items) {
     if (run.push(item) < RUN_ITEMS) continue;
     close();
-    await giveWay();
+    await yieldPoint();
   }
   if (run.length > 0) close();
   while (runs.length > 1) {
     const merged: T[][] = [];
     for (let i = 0; i < runs.length; i += 2) {
       const other = runs[i + 1];
-      merged.push(other === undefined ? runs[i]! : await merge(runs[i]!, other, isBefore, giveWay));
+      merged.push(other === undefined ? runs[i]! : await merge(runs[i]!, other, isBefore, yieldPoint));
     }
     runs = merged;
   }
@@ -47,13 +47,13 @@ async function merge<T>(
   left: readonly T[],
   right: readonly T[],
   isBefore: (one: T, other: T) => boolean,
-  giveWay: GiveWay,
+  yieldPoint: YieldPoint,
 ): Promise<T[]> {
   const merged: T[] = [];
   for (let l = 0, r = 0; l < left.length || r < right.length; ) {
     const takesRight = l === left.length || (r < right.length && isBefore(right[r]!, left[l]!));
-    if (merged.push(takesRight ? right[r++]! : left[l++]!) % MERGED_ITEMS === 0) await giveWay();
+    if (merged.push(takesRight ? right[r++]! : left[l++]!) % MERGED_ITEMS === 0) await yieldPoint();
   }
-  await giveWay();
+  await yieldPoint();
   return merged;
 }

@@ -14,7 +14,7 @@ import type { LimitedProcess, ResourceControl } from './resource-control.ts';
 const HINTED_BYTES = 1024;
 const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 
-export interface TurnSession {
+export interface GroupedSession {
   readonly groupName: string;
   readonly state: SessionState;
   readonly env: { readonly clock: { monotonicMs(): number } };
@@ -24,8 +24,8 @@ export interface TurnSession {
   kill(target: 'query'): void;
 }
 
-export class StatementTurn implements LimitedProcess {
-  readonly #session: TurnSession;
+export class GroupedStatement implements LimitedProcess {
+  readonly #session: GroupedSession;
   readonly #resources: ResourceControl;
   readonly #text: Buffer;
   readonly groupName: string;
@@ -37,7 +37,7 @@ export class StatementTurn implements LimitedProcess {
   readonly #writtenBefore: number;
   #leaveGate: (() => void) | undefined;
 
-  constructor(session: TurnSession, resources: ResourceControl, text: Buffer) {
+  constructor(session: GroupedSession, resources: ResourceControl, text: Buffer) {
     this.#session = session;
     this.#resources = resources;
     this.#text = text;

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { OwnTurns } from '../../../base/env/own-turns.ts';
-import { realEnv, SimulatedWorld, untilNextTurn } from '../../../base/index.ts';
+import { realEnv, SimulatedWorld, yieldNow } from '../../../base/index.ts';
 
 test('long works take turns, and short work comes between any two of their slices', async () => {
   const { timers } = realEnv;
@@ -12,7 +12,7 @@ test('long works take turns, and short work comes between any two of their slice
   };
   const long = async (name: string): Promise<void> => {
     for (let slice = 0; slice < 2; slice++) {
-      await untilNextTurn(timers);
+      await yieldNow(timers);
       order += name;
     }
   };
