@@ -12,8 +12,8 @@ import {
   type Member,
   newMemberId,
   parseInitialCluster,
-  ReplicatedDriver,
-  type ReplicatedDriverOptions,
+  ReplicatedPd,
+  type ReplicatedPdOptions,
   rebuiltMap,
 } from '../../pd/server/index.ts';
 import {
@@ -40,7 +40,7 @@ const START_LIMIT_MS = 10_000;
 const START_LOOK_MS = 5;
 
 /** What `/status` shows: the members, and at the leader the stores and the first regions with their leaders. */
-function clusterStatus(member: ReplicatedDriver): Readonly<Record<string, unknown>> {
+function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> {
   const { driver, leader } = member;
   const group = {
     clusterId: String(member.clusterId ?? 0),
@@ -76,7 +76,7 @@ function driverStatus(driver: PlacementDriver): Readonly<Record<string, unknown>
   };
 }
 
-function metricsOf(member: ReplicatedDriver): Metrics {
+function metricsOf(member: ReplicatedPd): Metrics {
   const metrics = new Metrics();
   metrics.collectProcessFigures();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
@@ -112,7 +112,7 @@ function beginningOf(
   address: string,
   security: RpcSecurity | undefined,
   logger: Logger,
-): ReplicatedDriverOptions['beginning'] {
+): ReplicatedPdOptions['beginning'] {
   const { name, join: endpoints, 'initial-cluster': group, 'recover-from': stores } = pd;
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
@@ -155,9 +155,9 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     const beginning = beginningOf(env, config, reachedAt, security, log);
     opened.add(await lockDirectory(env.disk, settings['data-dir']), (lock) => lock.release());
     opened.add(await lockInKernel(env, settings['data-dir']), (lock) => lock.release());
-    let known: ReplicatedDriver | undefined;
+    let known: ReplicatedPd | undefined;
     const member = opened.add(
-      await ReplicatedDriver.open({
+      await ReplicatedPd.open({
         env,
         directory: settings['data-dir'],
         name: settings.name,
@@ -231,7 +231,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
 }
 
 /** One that is alone can work at once; others may have to wait for those that are started next. */
-async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedDriver): Promise<void> {
+async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
   const endMs = clock.monotonicMs() + START_LIMIT_MS;
   while (member.members.length === 1 && member.driver === undefined && clock.monotonicMs() < endMs)
     await pause(timers, START_LOOK_MS);

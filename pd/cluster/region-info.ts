@@ -93,7 +93,7 @@ function isPending(info: RegionInfo, peer: PeerDescriptor): boolean {
 }
 
 /** Returns whether the peer is neither down nor pending. */
-export function keepsUp(info: RegionInfo, peer: PeerDescriptor): boolean {
+export function isPeerHealthy(info: RegionInfo, peer: PeerDescriptor): boolean {
   return !isDown(info, peer) && !isPending(info, peer);
 }
 

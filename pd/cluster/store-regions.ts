@@ -19,8 +19,8 @@ export interface StoreLoad {
 }
 
 export class StoreRegions implements StoreLoad {
-  readonly peers = new Rota();
-  readonly leaders = new Rota();
+  readonly peers = new RoundRobinRegions();
+  readonly leaders = new RoundRobinRegions();
   pendingCount = 0;
   peerBytes = 0;
 
@@ -34,7 +34,7 @@ export class StoreRegions implements StoreLoad {
 }
 
 /** A map of regions that can be iterated round-robin, a few at a time. */
-export class Rota extends Map<RegionId, RegionEntry> {
+export class RoundRobinRegions extends Map<RegionId, RegionEntry> {
   /** The iterator stays valid while the map changes. New entries are added at its end. */
   #turn: IterableIterator<RegionEntry> | undefined;
 

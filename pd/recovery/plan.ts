@@ -12,8 +12,8 @@ import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
 import type { Region } from '../meta.ts';
-import { hasMajority } from './majority.ts';
 import type { Inventory, ReplicaReport } from './orders.ts';
+import { hasMajority } from './quorum.ts';
 
 interface Replica extends ReplicaReport {
   readonly storeId: StoreId;

@@ -21,12 +21,12 @@ import { type Stores, withStoreState } from '../cluster/store-rules.ts';
 import { compareEpochs, type Region } from '../meta.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import type { DurableState } from '../server/durable-state.ts';
-import { isMissing, regionsWithoutMajority } from './majority.ts';
 import type { Inventory, RecoveryOrders } from './orders.ts';
 import { type Gap, isTaken, planRecovery, type RecoveryPlan, regionIdsOn, type Survival } from './plan.ts';
+import { isMissing, regionsWithoutMajority } from './quorum.ts';
 import { type LostRegion, MAX_NOTED_REGIONS, type RecoveryRecord, withStep } from './record.ts';
 
-export interface RecoveringDriver {
+export interface RecoveryHost {
   readonly logger: Logger | undefined;
   readonly state: DurableState;
   view(): ClusterView;
@@ -67,14 +67,14 @@ const SURVEY_LIFE_MS = 120_000;
 const EVERYTHING: KeyRange = { start: '' as Key };
 
 export class Recovery {
-  readonly #driver: RecoveringDriver;
+  readonly #driver: RecoveryHost;
   #lastRound = 0;
   #survey: Survey | undefined;
   #round: Round | undefined;
   #isPlanning = false;
   #progressAtMs = 0;
 
-  constructor(driver: RecoveringDriver) {
+  constructor(driver: RecoveryHost) {
     this.#driver = driver;
     if (!this.isRunning) return;
     // The descriptors known to PD may be newer than the surviving replicas.

@@ -9,7 +9,7 @@
 
 import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
-import { type DurableState, leaveLoneState, readLoneState } from '../server/durable-state.ts';
+import { type DurableState, markStateMoved, readStandaloneState } from '../server/durable-state.ts';
 import { readBoundFile } from '../server/local-oracle.ts';
 import { Journal, type Round } from './journal.ts';
 import type { Member } from './member.ts';
@@ -26,7 +26,7 @@ interface MemberRecord extends Member {
 }
 
 /** How a PD with an empty directory becomes a member. */
-export type Beginning =
+export type MemberInit =
   /**
    * All members that are given the same list bootstrap one group. A former standalone PD bootstraps a group of its own.
    */
@@ -66,10 +66,10 @@ export async function openMember(
   disk: Disk,
   directory: string,
   name: string,
-  beginning: Beginning,
+  beginning: MemberInit,
 ): Promise<OpenedMember> {
   const statePath = `${directory}/cluster`;
-  const lone = await readLoneState(disk, statePath);
+  const lone = await readStandaloneState(disk, statePath);
   const record = await readRecord(disk, `${directory}/member`);
   const { journal, rounds } = await Journal.open(disk, directory);
   if (beginning.kind === 'rebuild' && (lone !== undefined || record?.source !== beginning.source))
@@ -77,7 +77,7 @@ export async function openMember(
   if (lone === undefined && record !== undefined) {
     if (rounds.length === 0)
       throw new DiskError('EIO', `the journal in ${directory} cannot be read; remove the member and let it join again`);
-    await leaveLoneState(disk, statePath);
+    await markStateMoved(disk, statePath);
     return { self: memberOf(record), journal, rounds };
   }
   assert(beginning.kind !== 'rebuild', 'a rebuilt member must have a member record');
@@ -108,7 +108,7 @@ async function begin(
   await journal.begin(first);
   const text = `${JSON.stringify({ format: FORMAT, ...self, source } satisfies MemberRecord)}\n`;
   await disk.replaceFile(`${directory}/member`, Buffer.from(text));
-  await leaveLoneState(disk, `${directory}/cluster`);
+  await markStateMoved(disk, `${directory}/cluster`);
   return { self, journal, rounds: [first] };
 }
 
@@ -119,7 +119,7 @@ async function mapOfLoneDriver(disk: Disk, directory: string, state: DurableStat
 async function rebuiltMember(
   disk: Disk,
   directory: string,
-  { self, source, rebuild }: Beginning & { readonly kind: 'rebuild' },
+  { self, source, rebuild }: MemberInit & { readonly kind: 'rebuild' },
   { journal, rounds }: Pick<OpenedMember, 'journal' | 'rounds'>,
   lone: DurableState | undefined,
 ): Promise<OpenedMember> {

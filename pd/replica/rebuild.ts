@@ -23,7 +23,7 @@ import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map
 import { boundInMap, mapOfState, newBound, stateInMap, withoutMembers } from './shared-state.ts';
 
 /** What one store reports for the rebuild. */
-export interface StoreWitness {
+export interface StoreEvidence {
   readonly clusterId: bigint;
   readonly store: StoreDescriptor;
   /** The highest region, peer or store id that the store knows. */
@@ -54,7 +54,7 @@ export function mapInJournal(rounds: readonly Round[]): SharedMap {
  * Returns the rebuilt state. Throws PdError 'invalid-value' if the stores and the directory belong to different
  * clusters.
  */
-export function rebuiltMap(known: SharedMap, witnesses: readonly StoreWitness[]): SharedMap {
+export function rebuiltMap(known: SharedMap, witnesses: readonly StoreEvidence[]): SharedMap {
   const [first] = witnesses;
   if (first === undefined) throw new PdError('invalid-value', 'at least one store is needed to rebuild PD');
   const { clusterId } = first;

@@ -3,7 +3,7 @@
 import { type Clock, type Logger, pause, type StoreId, type Timers, type Ts } from '../../base/index.ts';
 import { debugpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
 import { PdError } from '../client/pd-client.ts';
-import type { StoreWitness } from '../replica/rebuild.ts';
+import type { StoreEvidence } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;
 /** How long to wait for a store that may still be starting. */
@@ -20,11 +20,11 @@ export interface AskingOptions {
 }
 
 /** Rejects with PdError 'invalid-value' if a store is unreachable for a minute or is still connected to a PD. */
-export function askStores(addresses: readonly string[], options: AskingOptions): Promise<readonly StoreWitness[]> {
+export function askStores(addresses: readonly string[], options: AskingOptions): Promise<readonly StoreEvidence[]> {
   return Promise.all(addresses.map((address) => askPatiently(address, options)));
 }
 
-async function askPatiently(address: string, options: AskingOptions): Promise<StoreWitness> {
+async function askPatiently(address: string, options: AskingOptions): Promise<StoreEvidence> {
   const { clock, timers, logger } = options;
   const endMs = clock.monotonicMs() + PATIENCE_MS;
   for (let tries = 0; ; tries++) {
@@ -41,7 +41,7 @@ async function askPatiently(address: string, options: AskingOptions): Promise<St
   }
 }
 
-async function askStore(address: string, { clock, security }: AskingOptions): Promise<StoreWitness> {
+async function askStore(address: string, { clock, security }: AskingOptions): Promise<StoreEvidence> {
   const channel = new GrpcChannel({ address, clock, security });
   try {
     const debug = channel.client(debugpb.DebugDefinition);
@@ -55,7 +55,7 @@ async function askStore(address: string, { clock, security }: AskingOptions): Pr
   }
 }
 
-function witnessOf(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreWitness {
+function witnessOf(clusterId: bigint, info: debugpb.GetStoreInfoResponse): StoreEvidence {
   return {
     clusterId,
     store: {

@@ -14,7 +14,7 @@ import {
   type RpcSecurity,
   type ServiceClient,
 } from '../../base/rpc/index.ts';
-import type { ReplicatedDriver } from '../replica/replicated-driver.ts';
+import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 
 type PdHandlers = Handlers<typeof pdpb.PDDefinition>;
@@ -30,7 +30,7 @@ const TIMEOUT_MS = 3000;
 const LONG_TIMEOUT_MS = 30_000;
 
 export interface LeadingServiceOptions {
-  readonly member: ReplicatedDriver;
+  readonly member: ReplicatedPd;
   /** Creates the handlers for the calls that only the leader serves. */
   readonly handlersOf: (driver: PlacementDriver) => PdHandlers;
   readonly clock: Clock;

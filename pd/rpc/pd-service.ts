@@ -22,7 +22,7 @@ export interface PdServiceOptions {
 }
 
 /** Returns the handlers of the calls that the PD leader serves. */
-export function driverHandlers(driver: PlacementDriver, clock: Clock): Handlers<typeof pdpb.PDDefinition> {
+export function leaderHandlers(driver: PlacementDriver, clock: Clock): Handlers<typeof pdpb.PDDefinition> {
   const responder = new Responder(driver.clusterId);
   return {
     ...clusterHandlers(driver, responder),
@@ -45,7 +45,7 @@ export function addPdService(server: GrpcServer, driver: PlacementDriver, option
       return driver.gcState.txnSafePoint;
     },
   };
-  server.add(pdpb.PDDefinition, { ...memberHandlers(group, isSecure), ...driverHandlers(driver, clock) });
+  server.add(pdpb.PDDefinition, { ...memberHandlers(group, isSecure), ...leaderHandlers(driver, clock) });
   server.add(etcdserverpb.ClusterDefinition, listHandlers(group, isSecure));
   server.add(etcdserverpb.KVDefinition, keyHandlers(group));
   addHealthService(server, [pdpb.PDDefinition.fullName]);

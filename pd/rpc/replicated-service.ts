@@ -18,12 +18,12 @@ import {
 } from '../../base/rpc/index.ts';
 import { PdError } from '../client/pd-client.ts';
 import { addressOfUrl } from '../replica/member.ts';
-import type { ReplicatedDriver } from '../replica/replicated-driver.ts';
+import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { stateInMap } from '../replica/shared-state.ts';
 import { messageFromProto } from './eraft-message.ts';
 import { LeadingService } from './leading-service.ts';
 import { etcdHeader, etcdMembers, type Group, keyHandlers, listHandlers, memberHandlers } from './member-services.ts';
-import { driverHandlers } from './pd-service.ts';
+import { leaderHandlers } from './pd-service.ts';
 
 export interface ReplicatedServiceOptions {
   readonly clock: Clock;
@@ -41,7 +41,7 @@ const RETRY_MS = 100;
  */
 export function addReplicatedService(
   server: GrpcServer,
-  member: ReplicatedDriver,
+  member: ReplicatedPd,
   options: ReplicatedServiceOptions,
 ): { close(): void } {
   const { clock, security } = options;
@@ -49,7 +49,7 @@ export function addReplicatedService(
   const group = groupOf(member);
   const leading = new LeadingService({
     member,
-    handlersOf: (driver) => driverHandlers(driver, clock),
+    handlersOf: (driver) => leaderHandlers(driver, clock),
     clock,
     security,
   });
@@ -63,7 +63,7 @@ export function addReplicatedService(
   return leading;
 }
 
-function groupOf(member: ReplicatedDriver): Group {
+function groupOf(member: ReplicatedPd): Group {
   return {
     get clusterId() {
       return member.clusterId ?? 0n;
@@ -84,7 +84,7 @@ function groupOf(member: ReplicatedDriver): Group {
   };
 }
 
-function takeMessages(member: ReplicatedDriver, stream: MessageStream<pdmemberpb.Messages, never>): void {
+function takeMessages(member: ReplicatedPd, stream: MessageStream<pdmemberpb.Messages, never>): void {
   stream.onMessage(({ clusterId, messages, address }) => {
     const own = member.clusterId;
     if (own !== undefined && clusterId !== 0n && clusterId !== own) {
@@ -114,12 +114,12 @@ function takeMessages(member: ReplicatedDriver, stream: MessageStream<pdmemberpb
  * leader.
  */
 class MemberChanges {
-  readonly #member: ReplicatedDriver;
+  readonly #member: ReplicatedPd;
   readonly #group: Group;
   readonly #leading: LeadingService;
   readonly #options: ReplicatedServiceOptions;
 
-  constructor(member: ReplicatedDriver, group: Group, leading: LeadingService, options: ReplicatedServiceOptions) {
+  constructor(member: ReplicatedPd, group: Group, leading: LeadingService, options: ReplicatedServiceOptions) {
     this.#member = member;
     this.#group = group;
     this.#leading = leading;

@@ -40,7 +40,7 @@ export interface ClusterView {
 /** Scheduling starts only when this fraction of the known regions has sent a heartbeat. */
 const HEARD_SHARE = 0.8;
 
-export function hasHeardEnough({ regions }: ClusterView): boolean {
+export function hasEnoughHeartbeats({ regions }: ClusterView): boolean {
   return regions.heardCount >= HEARD_SHARE * regions.size;
 }
 
@@ -54,7 +54,7 @@ export const MAX_YOUNG_MS = 60_000;
  * Returns whether a region was split too recently for its leader to move. In a long series of splits, the first regions
  * wait for the last, up to a limit. They then become movable at the rate at which they were created.
  */
-export function isYoung({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
+export function isRecentlySplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): boolean {
   const splitAtMs = splits?.get(regionId);
   if (splitAtMs === undefined) return false;
   return nowMs - splitAtMs < Math.min(Math.max(YOUNG_MS, splitRunMs + SPLIT_STEP_MS), MAX_YOUNG_MS);
@@ -64,7 +64,7 @@ export function isYoung({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId
  * Returns the earliest time at which to scatter a region. Regions from a long series of splits are scattered at the
  * rate at which they were created, because a slow split means that they are in use.
  */
-export function turnAfterSplit({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
+export function earliestScatterMs({ splits, splitRunMs = 0, nowMs }: ClusterView, regionId: RegionId): number {
   const splitAtMs = splits?.get(regionId);
   return splitAtMs === undefined ? nowMs : splitAtMs + Math.min(splitRunMs, MAX_YOUNG_MS);
 }

@@ -7,11 +7,11 @@
 import { type Key, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInstruction } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import { checkBorders } from './checkers/border-checker.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
+import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
-import { type ClusterView, hasHeardEnough, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
+import { type ClusterView, hasEnoughHeartbeats, MAX_YOUNG_MS, SPLIT_STEP_MS } from './cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 import type { OperatorKind, OperatorPlan } from './operator.ts';
 import { OperatorController } from './operator-controller.ts';
@@ -106,7 +106,7 @@ export class Coordinator {
   feed(seen: ClusterView): RegionInstruction[] {
     this.#isHungry = false;
     const view = this.#withMemory(seen);
-    if (!hasHeardEnough(view)) return [];
+    if (!hasEnoughHeartbeats(view)) return [];
     const heldBack = this.operators.holdsBack ? this.operators.tick(view) : [];
     const begun = this.#schedulers
       .filter(({ name, isBusy }) => isBusy && !view.config.pausedSchedulers.includes(name))
@@ -123,7 +123,7 @@ export class Coordinator {
     this.#slowStore = this.#slowStores.look(seen);
     const view = this.#withMemory(seen);
     this.#startedAtMs ??= view.nowMs;
-    if (hasHeardEnough(view)) {
+    if (hasEnoughHeartbeats(view)) {
       this.#patrol(view);
       this.#schedule(view);
     }
@@ -200,7 +200,7 @@ export class Coordinator {
       return;
     }
     if (operators.count('replica') < config.replicaScheduleLimit) {
-      const plan = checkBorders(view, info) ?? checkRules(view, info, operators);
+      const plan = checkRuleBoundaries(view, info) ?? checkRules(view, info, operators);
       if (plan !== undefined) {
         operators.add(plan, view);
         return;

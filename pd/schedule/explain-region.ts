@@ -5,19 +5,26 @@
 
 import type { PeerId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import { hasMajority, isMissing } from '../recovery/majority.ts';
-import { checkBorders } from './checkers/border-checker.ts';
+import { hasMajority, isMissing } from '../recovery/quorum.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { isSmall, type MergeObstacle, obstacleToMerge } from './checkers/merge-checker.ts';
+import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
 import { checkRules } from './checkers/rule-checker.ts';
-import { type ClusterView, hasHeardEnough, isServing, isYoung, mayLead, type StoreView } from './cluster-view.ts';
+import {
+  type ClusterView,
+  hasEnoughHeartbeats,
+  isRecentlySplit,
+  isServing,
+  mayLead,
+  type StoreView,
+} from './cluster-view.ts';
 import type { ScheduleMemory } from './coordinator.ts';
-import { explainHeat } from './explain-heat.ts';
+import { explainHeat } from './explain-hot-region.ts';
 import type { OperatorPlan } from './operator.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isPlain } from './rules/fit.ts';
+import { isApart } from './rules/isolation.ts';
 import { admitsStore, DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, ruleText } from './rules/placement-rule.ts';
-import { isApart } from './rules/places.ts';
 import { isMovable } from './schedulers/balance-region.ts';
 import { type PeerRefusal, refusalToTakePeer, Scores } from './scores.ts';
 import { durationText } from './settings.ts';
@@ -83,7 +90,7 @@ function whyNothing(view: ClusterView, info: RegionInfo): Reason | undefined {
     const text = `it has sent no heartbeat since PD started; its replicas are on ${stores}`;
     return { about: 'replicas', verdict: 'forbidden', text };
   }
-  if (hasHeardEnough(view)) return undefined;
+  if (hasEnoughHeartbeats(view)) return undefined;
   const text = `PD has heartbeats from ${heardCount} of ${size} regions since it started; scheduling begins at 80 %`;
   return { about: 'replicas', verdict: 'waiting', text };
 }
@@ -102,7 +109,7 @@ const NO_ID = 0 as PeerId;
 export function explainReplicas({ view, operators }: Asked, info: RegionInfo): readonly Reason[] {
   const { config } = view;
   const dry = { ...view, takePeerId: () => NO_ID };
-  const plan = checkJointState(info) ?? checkBorders(view, info) ?? checkRules(dry, info, operators);
+  const plan = checkJointState(info) ?? checkRuleBoundaries(view, info) ?? checkRules(dry, info, operators);
   if (plan !== undefined) {
     if (operators.count('replica') < config.replicaScheduleLimit) return [planned(plan)];
     const text = `${plan.description} waits: replica-schedule-limit lets ${config.replicaScheduleLimit} run at a time`;
@@ -250,7 +257,7 @@ function explainBalance({ view, operators, splits, splitRunMs }: Asked, info: Re
     ? { ...led, verdict: 'forbidden', text: 'balance-leader is paused (paused-schedulers)' }
     : config.leaderScheduleLimit === 0
       ? { ...led, verdict: 'forbidden', text: 'leader-schedule-limit is 0' }
-      : isYoung({ ...view, splits, splitRunMs }, info.region.regionId)
+      : isRecentlySplit({ ...view, splits, splitRunMs }, info.region.regionId)
         ? {
             ...led,
             verdict: 'waiting',

@@ -4,7 +4,7 @@
  */
 
 import { type LeaderRefusal, refusalToLead, type StoreView } from './cluster-view.ts';
-import { heatOfStore } from './explain-heat.ts';
+import { heatOfStore } from './explain-hot-region.ts';
 import { type Asked, explainReplicas, type Reason, refusalText } from './explain-region.ts';
 import { refusalToTakePeer } from './scores.ts';
 import { durationText } from './settings.ts';

@@ -5,7 +5,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { isJoint, keepsUp, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { PeerDescriptor } from '../meta.ts';
 import type { Step } from './step.ts';
 
@@ -41,7 +41,7 @@ export function planMembership(info: RegionInfo, goal: MembershipGoal): Step[] |
   };
   const isLeaderLeaving = demoted.some(({ storeId }) => storeId === leaderStore);
   const successor =
-    staying.find(({ storeId }) => storeId === goal.leaderStore) ?? staying.find((peer) => keepsUp(info, peer));
+    staying.find(({ storeId }) => storeId === goal.leaderStore) ?? staying.find((peer) => isPeerHealthy(info, peer));
   if (isLeaderLeaving && successor !== undefined) leadAt(successor.storeId);
   // If no peer is promoted, the leaving voters are removed without being demoted first.
   const isExchange = promoted.length > 0;

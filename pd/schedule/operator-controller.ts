@@ -19,7 +19,7 @@ import {
   type OperatorPlan,
   type OperatorState,
 } from './operator.ts';
-import { instructionFor, isDone, isSenseless, isSlow } from './step.ts';
+import { instructionFor, isDone, isImpossible, isSlow } from './step.ts';
 import { StoreLimits } from './store-limit.ts';
 
 /** A summary of a running or finished operator. */
@@ -134,7 +134,7 @@ export class OperatorController {
       this.#end(operator, 'success');
       return undefined;
     }
-    if (isSenseless(step, info) || operator.isOutdatedBy(info)) {
+    if (isImpossible(step, info) || operator.isOutdatedBy(info)) {
       this.#end(operator, 'cancelled');
       return undefined;
     }

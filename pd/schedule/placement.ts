@@ -7,11 +7,11 @@ import type { StoreId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo, weightOf } from '../cluster/region-info.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { OperatorController } from './operator-controller.ts';
+import { isApart, isolationOf, locationLabelsOf } from './rules/isolation.ts';
 import { admitsStore, type PlacementRule } from './rules/placement-rule.ts';
-import { isApart, isolationOf, placesOf } from './rules/places.ts';
 import { canTakePeer, Scores } from './scores.ts';
 
-export interface WantedPlace {
+export interface ReplicaConstraints {
   readonly rule: PlacementRule;
   /** The stores that are already chosen for another replica of the region. */
   readonly taken?: readonly StoreId[] | undefined;
@@ -26,10 +26,10 @@ export function bestTarget(
   view: ClusterView,
   info: RegionInfo,
   operators: OperatorController,
-  { rule, taken = [], others, siblings }: WantedPlace,
+  { rule, taken = [], others, siblings }: ReplicaConstraints,
 ): StoreId | undefined {
   const bytes = weightOf(info);
-  const places = placesOf(view, rule);
+  const places = locationLabelsOf(view, rule);
   const scores = new Scores(view, operators);
   let best: { readonly storeId: StoreId; readonly isolation: number; readonly score: number } | undefined;
   for (const store of view.stores.values()) {

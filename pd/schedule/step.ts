@@ -5,7 +5,7 @@
 
 import { assertNever, type Key, type StoreId } from '../../base/index.ts';
 import type { PeerChange, RegionInstruction } from '../client/pd-client.ts';
-import { isFutureVoter, isJoint, keepsUp, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
+import { isFutureVoter, isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
 import type { PeerDescriptor, Region } from '../meta.ts';
 
 export type Step =
@@ -41,7 +41,7 @@ export function isDone(step: Step, info: RegionInfo): boolean {
       return info.leader?.storeId === step.to;
     case 'add-learner': {
       const peer = sameIn(region, step.peer);
-      return peer !== undefined && keepsUp(info, peer);
+      return peer !== undefined && isPeerHealthy(info, peer);
     }
     case 'promote':
       return sameIn(region, step.peer)?.role === 'voter';
@@ -64,7 +64,7 @@ export function isDone(step: Step, info: RegionInfo): boolean {
 }
 
 /** Returns whether the region has changed so that the step is no longer possible. */
-export function isSenseless(step: Step, info: RegionInfo): boolean {
+export function isImpossible(step: Step, info: RegionInfo): boolean {
   const { region } = info;
   switch (step.kind) {
     case 'transfer-leader': {
@@ -182,7 +182,8 @@ export function describeStep(step: Step): string {
 function leadElsewhere(info: RegionInfo, leaving: readonly PeerDescriptor[]): RegionInstruction | undefined {
   const { region, leader } = info;
   const to = region.peers.find(
-    (peer) => peer.role === 'voter' && !leaving.some(({ peerId }) => peerId === peer.peerId) && keepsUp(info, peer),
+    (peer) =>
+      peer.role === 'voter' && !leaving.some(({ peerId }) => peerId === peer.peerId) && isPeerHealthy(info, peer),
   );
   if (to === undefined || leader === undefined) return undefined;
   return { regionId: region.regionId, epoch: region.epoch, target: leader, kind: 'transfer-leader', to };

@@ -20,7 +20,7 @@ import { PdError } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { FullGcState } from '../gc.ts';
 import type { StoreDescriptor } from '../meta.ts';
-import { hasMajority, isMissing } from '../recovery/majority.ts';
+import { hasMajority, isMissing } from '../recovery/quorum.ts';
 import type { Recovery } from '../recovery/recovery.ts';
 import { plansFor } from '../schedule/admin-plans.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
@@ -33,11 +33,11 @@ import { type Settings, shownSettings, withSetting } from '../schedule/settings.
 import { conditionOf } from '../schedule/store-condition.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
 import type { DurableState } from './durable-state.ts';
-import { hotRegions, hotStores } from './hot-answers.ts';
+import { hotRegions, hotStores } from './hot-region-admin.ts';
 import { placementStates, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
 
 /** The parts of PlacementDriver that the administration API uses. */
-export interface AdministeredDriver {
+export interface AdminHost {
   readonly coordinator: Coordinator;
   readonly recovery: Recovery;
   readonly state: DurableState;
@@ -58,10 +58,10 @@ const MAX_REGIONS = 100_000;
 const IDS_PER_OPERATOR = 10;
 
 export class ClusterAdmin implements PdAdmin {
-  readonly #driver: AdministeredDriver;
+  readonly #driver: AdminHost;
   readonly #prepareIds: (count: number) => Promise<void>;
 
-  constructor(driver: AdministeredDriver, prepareIds: (count: number) => Promise<void>) {
+  constructor(driver: AdminHost, prepareIds: (count: number) => Promise<void>) {
     this.#driver = driver;
     this.#prepareIds = prepareIds;
   }

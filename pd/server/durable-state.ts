@@ -151,13 +151,13 @@ export function stateOf({ gc, ...record }: StateRecord): DurableState {
  * Reads the state file of a standalone PD, to start a group from it. Returns undefined if there is none or the state
  * has already moved.
  */
-export async function readLoneState(disk: Disk, path: string): Promise<DurableState | undefined> {
+export async function readStandaloneState(disk: Disk, path: string): Promise<DurableState | undefined> {
   const bytes = await disk.readFile(path);
   return bytes === undefined || MEMBER_MARK.equals(bytes) ? undefined : decodeState(bytes, path);
 }
 
 /** Replaces the state file with a marker, so that versions that know only this file refuse to open the directory. */
-export async function leaveLoneState(disk: Disk, path: string): Promise<void> {
+export async function markStateMoved(disk: Disk, path: string): Promise<void> {
   const bytes = await disk.readFile(path);
   if (bytes === undefined || !MEMBER_MARK.equals(bytes)) await disk.replaceFile(path, MEMBER_MARK);
 }

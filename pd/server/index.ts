@@ -1,7 +1,7 @@
 /** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { rebuiltMap } from '../replica/rebuild.ts';
-export { type MemberState, ReplicatedDriver, type ReplicatedDriverOptions } from '../replica/replicated-driver.ts';
+export { type MemberState, ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
 export { askStores } from '../rpc/ask-stores.ts';
 export { messageFromProto, messageToProto } from '../rpc/eraft-message.ts';
 export { GrpcPdClient, type GrpcPdClientOptions } from '../rpc/grpc-pd-client.ts';

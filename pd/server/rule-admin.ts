@@ -8,7 +8,7 @@ import { PdError } from '../client/pd-client.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import type { OperatorController } from '../schedule/operator-controller.ts';
-import { fitRegion, isKept } from '../schedule/rules/fit.ts';
+import { fitRegion, satisfiesRules } from '../schedule/rules/fit.ts';
 import { DEFAULT_GROUP, DEFAULT_RULE, defaultRule, type RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { changedRules, type RuleChange } from '../schedule/rules/rule-changes.ts';
 import { groupJson, groupOf, ruleOf } from '../schedule/rules/rule-json.ts';
@@ -53,7 +53,7 @@ const MAX_REGIONS = 100_000;
 
 function stateOf(view: ClusterView, operators: OperatorController, info: RegionInfo): PlacementState {
   const hasBorders = view.rules.bordersIn(info.region.range, 1).length > 0;
-  if (!hasBorders && isHealthy(info) && isKept(fitRegion(view, info))) return 'scheduled';
+  if (!hasBorders && isHealthy(info) && satisfiesRules(fitRegion(view, info))) return 'scheduled';
   return operators.has(info.region.regionId) ? 'in-progress' : 'pending';
 }
 

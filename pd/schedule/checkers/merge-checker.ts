@@ -10,7 +10,7 @@ import { type ClusterView, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { fitRegion, isKept } from '../rules/fit.ts';
+import { fitRegion, satisfiesRules } from '../rules/fit.ts';
 
 export interface MergePlan {
   readonly source: OperatorPlan;
@@ -30,7 +30,7 @@ export function checkMerge(
   const { left, right } = view.regions.neighbours(info);
   const candidates = [left, right].filter(
     (other): other is RegionInfo =>
-      other !== undefined && !isBorderBetween(view, info, other) && isReady(view, other, operators, splits),
+      other !== undefined && !hasRuleBoundaryBetween(view, info, other) && isReady(view, other, operators, splits),
   );
   const target = candidates.reduce<RegionInfo | undefined>(
     (least, other) => (least === undefined || other.approximateBytes < least.approximateBytes ? other : least),
@@ -83,7 +83,7 @@ export function obstacleToMerge(
   if (isRecent) return 'split-lately';
   if (!isHeard || leader === undefined) return 'unheard';
   if (operators.has(region.regionId)) return 'operator';
-  if (!isHealthy(info) || isJoint(region) || !isKept(fitRegion(view, info))) return 'replicas';
+  if (!isHealthy(info) || isJoint(region) || !satisfiesRules(fitRegion(view, info))) return 'replicas';
   const isAtHome = region.peers.every(({ storeId }) => {
     const store = view.stores.get(storeId);
     return store !== undefined && isServing(view, store);
@@ -92,7 +92,11 @@ export function obstacleToMerge(
 }
 
 /** Returns whether a placement rule boundary separates two adjacent regions, which prevents their merge. */
-export function isBorderBetween({ rules }: ClusterView, { region: a }: RegionInfo, { region: b }: RegionInfo): boolean {
+export function hasRuleBoundaryBetween(
+  { rules }: ClusterView,
+  { region: a }: RegionInfo,
+  { region: b }: RegionInfo,
+): boolean {
   return rules.isBorder(a.range.start < b.range.start ? b.range.start : a.range.start);
 }
 

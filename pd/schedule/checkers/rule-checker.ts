@@ -5,7 +5,7 @@
  */
 
 import type { StoreId } from '../../../base/index.ts';
-import { isFutureVoter, isHealthy, keepsUp, type RegionInfo } from '../../cluster/region-info.ts';
+import { isFutureVoter, isHealthy, isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../meta.ts';
 import { type ClusterView, mayLead } from '../cluster-view.ts';
 import { type MembershipGoal, planMembership } from '../membership-plan.ts';
@@ -14,8 +14,8 @@ import type { OperatorController } from '../operator-controller.ts';
 import { bestTarget } from '../placement.ts';
 import { whyReplaced } from '../replaced-peers.ts';
 import { fitPeers, fitRegion, misfitsWithLeader, type RegionFit, type RuleFit } from '../rules/fit.ts';
+import { isolationOf, locationLabelsOf, locationText, storesToIsolateFrom } from '../rules/isolation.ts';
 import { labelOf, type PlacementRule } from '../rules/placement-rule.ts';
-import { apartFrom, isolationOf, placesOf, placeText } from '../rules/places.ts';
 import { Scores } from '../scores.ts';
 
 /** Returns the next operator for the region, or undefined if it satisfies its rules or nothing can be done now. */
@@ -58,7 +58,7 @@ function fitByWorth(view: ClusterView, info: RegionInfo, operators: OperatorCont
     const store = view.stores.get(peer.storeId);
     const isLeader = peer.peerId === info.leader?.peerId;
     return [
-      keepsUp(info, peer) ? (isLeader ? 0 : 1) : 2,
+      isPeerHealthy(info, peer) ? (isLeader ? 0 : 1) : 2,
       store === undefined ? Number.POSITIVE_INFINITY : scores.region(store),
     ];
   };
@@ -106,7 +106,7 @@ class Members {
     const stays = this.#standIns(orphans);
     this.#voters.push(...stays);
     const rising = this.#voters.filter(({ role, storeId }) => role === 'learner' && !this.#isNew(storeId));
-    if (rising.some((peer) => !keepsUp(this.#info, peer))) return undefined;
+    if (rising.some((peer) => !isPeerHealthy(this.#info, peer))) return undefined;
     const goal = { voters: this.#voters.map(asVoter), learners: this.#learners };
     const leaving = orphans.filter((peer) => !stays.includes(peer));
     return { goal, description: this.#describe(leaving, rising) };
@@ -139,7 +139,7 @@ class Members {
   #newcomer(rule: PlacementRule, siblings: readonly StoreId[]): PeerDescriptor | undefined {
     const settled = new Set([...this.#voters, ...this.#learners, ...this.#unsettled]);
     const taken = [...settled].map(({ storeId }) => storeId);
-    const others = apartFrom(rule.role !== 'learner', [...settled]);
+    const others = storesToIsolateFrom(rule.role !== 'learner', [...settled]);
     const storeId = bestTarget(this.#view, this.#info, this.#operators, { rule, taken, others, siblings });
     const peerId = storeId === undefined ? undefined : this.#view.takePeerId();
     if (storeId === undefined || peerId === undefined) return undefined;
@@ -150,7 +150,7 @@ class Members {
   /** Returns the orphan voters that are kept to make up for missing voters. */
   #standIns(orphans: readonly PeerDescriptor[]): readonly PeerDescriptor[] {
     const worth = (peer: PeerDescriptor): number =>
-      Number(whyReplaced(this.#view, this.#info, peer) !== undefined) * 2 + Number(!keepsUp(this.#info, peer));
+      Number(whyReplaced(this.#view, this.#info, peer) !== undefined) * 2 + Number(!isPeerHealthy(this.#info, peer));
     return orphans
       .filter(isFutureVoter)
       .sort((a, b) => worth(a) - worth(b))
@@ -195,7 +195,7 @@ function bestLeader(view: ClusterView, info: RegionInfo, goal: MembershipGoal): 
   const isLeader = ({ peerId }: PeerDescriptor): boolean => peerId === leader?.peerId;
   for (const peer of [...goal.voters].sort((a, b) => Number(isLeader(b)) - Number(isLeader(a)))) {
     const store = view.stores.get(peer.storeId);
-    const isAble = store !== undefined && mayLead(view, store) && keepsUp(info, peer);
+    const isAble = store !== undefined && mayLead(view, store) && isPeerHealthy(info, peer);
     if (!isAble && !isLeader(peer)) continue;
     const misfits = misfitsWithLeader(view, after, peer);
     if (best === undefined || misfits < best.misfits) best = { storeId: peer.storeId, misfits };
@@ -222,14 +222,14 @@ function moveApart(
   { fits }: RegionFit,
 ): OperatorPlan | undefined {
   // Without location labels, all stores are equally isolated.
-  if (fits.every(({ rule }) => placesOf(view, rule).length === 0)) return undefined;
+  if (fits.every(({ rule }) => locationLabelsOf(view, rule).length === 0)) return undefined;
   const placed = fits.flatMap((fit) => fit.peers.map((peer) => ({ peer, fit })));
   if (placed.length < 2 || areFarApart(view, placed)) return undefined;
   const known = settledPlaces.get(view.stores) ?? new Set<string>();
   settledPlaces.set(view.stores, known);
   const places = placed.map(({ peer, fit: { rule } }) => {
     const store = view.stores.get(peer.storeId);
-    return `${rule.groupId}\n${rule.id}\n${store === undefined ? '' : placeText(store, placesOf(view, rule))}`;
+    return `${rule.groupId}\n${rule.id}\n${store === undefined ? '' : locationText(store, locationLabelsOf(view, rule))}`;
   });
   const text = places.sort().join('\n\n');
   if (known.has(text)) return undefined;
@@ -242,7 +242,7 @@ function moveApart(
 function areFarApart(view: ClusterView, placed: readonly Placed[]): boolean {
   const values = new Set(
     placed.map(({ peer, fit }) => {
-      const [widest = ''] = placesOf(view, fit.rule);
+      const [widest = ''] = locationLabelsOf(view, fit.rule);
       return labelOf(view.stores.get(peer.storeId)?.store.labels ?? [], widest);
     }),
   );
@@ -257,19 +257,19 @@ function moveNearest(
 ): OperatorPlan | undefined {
   const peers = placed.map(({ peer }) => peer);
   const isolation = ({ fit }: Placed, storeId: StoreId, others: readonly StoreId[]): number =>
-    isolationOf(view.stores, placesOf(view, fit.rule), storeId, others);
+    isolationOf(view.stores, locationLabelsOf(view, fit.rule), storeId, others);
   // Start with the least isolated replica. Among equals, prefer one that is not the leader.
   const nearest = placed
     .map((one) => ({
       one,
-      isolation: isolation(one, one.peer.storeId, apartFrom(isFutureVoter(one.peer), peers)),
+      isolation: isolation(one, one.peer.storeId, storesToIsolateFrom(isFutureVoter(one.peer), peers)),
       leads: Number(one.peer.peerId === info.leader?.peerId),
     }))
     .sort((a, b) => a.isolation - b.isolation || a.leads - b.leads);
   for (const { one } of nearest) {
     const { peer, fit } = one;
     if (!operators.admitsStore('remove', peer.storeId, view)) continue;
-    const others = apartFrom(isFutureVoter(peer), peers).filter((storeId) => storeId !== peer.storeId);
+    const others = storesToIsolateFrom(isFutureVoter(peer), peers).filter((storeId) => storeId !== peer.storeId);
     const siblings = fit.peers.map(({ storeId }) => storeId).filter((storeId) => storeId !== peer.storeId);
     const to = bestTarget(view, info, operators, { rule: fit.rule, others, siblings });
     if (to === undefined || isolation(one, to, others) <= isolation(one, peer.storeId, others)) continue;

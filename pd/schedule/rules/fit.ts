@@ -9,8 +9,8 @@ import { isFutureVoter, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../meta.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { whyReplaced } from '../replaced-peers.ts';
+import { isolationOf, locationLabelsOf, storesToIsolateFrom } from './isolation.ts';
 import { admitsStore, type PlacementRule } from './placement-rule.ts';
-import { apartFrom, isolationOf, placesOf } from './places.ts';
 
 export interface RuleFit {
   readonly rule: PlacementRule;
@@ -139,8 +139,8 @@ class Search {
     const all = fits.flatMap(({ peers }) => peers);
     let apart = 0;
     for (const { rule, peers } of fits) {
-      const places = placesOf(this.#view, rule);
-      const others = apartFrom(rule.role !== 'learner', all);
+      const places = locationLabelsOf(this.#view, rule);
+      const others = storesToIsolateFrom(rule.role !== 'learner', all);
       for (const { storeId } of peers) apart += isolationOf(this.#view.stores, places, storeId, others);
     }
     return -apart;
@@ -189,14 +189,16 @@ export function mayMoveBy(view: ClusterView, info: RegionInfo, from: StoreId, to
   const store = view.stores.get(to);
   const fit = fitRegion(view, info).fits.find(({ peers }) => peers.some(({ storeId }) => storeId === from));
   if (store === undefined || fit === undefined || !admitsStore(fit.rule, store.store.labels)) return false;
-  const places = placesOf(view, fit.rule);
-  const others = apartFrom(fit.rule.role !== 'learner', info.region.peers).filter((storeId) => storeId !== from);
+  const places = locationLabelsOf(view, fit.rule);
+  const others = storesToIsolateFrom(fit.rule.role !== 'learner', info.region.peers).filter(
+    (storeId) => storeId !== from,
+  );
   return isolationOf(view.stores, places, to, others) >= isolationOf(view.stores, places, from, others);
 }
 
 /**
  * Returns whether the region satisfies its rules: each has its replicas in the right roles, and there are no others.
  */
-export function isKept({ fits, orphans, misfits }: RegionFit): boolean {
+export function satisfiesRules({ fits, orphans, misfits }: RegionFit): boolean {
   return misfits === 0 && orphans.length === 0 && fits.every(({ rule, peers }) => peers.length === rule.count);
 }

@@ -6,7 +6,7 @@
 import { type Key, type KeyRange, MIN_KEY } from '../../../base/index.ts';
 import { DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, type RuleGroup, type RuleGroups } from './placement-rule.ts';
 
-export interface Stretch {
+export interface RuleRange {
   readonly start: Key;
   readonly rules: readonly PlacementRule[];
 }
@@ -19,22 +19,22 @@ interface Ranked {
 
 export class RuleBook {
   /** The ranges in key order. The first starts at the lowest key, and each ends where the next one starts. */
-  readonly stretches: readonly Stretch[];
+  readonly ranges: readonly RuleRange[];
 
   constructor(groups: RuleGroups, fallback: PlacementRule) {
-    this.stretches = layOver(ranked(withDefault(groups, fallback)));
+    this.ranges = layOver(ranked(withDefault(groups, fallback)));
   }
 
   /** Returns the rules that apply at the start of the range, in order. */
   rulesOf({ start }: KeyRange): readonly PlacementRule[] {
-    return this.stretches[this.#indexOf(start)]?.rules ?? [];
+    return this.ranges[this.#indexOf(start)]?.rules ?? [];
   }
 
   /** Returns up to `limit` rule boundaries inside the range, in key order. A region must be split at them. */
   bordersIn({ start, end }: KeyRange, limit: number): readonly Key[] {
     const borders: Key[] = [];
-    for (let at = this.#indexOf(start) + 1; at < this.stretches.length && borders.length < limit; at++) {
-      const border = this.stretches[at]?.start;
+    for (let at = this.#indexOf(start) + 1; at < this.ranges.length && borders.length < limit; at++) {
+      const border = this.ranges[at]?.start;
       if (border === undefined || (end !== undefined && border >= end)) break;
       borders.push(border);
     }
@@ -43,16 +43,16 @@ export class RuleBook {
 
   /** Returns whether the applicable rules change at this key. */
   isBorder(key: Key): boolean {
-    return key !== MIN_KEY && this.stretches[this.#indexOf(key)]?.start === key;
+    return key !== MIN_KEY && this.ranges[this.#indexOf(key)]?.start === key;
   }
 
   /** Returns the index of the last range that starts at or before the key. */
   #indexOf(key: Key): number {
     let low = 0;
-    let high = this.stretches.length - 1;
+    let high = this.ranges.length - 1;
     while (low < high) {
       const middle = (low + high + 1) >> 1;
-      if ((this.stretches[middle]?.start ?? MIN_KEY) <= key) low = middle;
+      if ((this.ranges[middle]?.start ?? MIN_KEY) <= key) low = middle;
       else high = middle - 1;
     }
     return low;
@@ -81,22 +81,22 @@ function ranked(groups: readonly RuleGroup[]): readonly Ranked[] {
 }
 
 /** Sweeps over the key space, tracking the rules that are active at each point. */
-function layOver(rules: readonly Ranked[]): readonly Stretch[] {
+function layOver(rules: readonly Ranked[]): readonly RuleRange[] {
   const begins = groupedBy(rules, ({ rule }) => rule.start);
   const ends = groupedBy(rules, ({ rule }) => rule.end);
   const points = [...new Set([MIN_KEY, ...begins.keys(), ...ends.keys()])].filter((key) => key !== undefined).sort();
   const active = new Set<Ranked>();
-  const stretches: Stretch[] = [];
+  const ranges: RuleRange[] = [];
   let last = '';
   for (const start of points) {
     for (const one of ends.get(start) ?? []) active.delete(one);
     for (const one of begins.get(start) ?? []) active.add(one);
     const applied = applying([...active].sort((a, b) => a.rank - b.rank));
     const meaning = JSON.stringify(applied.map(meaningOf));
-    if (meaning !== last) stretches.push({ start, rules: applied });
+    if (meaning !== last) ranges.push({ start, rules: applied });
     last = meaning;
   }
-  return stretches;
+  return ranges;
 }
 
 function groupedBy(

@@ -130,8 +130,8 @@ function conflictOf(constraints: readonly LabelConstraint[]): readonly LabelCons
  * Checks that the rules for every key describe a valid region: at least one replica that may lead, and at most one
  * leader.
  */
-function checkTogether({ stretches }: RuleBook): void {
-  for (const { start, rules } of stretches) {
+function checkTogether({ ranges }: RuleBook): void {
+  for (const { start, rules } of ranges) {
     const countOf = (role: PlacementRule['role']): number =>
       rules.reduce((sum, rule) => (rule.role === role ? sum + rule.count : sum), 0);
     const names = rules.map(({ groupId, id }) => `${groupId}/${id}`).join(', ');

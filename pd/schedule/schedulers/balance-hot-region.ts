@@ -6,13 +6,13 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { type HotRegion, type HotRegions, leaderWork, workOn } from '../../cluster/hot-regions.ts';
-import { keepsUp, type RegionInfo } from '../../cluster/region-info.ts';
+import { isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
 import { type ClusterView, isServing, mayLead } from '../cluster-view.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { mayLeadBy } from '../rules/fit.ts';
 import { canTakePeer } from '../scores.ts';
-import { isAsGoodAPlace, isMovable, planMove } from './balance-region.ts';
+import { isMovable, isValidMove, planMove } from './balance-region.ts';
 
 /**
  * TOLERANCE is the accepted load above the average. LEAST_GAP is the margin by which a move must improve on the
@@ -106,7 +106,7 @@ function bestTransfer(view: ClusterView, _operators: OperatorController, candida
   if (region.leader !== from) return undefined;
   const followers = info.region.peers.filter((peer) => {
     const store = view.stores.get(peer.storeId);
-    if (peer.storeId === from || peer.role !== 'voter' || !keepsUp(info, peer)) return false;
+    if (peer.storeId === from || peer.role !== 'voter' || !isPeerHealthy(info, peer)) return false;
     return store !== undefined && mayLead(view, store) && mayLeadBy(view, info, peer);
   });
   const to = leastLoaded(
@@ -124,7 +124,7 @@ function bestMove(view: ClusterView, operators: OperatorController, candidate: C
   const isLed = region.leader === from;
   const places = [...loads.keys()].filter((storeId) => {
     const store = view.stores.get(storeId);
-    if (store === undefined || !isAsGoodAPlace(view, info, from, storeId)) return false;
+    if (store === undefined || !isValidMove(view, info, from, storeId)) return false;
     return canTakePeer(view, store, operators) && (!isLed || mayLead(view, store));
   });
   const to = leastLoaded(loads, places);

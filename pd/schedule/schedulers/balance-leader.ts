@@ -1,9 +1,9 @@
 /** The balance-leader scheduler: transfers leaders from stores with many to followers on stores with few. */
 
 import type { StoreId } from '../../../base/index.ts';
-import { keepsUp, type RegionInfo } from '../../cluster/region-info.ts';
-import { type ClusterView, isYoung, mayLead, type StoreView } from '../cluster-view.ts';
-import { addsHeat } from '../heat.ts';
+import { isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
+import { type ClusterView, isRecentlySplit, mayLead, type StoreView } from '../cluster-view.ts';
+import { worsensHotLoad } from '../hot-region-guard.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
 import { mayLeadBy } from '../rules/fit.ts';
@@ -81,10 +81,10 @@ class Search {
     const view = this.#view;
     const { regionId } = info.region;
     const from = info.leader?.storeId;
-    if (from === undefined || !info.isHeard || this.#operators.has(regionId) || isYoung(view, regionId))
+    if (from === undefined || !info.isHeard || this.#operators.has(regionId) || isRecentlySplit(view, regionId))
       return undefined;
     const to = bestFollower(view, info, this.#scores);
-    if (to === undefined || this.#areEven(from, to) || addsHeat(view, regionId, { from, to })) return undefined;
+    if (to === undefined || this.#areEven(from, to) || worsensHotLoad(view, regionId, { from, to })) return undefined;
     return { regionId, kind: 'leader', description: 'balance-leader', steps: [{ kind: 'transfer-leader', to }] };
   }
 }
@@ -107,7 +107,7 @@ export function bestFollower(view: ClusterView, info: RegionInfo, scores: Scores
   for (const peer of info.region.peers) {
     const { storeId, role } = peer;
     const store = view.stores.get(storeId);
-    if (role !== 'voter' || peer.peerId === info.leader?.peerId || !keepsUp(info, peer)) continue;
+    if (role !== 'voter' || peer.peerId === info.leader?.peerId || !isPeerHealthy(info, peer)) continue;
     if (store === undefined || !mayLead(view, store)) continue;
     if (best !== undefined && scores.leaders(storeId) >= scores.leaders(best)) continue;
     if (mayLeadBy(view, info, peer)) best = storeId;

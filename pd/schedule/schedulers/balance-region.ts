@@ -7,11 +7,11 @@ import type { StoreId } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo, weightOf } from '../../cluster/region-info.ts';
 import { movedGoal } from '../checkers/rule-checker.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
-import { addsHeat } from '../heat.ts';
+import { worsensHotLoad } from '../hot-region-guard.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import type { OperatorController } from '../operator-controller.ts';
-import { fitRegion, isKept, mayMoveBy } from '../rules/fit.ts';
+import { fitRegion, mayMoveBy, satisfiesRules } from '../rules/fit.ts';
 import { canTakePeer, Scores } from '../scores.ts';
 
 const CANDIDATES = 64;
@@ -97,7 +97,7 @@ function moveFrom(view: ClusterView, source: StoreView, among: Among): Move | un
     const target = targetOf(view, info, source, among);
     if (target === undefined) continue;
     const to = target.store.storeId;
-    if (addsHeat(view, info.region.regionId, { from: storeId, to })) continue;
+    if (worsensHotLoad(view, info.region.regionId, { from: storeId, to })) continue;
     const leads = info.leader?.storeId === storeId && view.hot?.get(info.region.regionId) !== undefined;
     const plan = planMove(view, info, { from: storeId, to, leads });
     if (plan !== undefined) return { plan, target };
@@ -108,7 +108,7 @@ function moveFrom(view: ClusterView, source: StoreView, among: Among): Move | un
 export function isMovable(view: ClusterView, info: RegionInfo, operators: OperatorController): boolean {
   const { region, leader, isHeard } = info;
   if (!isHeard || leader === undefined || operators.has(region.regionId)) return false;
-  return isHealthy(info) && !isJoint(region) && isKept(fitRegion(view, info));
+  return isHealthy(info) && !isJoint(region) && satisfiesRules(fitRegion(view, info));
 }
 
 /** Returns the emptiest store that the placement rules allow, or undefined if the move would overshoot. */
@@ -123,12 +123,12 @@ function targetOf(
   const left = scores.region(source, -bytes);
   for (const target of targets) {
     if (left - scores.region(target, bytes) <= least) return undefined;
-    if (isAsGoodAPlace(view, info, source.store.storeId, target.store.storeId)) return target;
+    if (isValidMove(view, info, source.store.storeId, target.store.storeId)) return target;
   }
   return undefined;
 }
 
-export function isAsGoodAPlace(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
+export function isValidMove(view: ClusterView, info: RegionInfo, from: StoreId, to: StoreId): boolean {
   return peerOnStore(info.region, to) === undefined && mayMoveBy(view, info, from, to);
 }
 

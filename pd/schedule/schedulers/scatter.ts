@@ -6,7 +6,7 @@
 import type { RegionId, StoreId } from '../../../base/index.ts';
 import { isFutureVoter, isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
 import type { PeerDescriptor } from '../../meta.ts';
-import { type ClusterView, isServing, turnAfterSplit } from '../cluster-view.ts';
+import { type ClusterView, earliestScatterMs, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';
 import { mayLeadBy, mayMoveBy } from '../rules/fit.ts';
@@ -45,7 +45,7 @@ export function scatter(view: ClusterView, regionIds: readonly RegionId[]): Scat
     const learners = peers.filter((peer) => !isFutureVoter(peer));
     const steps = planMembership(info, { voters, learners, leaderStore });
     if (steps !== undefined && steps.length > 0) {
-      const notBeforeMs = turnAfterSplit(view, regionId);
+      const notBeforeMs = earliestScatterMs(view, regionId);
       plans.push({ regionId, kind: 'admin', description: 'scatter-region', steps, isPatient: true, notBeforeMs });
     }
   }

@@ -2,12 +2,7 @@
 
 import type { Clock, Disk, SeededRandom } from '../../../base/index.ts';
 import type { PlacementDriver } from '../../../pd/index.ts';
-import {
-  type Member,
-  parseInitialCluster,
-  ReplicatedDriver,
-  type ReplicatedDriverOptions,
-} from '../../../pd/server/index.ts';
+import { type Member, parseInitialCluster, ReplicatedPd, type ReplicatedPdOptions } from '../../../pd/server/index.ts';
 import type { Message } from '../../../raft/index.ts';
 import type { Fabric } from '../cluster/fabric.ts';
 import type { Host } from '../cluster/host.ts';
@@ -33,7 +28,7 @@ export interface DriverProcessOptions {
   /** `--initial-cluster`; a member that is not in it joins. */
   readonly group: string;
   /** What holds from the next start on. */
-  readonly schedule?: () => ReplicatedDriverOptions['schedule'];
+  readonly schedule?: () => ReplicatedPdOptions['schedule'];
   /** Where a machine is, by its address. */
   processAt(address: string): DriverProcess | undefined;
   /** Gets a place for a new member. */
@@ -45,7 +40,7 @@ const DIRECTORY = '/pd';
 
 export class DriverProcess {
   readonly #options: DriverProcessOptions;
-  #member: ReplicatedDriver | undefined;
+  #member: ReplicatedPd | undefined;
 
   constructor(options: DriverProcessOptions) {
     this.#options = options;
@@ -59,7 +54,7 @@ export class DriverProcess {
     return `${this.host.name}:2379`;
   }
 
-  get member(): ReplicatedDriver | undefined {
+  get member(): ReplicatedPd | undefined {
     return this.#member;
   }
 
@@ -85,7 +80,7 @@ export class DriverProcess {
       clock: components.clock(machine.clock, name),
     };
     const { life } = host;
-    const member = await ReplicatedDriver.open({
+    const member = await ReplicatedPd.open({
       env,
       directory: DIRECTORY,
       name,

@@ -17,7 +17,7 @@ import { RegionFile } from '../server/region-file.ts';
 import { LeaderOracle, SharedState } from './leading.ts';
 import { MAX_MEMBERS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';
-import { type Beginning, openMember } from './open-member.ts';
+import { type MemberInit, openMember } from './open-member.ts';
 import { type MemberTransport, notLeading, Replica } from './replica.ts';
 import {
   clusterIdInMap,
@@ -31,13 +31,13 @@ import {
   stateInMap,
 } from './shared-state.ts';
 
-export interface ReplicatedDriverOptions {
+export interface ReplicatedPdOptions {
   readonly env: Env;
   /** The directory is created if it does not exist. */
   readonly directory: string;
   readonly name: string;
   /** How to initialize a directory that does not hold a member yet. */
-  readonly beginning: Beginning;
+  readonly beginning: MemberInit;
   /** Creates the transport to the other members. `addressOf` resolves their addresses. */
   readonly connect: (addressOf: (memberId: number) => string | undefined) => MemberTransport;
   readonly logger?: Logger | undefined;
@@ -55,9 +55,9 @@ export interface MemberState extends Member {
 const ID_BITS = 47;
 const LOOK_MS = 500;
 
-export class ReplicatedDriver {
+export class ReplicatedPd {
   readonly self: Member;
-  readonly #options: ReplicatedDriverOptions;
+  readonly #options: ReplicatedPdOptions;
   readonly #replica: Replica;
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
@@ -71,7 +71,7 @@ export class ReplicatedDriver {
   #address: string;
   #isClosed = false;
 
-  private constructor(options: ReplicatedDriverOptions, self: Member, replica: Replica, heardAt: Map<number, string>) {
+  private constructor(options: ReplicatedPdOptions, self: Member, replica: Replica, heardAt: Map<number, string>) {
     this.#options = options;
     this.self = self;
     this.#address = self.address;
@@ -84,7 +84,7 @@ export class ReplicatedDriver {
   }
 
   /** Rejects with ConfigError, DiskError, or an error thrown by a callback of `beginning`. */
-  static async open(options: ReplicatedDriverOptions): Promise<ReplicatedDriver> {
+  static async open(options: ReplicatedPdOptions): Promise<ReplicatedPd> {
     const { env, directory, name, beginning, connect, logger } = options;
     const { clock, timers, random, disk } = env;
     await disk.makeDirectory(directory);
@@ -96,7 +96,7 @@ export class ReplicatedDriver {
     );
     const { memberId } = self;
     replica = await Replica.start({ clock, timers, random, memberId, journal, rounds, transport, logger });
-    return new ReplicatedDriver(options, self, replica, heardAt);
+    return new ReplicatedPd(options, self, replica, heardAt);
   }
 
   get replica(): Replica {

@@ -14,13 +14,13 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
-import { parseInitialCluster, ReplicatedDriver, rebuiltMap } from '../../../pd/server/index.ts';
+import { parseInitialCluster, ReplicatedPd, rebuiltMap } from '../../../pd/server/index.ts';
 import { aStore } from '../support/fixtures.ts';
 
 const EARLIER = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'upgrade', '4a3c884', 'pd');
 
-function open(machine: SimulatedMachine, initialCluster = 'pd=127.0.0.1:2379'): Promise<ReplicatedDriver> {
-  return ReplicatedDriver.open({
+function open(machine: SimulatedMachine, initialCluster = 'pd=127.0.0.1:2379'): Promise<ReplicatedPd> {
+  return ReplicatedPd.open({
     env: machine,
     directory: '/pd',
     name: 'pd',
@@ -29,7 +29,7 @@ function open(machine: SimulatedMachine, initialCluster = 'pd=127.0.0.1:2379'): 
   });
 }
 
-async function leading(world: SimulatedWorld, member: ReplicatedDriver): Promise<PlacementDriver> {
+async function leading(world: SimulatedWorld, member: ReplicatedPd): Promise<PlacementDriver> {
   await world.run(5000, () => member.driver !== undefined);
   assert.ok(member.driver !== undefined, 'the only member leads');
   return member.driver;
@@ -97,7 +97,7 @@ test('a driver is made anew from its old directory and from what stores know, on
   };
   for (const source of ['first', 'first', 'second']) {
     const member = await world.settle(
-      ReplicatedDriver.open({
+      ReplicatedPd.open({
         env: machine,
         directory: '/pd',
         name: 'pd',

@@ -9,7 +9,7 @@ import type { OperatorPlan } from '../operator.ts';
 
 const MAX_KEYS = 64;
 
-export function checkBorders({ rules }: ClusterView, { region }: RegionInfo): OperatorPlan | undefined {
+export function checkRuleBoundaries({ rules }: ClusterView, { region }: RegionInfo): OperatorPlan | undefined {
   const keys = rules.bordersIn(region.range, MAX_KEYS);
   if (keys.length === 0) return undefined;
   const step = { kind: 'split' as const, keys, version: region.epoch.version };

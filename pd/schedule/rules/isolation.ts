@@ -27,7 +27,7 @@ function clusterLabels({ config, stores }: ClusterView): readonly string[] {
   return labels;
 }
 
-export function placesOf(view: ClusterView, { locationLabels }: PlacementRule): readonly string[] {
+export function locationLabelsOf(view: ClusterView, { locationLabels }: PlacementRule): readonly string[] {
   return locationLabels ?? clusterLabels(view);
 }
 
@@ -47,7 +47,7 @@ function distance(a: Labels, b: Labels, places: readonly string[]): number {
  * Returns the stores from which a replica should be isolated. A voter ignores learners, which do not contribute to
  * availability.
  */
-export function apartFrom(isVoter: boolean, peers: readonly PeerDescriptor[]): readonly StoreId[] {
+export function storesToIsolateFrom(isVoter: boolean, peers: readonly PeerDescriptor[]): readonly StoreId[] {
   return (isVoter ? peers.filter(isFutureVoter) : peers).map(({ storeId }) => storeId);
 }
 
@@ -76,7 +76,7 @@ export function isApart(
   others: readonly StoreId[],
 ): boolean {
   if (rule.isolationLevel === undefined) return true;
-  const places = placesOf(view, rule);
+  const places = locationLabelsOf(view, rule);
   const level = places.indexOf(rule.isolationLevel);
   const wide = places.slice(0, level + 1);
   return others.every((other) => {
@@ -86,6 +86,6 @@ export function isApart(
 }
 
 /** Returns the store's location as one string. */
-export function placeText({ store }: StoreView, places: readonly string[]): string {
+export function locationText({ store }: StoreView, places: readonly string[]): string {
   return places.map((key) => labelOf(store.labels, key)).join('\n');
 }

@@ -10,7 +10,7 @@ const FREE_SHARE = 0.1;
 /**
  * Returns whether the move takes a region with significant load to a store that would then be busier than the source.
  */
-export function addsHeat(
+export function worsensHotLoad(
   { hot, stores }: ClusterView,
   regionId: RegionId,
   { from, to }: { readonly from: StoreId; readonly to: StoreId },

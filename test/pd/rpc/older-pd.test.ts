@@ -5,7 +5,7 @@ import { type TestContext, test } from 'node:test';
 import { realEnv, type Ts } from '../../../base/index.ts';
 import { GrpcServer } from '../../../base/rpc/index.ts';
 import { GrpcPdClient } from '../../../pd/server/index.ts';
-import { addOlderDriver, setPair } from './older-driver.ts';
+import { addOlderDriver, setPair } from './older-pd.ts';
 
 const SAVED = '/tidb/store/gcworker/saved_safe_point';
 const ts = (value: number): Ts => BigInt(value) as Ts;
