@@ -1,6 +1,6 @@
 /**
- * The binlog of a cluster in this process: it follows the store, writes the files and serves them. What goes wrong on the way
- * (a full disk, above all) is told in the process's log and tried again; the store and its writers notice nothing.
+ * The binlog node: subscribes to the change feed (CDC), writes the binlog files and serves them. Failures, such as a
+ * full disk, are logged and retried. They never affect the store or its writers.
  */
 
 import { assert, NO_TS, pause, type Rounds, type Timers, type Ts, within } from '../base/index.ts';
@@ -35,11 +35,11 @@ import { earliest, mayBeSideLog, SideLogs } from './side-logs.ts';
 import { type OtherWriters, takeOver } from './take-over.ts';
 
 export interface BinlogOptions extends PipelineOptions {
-  /** The source of the GTIDs that Shoal gives. */
+  /** The source UUID of the GTIDs that Shoal assigns. */
   readonly serverUuid: string;
-  /** What a log begins with, where nothing was set. */
+  /** The default settings of a new binlog. */
   readonly settings: BinlogSettings;
-  /** Who has the log when this node was away for too long. */
+  /** The other binlog nodes, from which this node can copy files after it has fallen too far behind. */
   readonly others?: OtherWriters | undefined;
 }
 
@@ -49,21 +49,21 @@ interface Running {
 }
 
 const RETRY_MS = 2000;
-/** How often those who wait for another log look for it. */
+/** The polling interval of requests that wait for the binlog to be reopened. */
 const LOOK_MS = 10;
-/** The server waits for its log no longer than that. */
+/** The maximum time that server startup waits for the binlog to open. */
 const OPENING_MS = 2000;
-/** Bytes of a transaction on the log's own records. */
+/** The memory limit of a transaction on the binlog's own records. */
 const RECORD_BYTES = 1 << 20;
 
 export class BinlogNode implements BinaryLog {
   readonly #options: BinlogOptions;
   readonly #running: Promise<void>;
-  /** The newest; its files answer what they held when it has ended. */
+  /** The most recently opened pipeline. After it has ended, its files still report their last state. */
   #current: Running | undefined;
   /** Settles with the next attempt to open the log. */
   #opening: Promise<Running>;
-  /** The log cannot go on by itself. */
+  /** Set when the changes needed to continue the binlog are no longer available. */
   #outrun: LogOutrun | undefined;
   #hasLostHistory = false;
   #endPause: (() => void) | undefined;
@@ -79,7 +79,7 @@ export class BinlogNode implements BinaryLog {
     this.#forgetting = forgetReadNotes(options.storage, options.env.timers, options.logger, () => this.neededAfter);
   }
 
-  /** From now on everything that is committed belongs to the log. */
+  /** Opens the node. Every transaction committed from now on is written to the binlog. */
   static async open(options: BinlogOptions): Promise<BinlogNode> {
     await beginLog(options);
     if (options.others === undefined) await useNewestFormat(options.storage);
@@ -103,27 +103,33 @@ export class BinlogNode implements BinaryLog {
     await this.#sides.close();
   }
 
-  /** Garbage collection leaves what was committed after it. */
+  /** GC must keep all changes committed after this timestamp. */
   get neededAfter(): Ts {
     return earliest(this.#current?.pipeline.files.neededAfter ?? NO_TS, this.#sides.neededAfter);
   }
 
-  /** Changes that the log needs were collected and no other node has them. It stays stopped until RESET MASTER. */
+  /**
+   * True if GC removed changes that the binlog needs and no other node has them. The binlog stays stopped until RESET
+   * MASTER.
+   */
   get hasLostHistory(): boolean {
     return this.#hasLostHistory;
   }
 
-  /** The same for a stream or the MariaDB log, which stays stopped until it is switched off and on. */
+  /**
+   * Like `hasLostHistory`, for a stream or the MariaDB binlog, which stays stopped until it is switched off and on
+   * again.
+   */
   get hasSideLogLostHistory(): boolean {
     return this.#sides.haveLostHistory;
   }
 
-  /** Everything committed at or below is in the log. */
+  /** Every transaction committed at or before this timestamp is in the binlog. */
   get writtenUpTo(): Ts {
     return this.#current?.pipeline.files.resumeAfter ?? NO_TS;
   }
 
-  /** What keeps newer transactions out of the log. */
+  /** The reason why the change feed is not advancing, if any. */
   get holdUp(): FeedHoldUp | undefined {
     return this.#current?.pipeline.holdUp;
   }
@@ -139,14 +145,14 @@ export class BinlogNode implements BinaryLog {
     }
     if (!(await this.#takeOver(this.#outrun))) {
       if ((await readStart(this.#options.storage)).start.hasEnded !== true) throw this.#stop(this.#outrun);
-      await this.#beginBehind(this.#outrun);
+      await this.#startSuccessor(this.#outrun);
     }
     this.#outrun = undefined;
     this.#hasLostHistory = false;
     return this.#openOnce();
   }
 
-  /** Going on would leave committed transactions out of the log, so only the operator may decide that. */
+  /** Stops the binlog. Continuing would omit committed transactions, so only the operator may decide that. */
   #stop({ message }: LogOutrun): Error {
     const error = new Error(
       `${BINLOG_HISTORY_LOST} (${message}); run RESET MASTER, then give every consumer a new snapshot`,
@@ -156,16 +162,19 @@ export class BinlogNode implements BinaryLog {
     return error;
   }
 
-  /** False where nobody else has the log. Rejects while somebody may who does not answer. */
+  /**
+   * Copies the missing files from another node. Returns false if no other node has the binlog. Rejects while a node
+   * that may have it is unreachable.
+   */
   async #takeOver({ message, start }: LogOutrun): Promise<boolean> {
     const { others, logger, storage } = this.#options;
     const record = await readStart(storage);
-    // Somebody has begun another log meanwhile.
+    // A new binlog was started in the meantime.
     if (record.start.after !== start.after) return true;
     if (others === undefined || record.start.hasEnded === true) return false;
     try {
       await takeOver({ ...this.#options, ...this.#options.env, ...record }, others.log);
-      logger.warn(`${message}; it goes on behind what another writer has`);
+      logger.warn(`${message}; copied the missing files from another binlog node`);
       return true;
     } catch (error) {
       if (!(error instanceof SqlError) || (await others.areExpected())) throw error;
@@ -181,12 +190,12 @@ export class BinlogNode implements BinaryLog {
     const used = (set: BinlogSettings): void => this.#sides.follow(set);
     const pipeline = await Pipeline.open({ ...this.#options, used }, start, first);
     used(pipeline.files.settings);
-    const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'it' });
+    const served = servePipeline(pipeline, { env, storage, serverUuid, subject: 'the binlog' });
     this.#current = { pipeline, served };
     return this.#current;
   }
 
-  /** Opens the log again whenever it has ended. */
+  /** Reopens the pipeline whenever it ends. */
   async #run(): Promise<void> {
     while (!this.#isClosed) {
       try {
@@ -198,8 +207,7 @@ export class BinlogNode implements BinaryLog {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        if (!this.#hasLostHistory)
-          this.#options.logger.error({ err: error }, 'the binlog is not written; it will be tried again');
+        if (!this.#hasLostHistory) this.#options.logger.error({ err: error }, 'failed to write the binlog; will retry');
         if (error instanceof LogOutrun) this.#outrun = error;
         await this.#pause();
       }
@@ -207,10 +215,10 @@ export class BinlogNode implements BinaryLog {
     }
   }
 
-  /** The log was switched off for a while, so consumers need a new snapshot. */
-  async #beginBehind({ message, last, start }: LogOutrun): Promise<void> {
-    this.#options.logger.warn(`${message}; another log begins, whose consumers need a new snapshot`);
-    // One GTID more stands for what was committed in between.
+  /** Starts a new binlog after the old one was switched off for a while. Consumers need a new snapshot. */
+  async #startSuccessor({ message, last, start }: LogOutrun): Promise<void> {
+    this.#options.logger.warn(`${message}; starting a new binlog, so consumers need a new snapshot`);
+    // One extra purged GTID represents the transactions that were committed in between.
     await beginLog(this.#options, { purged: Number(last.gtid) + 1, firstFile: last.file + 1 }, start);
   }
 
@@ -227,15 +235,15 @@ export class BinlogNode implements BinaryLog {
   async #served(): Promise<ServedLog> {
     try {
       const running = await within(this.#options.env.timers, CATCH_UP_MS, this.#opening);
-      if (running === undefined) throw new Error('it is being opened');
+      if (running === undefined) throw new Error('it is still being opened');
       return running.served;
     } catch (error) {
       const reason = error instanceof Error ? error.message : String(error);
-      throw sqlErrors.binlogLoggingImpossible(`it is not written: ${reason}`);
+      throw sqlErrors.binlogLoggingImpossible(`the binlog is not being written: ${reason}`);
     }
   }
 
-  /** A question that meets the end of a log is for the one that begins behind it. */
+  /** Runs a request. If the current binlog ends in the meantime, the request is retried on its successor. */
   async #ask<T>(question: (served: ServedLog) => Promise<T>): Promise<T> {
     const opening = this.#opening;
     const served = await this.#served();
@@ -251,7 +259,8 @@ export class BinlogNode implements BinaryLog {
     }
   }
 
-  // ---- the log as statements and clients see it ---------------------------------------------------------------------------
+  // ---- the BinaryLog interface
+  // ----------------------------------------------------------------------------------------
 
   get serverUuid(): string {
     return this.#options.serverUuid;
@@ -266,7 +275,10 @@ export class BinlogNode implements BinaryLog {
     return side === undefined ? this.#ask((served) => served.status(at)) : side.status(at);
   }
 
-  /** The log beside the cluster's that a name is of, once this one has told which there are. */
+  /**
+   * Returns the side log with this name, after the main binlog has caught up with the settings that define the side
+   * logs.
+   */
   async #side(name: string): Promise<ServedLog | undefined> {
     const known = this.#sides.of(name);
     if (known !== undefined || !mayBeSideLog(name)) return known;
@@ -296,18 +308,18 @@ const NOTHING: LogStatus = { file: '', position: 0, executed: GtidSet.empty, pur
 
 async function readStart(storage: Storage): Promise<{ readonly start: BinlogStart; readonly startTs: Ts }> {
   const record = await storage.getLatest(binlogStartKey);
-  assert(record !== undefined, 'a log was begun');
+  assert(record !== undefined, 'the binlog start record must exist');
   const start = decodeBinlogStart(record);
   return { start, startTs: BigInt(start.after) as Ts };
 }
 
-/** Writes down where the log begins: where there is none yet, or, with `anew`, in the place of `before`. */
+/** Stores the record that starts a binlog, if there is none yet. With `anew`, it replaces the record `before`. */
 async function beginLog(
   { storage, serverUuid: uuid, settings: defaults, env, others }: BinlogOptions,
   anew?: Pick<BinlogStart, 'purged' | 'firstFile'>,
   before?: BinlogStart,
 ): Promise<void> {
-  // another node may begin it at the same time
+  // Another node may start the binlog concurrently.
   await inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogStartKey);
     if (record !== undefined && decodeBinlogStart(record).after !== before?.after) return;
@@ -323,7 +335,7 @@ async function beginLog(
   });
 }
 
-/** The store goes on without a log; a later one begins behind what this one has. */
+/** Marks the binlog as switched off. A later binlog continues its file and GTID numbering. */
 export async function endLog(storage: Storage): Promise<void> {
   const record = await storage.getLatest(binlogStartKey);
   if (record === undefined) return;
@@ -334,7 +346,7 @@ export async function endLog(storage: Storage): Promise<void> {
   await transaction.commit();
 }
 
-/** One GTID stands for everything that was there before the log. */
+/** Returns the initial number of purged GTIDs: one represents all data that existed before the binlog. */
 async function countOlder(storage: Storage, timers: Timers, ts: Ts): Promise<number> {
   const databases = await databasesAt(storage, timers, ts);
   return databases?.size === 0 ? 0 : 1;

@@ -1,6 +1,6 @@
 /**
- * From the feed to the files, in one line: whole transactions in their order, each translated and appended before the next.
- * The rest of the process has its turn in between.
+ * The main loop of the binlog pipeline: takes whole transactions from the merge in commit order, translates each into
+ * events, and appends them to the files. It yields to the event loop between transactions.
  */
 
 import { type Clock, chain, isPromise, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
@@ -14,14 +14,14 @@ import type { Translator } from './translate/translator.ts';
 import { Turns } from './turns.ts';
 
 export interface EmitterParts {
-  /** Of the log that is written. */
+  /** The start record of the binlog being written. */
   readonly start: BinlogStart;
   readonly merge: TransactionMerge;
   readonly translator: Translator;
   readonly files: LogFiles;
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Nothing is written from here on: because of an error, or since another log begins. */
+  /** Called when writing stops, either with an error or because a new binlog has started. */
   readonly ended: (error: unknown) => void;
 }
 
@@ -52,7 +52,7 @@ export class Emitter {
     );
   }
 
-  /** Resolves when nothing is written any more. */
+  /** Resolves when writing has stopped. */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#writing;
@@ -65,7 +65,7 @@ export class Emitter {
     this.#parts.ended(error);
   }
 
-  /** Everything up to the newest watermark. */
+  /** Writes all transactions up to the latest resolved ts. */
   async #write(): Promise<void> {
     const { merge, files } = this.#parts;
     const turns = new Turns(this.#parts);

@@ -1,4 +1,4 @@
-/** The log's events change their form only when everybody who writes it knows the new one. */
+/** Upgrades the binlog's event format. This is allowed only when every binlog node supports the new format. */
 
 import {
   binlogSettingsKey,
@@ -9,7 +9,7 @@ import {
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 
-/** From its commit on transactions are written in the newest form. */
+/** Switches to the newest event format for all transactions that commit after this call. */
 export function useNewestFormat(storage: Storage): Promise<void> {
   return inTransaction(storage, async (transaction) => {
     const record = await transaction.get(binlogSettingsKey);

@@ -1,4 +1,4 @@
-/** The public face of `binlog`. */
+/** The public API of the binlog. */
 
 export { BinlogNode, type BinlogOptions, endLog } from './binlog-node.ts';
 export { useNewestFormat } from './event-format.ts';

@@ -1,27 +1,30 @@
-/** A reader of the log that writes its files down somewhere else, byte for byte. Its dump has to ask for checksums. */
+/**
+ * A binlog dump client that writes a byte-identical copy of the files to another location. The dump must request
+ * checksums.
+ */
 
 import type { DumpClient, LogPosition } from '../sql/index.ts';
 import { logNumber } from './files/log-names.ts';
 import { CHECKSUM_BYTES, EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from './format/event-types.ts';
 
 export interface LogCopyOptions {
-  /** Makes `bytes` those of a file from `position` on, durably. Calls never overlap. */
+  /** Durably writes `bytes` to a file at `position`. Calls never overlap. */
   write(file: string, position: number, bytes: readonly Uint8Array[]): Promise<void>;
-  /** The copy ends in front of the first event for which it holds. */
+  /** The copy ends before the first event for which this returns true. */
   readonly isEnd?: ((event: Buffer) => boolean) | undefined;
 }
 
 const WRITE_BYTES = 1 << 20;
-/** In an event. */
+/** Offsets within an event. */
 const [TYPE_AT, POSITION_AT, EVENT_FLAGS_AT] = [4, 13, 17];
-/** In a file: that it is being written. */
+/** The file offset of the flag that marks a file as being written. */
 const FLAGS_AT = MAGIC.length + EVENT_FLAGS_AT;
 
 export class LogCopy implements DumpClient {
   readonly #options: LogCopyOptions;
   #file = '';
   #position = 0;
-  /** Not written yet; they end at `#position`. */
+  /** The buffered events, which end at `#position`. */
   #waiting: Buffer[] = [];
   #waitingBytes = 0;
   #writing: Promise<void> = Promise.resolve();
@@ -33,7 +36,7 @@ export class LogCopy implements DumpClient {
     this.#options = options;
   }
 
-  /** Everything in front of it is there; no file: nothing yet. */
+  /** The position up to which the copy is written. The file name is empty until the first write. */
   get written(): LogPosition {
     return this.#written;
   }
@@ -55,7 +58,7 @@ export class LogCopy implements DumpClient {
     if (type === EVENT.heartbeat) return undefined;
     if (type === EVENT.rotate && (bytes.readUInt16LE(EVENT_FLAGS_AT) & EVENT_FLAG.artificial) !== 0)
       return this.#moveTo(bytes);
-    // Of a file that goes on in the middle readers get the description once more.
+    // A dump that starts in the middle of a file repeats the format description, which must not be copied.
     if (type === EVENT.formatDescription && bytes.readUInt32LE(POSITION_AT) === 0) return undefined;
     if (this.#options.isEnd?.(bytes) === true) {
       this.leave();
@@ -65,7 +68,7 @@ export class LogCopy implements DumpClient {
     return this.#waitingBytes < WRITE_BYTES ? undefined : this.flush();
   }
 
-  /** Resolves when everything sent before the call is written; rejects once a write has failed, for good. */
+  /** Resolves when all events received so far are written. After a write has failed, it always rejects. */
   flush(): Promise<void> {
     this.#writing = this.#writing.then(() => this.#write());
     return this.#writing;

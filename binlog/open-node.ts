@@ -1,4 +1,4 @@
-/** The binlog as a process runs it that has a directory of its own, with MySQL's defaults. */
+/** Opens a binlog node in a process's data directory, with the default settings. */
 
 import { join } from 'node:path';
 import { type Env, type Logger, memoryShares, type Opened, TemporaryFiles, version } from '../base/index.ts';
@@ -7,18 +7,21 @@ import type { ChangeFeed, Storage } from '../tikv-lite/index.ts';
 import { BinlogNode, type BinlogOptions } from './binlog-node.ts';
 
 const MEGABYTE = 1 << 20;
-/** Space on the disk that the log leaves to data. */
+/** The free disk space that the binlog leaves for data. */
 const RESERVED_DISK_BYTES = 64 * MEGABYTE;
 const MAX_MEMORY_BYTES = 64 * MEGABYTE;
 
-/** MySQL's defaults, but for the metadata, which most consumers need, and the server's number. */
+/** MySQL's defaults, except for full row metadata, which most consumers need. The server id is set separately. */
 const SETTINGS: Omit<BinlogSettings, 'serverId'> = {
   serverVersion: serverVersion(version),
   maxFileBytes: 1024 * MEGABYTE,
   rowMetadata: 'full',
 };
 
-/** A replica refuses a source with its own server_id, and that of most servers is MySQL's default, 1. */
+/**
+ * Derives a server id other than 1 from the UUID. A replica rejects a source with its own server_id, and most servers
+ * keep MySQL's default of 1.
+ */
 function serverIdOf(uuid: string): number {
   return Math.max(2, Number.parseInt(uuid.slice(0, 8), 16) >>> 1);
 }
@@ -26,13 +29,13 @@ function serverIdOf(uuid: string): number {
 export interface NodePlace extends Pick<BinlogOptions, 'others'> {
   readonly env: Env;
   readonly logger: Logger;
-  /** The process's own: the log has a folder in it. */
+  /** The process's data directory, in which the binlog has a subdirectory. */
   readonly directory: string;
   readonly storage: Storage;
   readonly feed: ChangeFeed;
 }
 
-/** `opened` closes it. */
+/** Opens the node and registers it with `opened`, which closes it. */
 export async function openBinlogNode(place: NodePlace, opened: Opened): Promise<BinlogNode> {
   const { env, directory, storage } = place;
   const temporaryFiles = opened.add(
@@ -58,7 +61,9 @@ export async function openBinlogNode(place: NodePlace, opened: Opened): Promise<
   );
 }
 
-/** Whoever writes to the store has to write its log, too. */
+/**
+ * Returns whether the store has an active binlog. If so, a process that writes to the store must write the binlog too.
+ */
 export async function hasLog(storage: Storage): Promise<boolean> {
   const start = await storage.getLatest(binlogStartKey);
   return start !== undefined && decodeBinlogStart(start).hasEnded !== true;

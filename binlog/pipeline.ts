@@ -1,4 +1,7 @@
-/** The log from where its files end: feed, merge, translation and files put together, until one of them fails. */
+/**
+ * The binlog pipeline: connects the change feed, the transaction merge, the translator and the files. It resumes where
+ * the files end and runs until one stage fails.
+ */
 
 import { type Env, type Logger, MIN_KEY, type TemporaryFiles, type Ts } from '../base/index.ts';
 import {
@@ -25,32 +28,35 @@ import { Turns } from './turns.ts';
 export interface PipelineOptions {
   readonly env: Pick<Env, 'clock' | 'disk' | 'timers'>;
   readonly logger: Logger;
-  /** Of the log's files. */
+  /** The directory of the binlog files. */
   readonly directory: string;
-  /** Space on the disk that they leave to data. */
+  /** The free disk space that the binlog leaves for data. */
   readonly reserveBytes?: number;
   readonly storage: Storage;
   readonly feed: ChangeFeed;
   readonly temporaryFiles: TemporaryFiles;
-  /** What transactions may hold in memory until they are written. */
+  /** The memory limit for transactions that are waiting to be written. */
   readonly memoryBytes: number;
-  /** Of a log beside the cluster's; see `SideLog`. */
+  /** The name, sync UUID and form are set only for a side log; see `SideLog`. */
   readonly name?: string | undefined;
   readonly syncUuid?: string | undefined;
   readonly form?: LogForm | undefined;
-  /** Told whenever the log has other settings. */
+  /** Called whenever the binlog settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
 }
 
-/** The changes that the log would go on with are gone: the store has forgotten them, or they were never written down. */
+/**
+ * The changes needed to continue the binlog are unavailable: GC has removed them, or they were made while the binlog
+ * was off.
+ */
 export class LogOutrun extends Error {
   override readonly name = 'LogOutrun';
   readonly start: BinlogStart;
-  /** How far the files go. */
+  /** The last file and the last GTID number that were written. */
   readonly last: { readonly file: number; readonly gtid: bigint };
 
   constructor(files: LogFiles, start: BinlogStart, reason: string) {
-    super(`the binlog cannot go on behind ${files.resumeAfter}: ${reason}`);
+    super(`the binlog cannot continue after timestamp ${files.resumeAfter}: ${reason}`);
     this.start = start;
     this.last = { file: files.files.at(-1)?.number ?? 0, gtid: files.executed.last(start.uuid) };
   }
@@ -58,7 +64,10 @@ export class LogOutrun extends Error {
 
 export class Pipeline {
   readonly files: LogFiles;
-  /** Rejects when nothing more can be written, with LogOutrun where that is why; resolves when another log begins, or it is closed. */
+  /**
+   * Resolves when the pipeline is closed or a new binlog starts. Rejects when writing fails, with LogOutrun if the
+   * history is lost.
+   */
   readonly ended: Promise<void>;
   readonly #end: (error: unknown) => void;
   readonly #subscription: FeedSubscription;
@@ -66,7 +75,7 @@ export class Pipeline {
 
   #closed: Promise<void> | undefined;
 
-  /** Who still waits for it is refused. */
+  /** True once `close` has been called. Callers that still wait for the pipeline are rejected. */
   get isClosed(): boolean {
     return this.#closed !== undefined;
   }
@@ -94,7 +103,7 @@ export class Pipeline {
     });
   }
 
-  /** `settings` are those that a new log begins with. Throws LogOutrun. */
+  /** Opens the pipeline. `settings` apply only to a new binlog. Throws LogOutrun. */
   static async open(options: PipelineOptions, start: BinlogStart, settings: BinlogSettings): Promise<Pipeline> {
     const { env, storage, temporaryFiles, directory, reserveBytes, logger, name, syncUuid, form, used } = options;
     const startTs = BigInt(start.after) as Ts;
@@ -112,13 +121,13 @@ export class Pipeline {
       name,
       syncUuid,
       used,
-      // Slots are of the cluster's log.
+      // Only the main binlog has replication slots.
       ...(name === undefined ? { slots } : {}),
     });
     try {
       if (start.hasEnded === true) throw new LogOutrun(files, start, 'it was switched off');
       const databases = await databasesAt(storage, env.timers, files.resumeAfter);
-      if (databases === undefined) throw new LogOutrun(files, start, 'the schema of that time is forgotten');
+      if (databases === undefined) throw new LogOutrun(files, start, 'the schema at that time was garbage collected');
       const translator = Translator.open({
         databases: databases.values(),
         sessionKinds: await readSessionKinds(storage.snapshot(await storage.currentTs())),
@@ -139,7 +148,7 @@ export class Pipeline {
     return this.#subscription.holdUp;
   }
 
-  /** Resolves when everything committed up to `ts` is in the files; rejects when it is closed before. */
+  /** Resolves when every transaction committed up to `ts` is in the files. Rejects if the pipeline is closed first. */
   async reach(ts: Ts): Promise<void> {
     await this.#subscription.reach(ts);
     await this.files.untilReached(ts);
@@ -158,7 +167,7 @@ export class Pipeline {
   }
 }
 
-/** Whether the store still has every change since. */
+/** Returns whether the store still has every change after `ts`. */
 async function isRemembered(storage: Storage, ts: Ts): Promise<boolean> {
   try {
     await storage.snapshot(ts).get(binlogStartKey);

@@ -1,6 +1,7 @@
 /**
- * Notes are of use until the log has read them. What it needs no more, not even after a restart, is deleted as rows are, so
- * that another node which lags behind still finds them in the history.
+ * Periodically deletes the notes (binlog metadata records that transactions write) that the binlog has consumed and
+ * will not need after a restart. They are deleted with ordinary transactions, so a lagging node still finds them in the
+ * MVCC history.
  */
 
 import { type Logger, Rounds, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
@@ -11,7 +12,10 @@ const INTERVAL_MS = 5000;
 const DELETED_TOGETHER = 1000;
 const MAX_DELETION_BYTES = 16 << 20;
 
-/** `readUpTo`: what was committed up to there is read; undefined where somebody else sees to it. */
+/**
+ * Starts the periodic deletion. `readUpTo` returns the timestamp up to which notes are consumed, or undefined if
+ * another process deletes them.
+ */
 export function forgetReadNotes(
   storage: Storage,
   timers: Timers,
@@ -25,16 +29,18 @@ export function forgetReadNotes(
       const ts = await readUpTo();
       if (ts !== undefined) await forgetUpTo(storage, ts, () => rounds.isClosed);
     },
-    // Somebody else was faster, the store is busy, or nobody reads so far back after a long rest: the next round will do.
+    // A transaction error is harmless, and the next round retries. It means that another node was faster, the store is
+    // busy, or the snapshot is too old after a long pause.
     failed: (error) => {
-      if (!(error instanceof TransactionError)) logger.warn({ err: error }, 'notes that the binlog has read stay');
+      if (!(error instanceof TransactionError))
+        logger.warn({ err: error }, 'failed to delete consumed binlog metadata records; will retry');
     },
   });
   rounds.start();
   return rounds;
 }
 
-/** Everything that a snapshot of `readUpTo` shows is in the log. */
+/** Deletes the notes that are visible at `readUpTo`, all of which are already in the binlog. */
 async function forgetUpTo(storage: Storage, readUpTo: Ts, isOver: () => boolean): Promise<void> {
   const scanner = storage.snapshot(readUpTo).scan(binlogNotes, {});
   try {

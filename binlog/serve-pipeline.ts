@@ -1,4 +1,4 @@
-/** The files that a pipeline writes, for statements and readers. */
+/** Exposes the files that a pipeline writes to SQL statements and dump clients. */
 
 import { type Env, within } from '../base/index.ts';
 import { sqlErrors } from '../engine/index.ts';
@@ -6,14 +6,14 @@ import type { Storage } from '../tikv-lite/index.ts';
 import type { Pipeline } from './pipeline.ts';
 import { ServedLog } from './serve/served-log.ts';
 
-/** How long a statement waits for a log that is being opened, or is behind. */
+/** How long a statement waits for a binlog that is opening or lagging. */
 export const CATCH_UP_MS = 60_000;
 
 export interface ServeOptions {
   readonly env: Pick<Env, 'timers'>;
   readonly storage: Storage;
   readonly serverUuid: string;
-  /** What the log is called where it cannot be had. */
+  /** The name of the binlog in error messages. */
   readonly subject: string;
 }
 

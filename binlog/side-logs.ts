@@ -1,6 +1,7 @@
 /**
- * The logs beside the cluster's: the whole of it in a form for MariaDB, or its tables in parts, for readers that want more than one
- * core. Settings of the log tell which there are; each follows the store by itself and has files of its own.
+ * Runs the side logs, which are additional binlogs of the same history: one in a form that MariaDB can replicate, and
+ * streams that each hold some of the tables, for parallel consumers. The binlog settings define which exist. Each has
+ * its own pipeline and files.
  */
 
 import { NO_TS, pause, type Ts, within } from '../base/index.ts';
@@ -35,7 +36,7 @@ class SideNode {
   async served(): Promise<ServedLog> {
     if (this.#served === undefined)
       await within(this.#options.env.timers, CATCH_UP_MS, new Promise<void>((resolve) => this.#wake.push(resolve)));
-    if (this.#served === undefined) throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not written`);
+    if (this.#served === undefined) throw sqlErrors.binlogLoggingImpossible(`${this.side.name} is not being written`);
     return this.#served;
   }
 
@@ -57,8 +58,8 @@ class SideNode {
         }
       } catch (error) {
         if (this.#isClosed) return;
-        logger.error({ err: error }, `the binlog ${this.side.name} is not written`);
-        // Whoever wants it switches it off and on.
+        logger.error({ err: error }, `failed to write the binlog ${this.side.name}`);
+        // To restart it, the operator must switch it off and on again.
         this.hasLostHistory = error instanceof LogOutrun;
         if (this.hasLostHistory) return;
       }
@@ -82,10 +83,10 @@ class SideNode {
 export class SideLogs {
   readonly #options: PipelineOptions;
   readonly #nodes = new Map<string, SideNode>();
-  /** Changes of what there is, one after the other. */
+  /** Serializes the removal of side logs. */
   #changing: Promise<void> = Promise.resolve();
 
-  /** Those of the cluster's log. */
+  /** `options` are those of the main binlog. */
   constructor(options: PipelineOptions) {
     this.#options = options;
   }
@@ -101,7 +102,7 @@ export class SideLogs {
     return [...this.#nodes.values()].some(({ hasLostHistory }) => hasLostHistory);
   }
 
-  /** Opens and closes logs as the settings say. */
+  /** Opens and closes side logs to match the settings. */
   follow({ sides = [] }: Pick<BinlogSettings, 'sides'>): void {
     const isSame = (node: SideNode): boolean =>
       sides.some(({ name, start }) => name === node.side.name && start.after === node.side.start.after);
@@ -113,7 +114,7 @@ export class SideLogs {
     }
   }
 
-  /** By its name, or that of one of its files; undefined for the cluster's log. */
+  /** Returns a side log by its name or the name of one of its files, or undefined if there is no such side log. */
   of(name: string): Promise<ServedLog> | undefined {
     return this.#nodes.get(name.replace(/\.\d+$/, ''))?.served();
   }
@@ -136,16 +137,18 @@ export class SideLogs {
     };
     this.#changing = this.#changing
       .then(dropped)
-      .catch((error: unknown) => logger.warn({ err: error }, `files of the binlog ${name} are left`));
+      .catch((error: unknown) =>
+        logger.warn({ err: error }, `failed to remove the files of the disabled binlog ${name}`),
+      );
   }
 }
 
-/** Whether the name is of such a log, or one of its files, if there is one. */
+/** Returns whether the name could be that of a side log or one of its files. */
 export function mayBeSideLog(name: string): boolean {
   return name.startsWith(MARIADB_LOG) || name.startsWith('stream');
 }
 
-/** What garbage collection has to keep for all of them. */
+/** Returns the timestamp after which GC must keep changes for the main binlog and all side logs. */
 export function earliest(main: Ts, sides: Ts | undefined): Ts {
   return sides !== undefined && main !== NO_TS && sides < main ? sides : main;
 }

@@ -1,6 +1,6 @@
 /**
- * A writer of the log that was away until the store had forgotten what it would go on with. Others have written the same log,
- * byte for byte: it copies what its own files lack, up to a moment since which the store has everything.
+ * Lets a binlog node catch up after GC has removed the history that it needs. Other nodes have written identical files,
+ * so it copies what it lacks from one of them, up to a recent timestamp from which it can continue by itself.
  */
 
 import { composeTs, DiskError, physicalMsOf, type Ts } from '../base/index.ts';
@@ -22,28 +22,31 @@ import { DamagedLog } from './format/event-reader.ts';
 import { EVENT, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
 
-/** Whoever else writes the log. */
+/** The other binlog nodes of the cluster. */
 export interface OtherWriters {
-  /** Asks one that answers. */
+  /** A client that uses any reachable node. */
   readonly log: Pick<BinaryLog, 'files' | 'dump'>;
-  /** One of them is there, or may come back before the store forgets what it needs. */
+  /** Returns whether another node is running, or may return before GC removes the history that it needs. */
   areExpected(): Promise<boolean>;
 }
 
 export interface OwnLog extends Files {
-  /** Space on the disk that is left to others. */
+  /** The free disk space that the binlog must not use. */
   readonly reserveBytes?: number | undefined;
   readonly storage: Storage;
   readonly start: BinlogStart;
   readonly startTs: Ts;
-  /** Where nothing was set. */
+  /** The default settings, used if none are stored. */
   readonly settings: BinlogSettings;
 }
 
-/** The files can be opened after it. Rejects with SqlError where no other writer has the log. */
+/**
+ * Copies the missing files and writes a checkpoint, after which they can be opened. Rejects with SqlError if no other
+ * node has the binlog.
+ */
 export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promise<void> {
   const { disk, directory, storage, start, startTs, settings } = own;
-  // What comes later is of another second, and so depends on nothing that these files hold.
+  // Copy up to a second boundary, because later transactions then need no dependency state from these files.
   const second = Math.floor(physicalMsOf(await storage.currentTs()) / 1000);
   const ts = (composeTs(second * 1000, 0) - 1n) as Ts;
   const from = await firstMissing(own, await others.files());
@@ -61,7 +64,10 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
   });
 }
 
-/** Behind what is here already, if the others can go on there; otherwise everything that they have. */
+/**
+ * Returns the position of the local checkpoint if the other nodes can continue from it. Otherwise, removes the local
+ * files and returns the start of their binlog.
+ */
 async function firstMissing({ disk, directory, startTs }: OwnLog, files: readonly LogFile[]): Promise<LogPosition> {
   const checkpoint = await readCheckpoint(disk, directory).catch((error: unknown) => {
     if (error instanceof DamagedLog) return undefined;
@@ -75,7 +81,7 @@ async function firstMissing({ disk, directory, startTs }: OwnLog, files: readonl
   return { file: files[0]?.name ?? logName(1), position: MAGIC.length };
 }
 
-/** Up to the first event of `endSecond`. */
+/** Returns a dump client that copies events up to the first transaction of `endSecond`. */
 function copyInto({ disk, directory, reserveBytes = 0 }: OwnLog, endSecond: number): LogCopy {
   return new LogCopy({
     isEnd: (event) => {
@@ -84,7 +90,7 @@ function copyInto({ disk, directory, reserveBytes = 0 }: OwnLog, endSecond: numb
     },
     write: async (name, position, bytes) => {
       if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes)
-        throw new DiskError('ENOSPC', `${directory}: there is no room for the binlog of another writer`);
+        throw new DiskError('ENOSPC', `${directory}: not enough disk space to copy the binlog from another node`);
       const file = await disk.open(`${directory}/${name}`, { create: true });
       try {
         await file.writeDurably(position, bytes);

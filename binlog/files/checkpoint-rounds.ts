@@ -1,4 +1,7 @@
-/** Saves about every second how much of the history the files hold. */
+/**
+ * Saves a binlog checkpoint about once a second. The checkpoint records how much of the commit history the files
+ * contain.
+ */
 
 import { type Disk, type Logger, physicalMsOf, Rounds, type Timers } from '../../base/index.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoint.ts';
@@ -11,20 +14,20 @@ export interface CheckpointRoundsOptions {
   readonly directory: string;
 }
 
-/** What is asked of the log. */
+/** The operations that checkpointing needs from the binlog. */
 export interface CheckpointedLog {
-  /** Marks where the log stands, if a restart can go on from there. */
+  /** Marks the current position as a checkpoint, if a restart could resume from it. */
   mark(): void;
-  /** Makes durable what the log holds. */
+  /** Syncs the binlog to disk. */
   sync(): Promise<void>;
-  /** Numbers of the files. */
+  /** Returns the numbers of the files. */
   list(): readonly number[];
   /** Called after each round. */
   saved(): Promise<void>;
 }
 
 const INTERVAL_MS = 1000;
-/** Time that passes without a transaction is noted so often: garbage collection waits for it. */
+/** An idle binlog advances its checkpoint at this interval, because GC waits for the checkpoint. */
 const IDLE_INTERVAL_MS = 30_000;
 
 export class CheckpointRounds {
@@ -50,12 +53,12 @@ export class CheckpointRounds {
     });
   }
 
-  /** What a restart finds. */
+  /** The last durable checkpoint. */
   get saved(): Checkpoint {
     return this.#saved;
   }
 
-  /** The last one that was marked is saved, so there may be a newer one. */
+  /** True if the last marked checkpoint has been saved, so that a new one may be marked. */
   get isWanted(): boolean {
     return this.#marked === undefined;
   }
@@ -64,13 +67,13 @@ export class CheckpointRounds {
     this.#rounds.start();
   }
 
-  /** Ends the rounds; `save` can still be called. */
+  /** Stops the periodic task. `save` can still be called. */
   async close(): Promise<void> {
     this.#rounds.close();
     await this.#rounds.untilIdle();
   }
 
-  /** To be saved as soon as everything in front of it is on the disk. */
+  /** Marks a checkpoint, which is saved once all events before it are on disk. */
   mark(checkpoint: Checkpoint): void {
     const { ts, file, position } = this.#saved;
     const isIdle = checkpoint.file === file && checkpoint.position === position;
@@ -81,7 +84,7 @@ export class CheckpointRounds {
     for (const resolve of waiting) resolve();
   }
 
-  /** Resolves when a checkpoint later than that of the call is saved. */
+  /** Saves the marked checkpoint, after waiting for one to be marked if necessary. */
   async next(): Promise<void> {
     if (this.#marked === undefined) await new Promise<void>((resolve) => this.#waiting.push(resolve));
     await this.save();
@@ -112,9 +115,10 @@ export class CheckpointRounds {
     this.#isFailing = false;
   }
 
-  /** Once, until it works again. */
+  /** Logs only the first of consecutive failures. */
   #report(error: unknown): void {
-    if (!this.#isFailing) this.#options.logger.error({ err: error }, 'the binlog could not be saved');
+    if (!this.#isFailing)
+      this.#options.logger.error({ err: error }, 'failed to save the binlog checkpoint; will retry');
     this.#isFailing = true;
   }
 }

@@ -1,6 +1,6 @@
 /**
- * Up to where the files are whole, and what of the history they hold. A restart cuts off what lies behind and writes it
- * again from the history, which gives the same bytes.
+ * The binlog checkpoint: the position up to which the files are durable, and the timestamp that it corresponds to. A
+ * restart truncates the files there and regenerates the rest from the commit history, which produces identical bytes.
  */
 
 import { crc32 } from 'node:zlib';
@@ -11,32 +11,32 @@ import { DamagedLog } from '../format/event-reader.ts';
 import type { DependencyState } from './dependencies.ts';
 
 export interface Checkpoint {
-  /** Commit of the `BinlogStart` that the files began with. */
+  /** The timestamp of the `BinlogStart` record that these files belong to. */
   readonly startTs: Ts;
-  /** Everything committed up to it is in the files, and nothing later. */
+  /** The files contain exactly the transactions committed up to this timestamp. */
   readonly ts: Ts;
   readonly file: number;
   readonly position: number;
-  /** The next number that a transaction of our own gets. */
+  /** The next GTID number that Shoal assigns. */
   readonly nextNumber: bigint;
-  /** GTIDs that others have given. */
+  /** The GTIDs that other servers assigned. */
   readonly foreign: GtidSet;
-  /** Transactions in the file. */
+  /** The number of transactions in the current file. */
   readonly sequence: number;
-  /** The last second that has a point common to several logs. */
+  /** The second of the last sync point; see `sync-points.ts`. */
   readonly syncSecond?: number | undefined;
   readonly dependencies?: DependencyState | undefined;
-  /** In force at `ts`. */
+  /** The settings in effect at `ts`. */
   readonly settings: BinlogSettings;
 }
 
 const NAME = 'checkpoint.json';
-/** 1 has no checksum. */
+/** Format 1 has no checksum. */
 const FORMAT = 2;
 
 interface Stored {
   readonly format: number;
-  /** Of everything else. */
+  /** The CRC-32 of all other fields. */
   readonly checksum?: number | undefined;
   readonly startTs: string;
   readonly ts: string;
@@ -85,7 +85,7 @@ function parsed(text: string, path: string): Stored {
   return stored;
 }
 
-/** Throws DamagedLog where it cannot be read. */
+/** Returns undefined if there is no checkpoint. Throws DamagedLog if it is corrupt. */
 export async function readCheckpoint(disk: Disk, directory: string): Promise<Checkpoint | undefined> {
   const bytes = await disk.readFile(`${directory}/${NAME}`);
   if (bytes === undefined) return undefined;

@@ -1,6 +1,6 @@
 /**
- * Looks for bytes that a disk has changed: whoever reads a file is told of damage in it, but that may be weeks later, when nothing
- * is left to mend it with.
+ * Scans binlog files for corruption. A reader would detect it too, but possibly weeks later, when the history needed to
+ * regenerate the file is gone.
  */
 
 import type { Disk } from '../../base/index.ts';
@@ -14,7 +14,10 @@ export interface Files {
   readonly directory: string;
 }
 
-/** The first damage in a file, which names it and the place. `pause` gives others their turn; false ends the search. */
+/**
+ * Returns the first corruption in a file, as an error with the file name and position. `pause` is called between chunks
+ * to yield, and stops the scan by returning false.
+ */
 export async function findDamage(
   { disk, directory }: Files,
   { number, end }: ListedFile,

@@ -1,16 +1,16 @@
 /**
- * For which earlier transactions of its file each one has to wait: a replica applies the others beside it. Two that write the
- * same row, or anything else with the same name, stay in their order.
+ * Write-set dependency tracking, as in MySQL: computes each transaction's `last_committed`, which lets a replica apply
+ * independent transactions in parallel. Transactions whose write sets overlap keep their order.
  *
- * With each second of the history this begins anew, so that most places are good for going on after a restart without
- * anything of it; MySQL forgets by number instead (binlog_transaction_dependency_history_size).
+ * The history is reset with every second of commit time, so that most checkpoints need not store it. MySQL limits the
+ * history by size instead (binlog_transaction_dependency_history_size).
  */
 
 export interface DependencyState {
   readonly second: number;
-  /** Everything up to this transaction comes first. */
+  /** Every later transaction depends on all transactions up to this sequence number. */
   readonly barrier: number;
-  /** The last transaction that wrote under each name. */
+  /** The sequence number of the last transaction that wrote each write-set entry. */
   readonly writers: readonly (readonly [string, number])[];
 }
 
@@ -21,7 +21,7 @@ export class Dependencies {
   #barrier = 0;
   #writers = new Map<string, number>();
 
-  /** Goes on behind transaction `sequence`, or where `state` was taken. */
+  /** Resumes after transaction `sequence`, or from `state` if it is given. */
   constructor(sequence: number, state: DependencyState | undefined) {
     this.#barrier = sequence;
     if (state === undefined) return;
@@ -30,23 +30,26 @@ export class Dependencies {
     this.#writers = new Map(state.writers);
   }
 
-  /** Undefined where it does not matter. */
+  /** Returns the state to store in a checkpoint, or undefined if none is needed. */
   state(sequence: number, second: number): DependencyState | undefined {
     if (this.isFresh(sequence, second)) return undefined;
     return { second: this.#second, barrier: this.#barrier, writers: [...this.#writers] };
   }
 
-  /** Nothing of it matters to what is committed in `second` or later, behind transaction `sequence`. */
+  /** Returns whether the history is irrelevant to transactions after `sequence` that commit in `second` or later. */
   isFresh(sequence: number, second: number): boolean {
     return second > this.#second || (this.#writers.size === 0 && this.#barrier === sequence);
   }
 
-  /** In a new file transactions are counted anew. */
+  /** Resets the history, because sequence numbers restart in each file. */
   beginFile(): void {
     this.#begin(0, this.#second);
   }
 
-  /** The last transaction that `sequence` waits for. Without `names` it waits for all, and all others wait for it. */
+  /**
+   * Returns the last transaction on which `sequence` depends. Without a write set (`names`), it depends on all earlier
+   * transactions, and all later ones depend on it.
+   */
   lastBefore(sequence: number, second: number, names: ReadonlySet<string> | undefined): number {
     if (second !== this.#second) this.#begin(sequence - 1, second);
     if (names === undefined) {

@@ -1,13 +1,13 @@
-/** The GTIDs that the log has given, and those that came with their transactions. */
+/** Assigns GTIDs to transactions, and tracks the GTIDs that transactions brought with them through GTID_NEXT. */
 
 import { GtidSet, sourceBytes } from '../../engine/index.ts';
 
 export class GtidSequence {
   readonly #source: string;
   readonly #sourceBytes: Uint8Array;
-  /** The next number of our own; all in front of it are taken. */
+  /** The next GTID number for this server. All lower numbers are taken. */
   #next: bigint;
-  /** Names that others have given. */
+  /** The GTIDs that other servers assigned. */
   #foreign: GtidSet;
 
   constructor(source: string, next: bigint, foreign: GtidSet) {
@@ -29,12 +29,15 @@ export class GtidSequence {
     return this.#foreign.union(GtidSet.of(this.#source, 1n, this.#next - 1n));
   }
 
-  /** Transactions that came another way than through the log. */
+  /** Adds the GTIDs of transactions that were applied without passing through the binlog. */
   adopt(gtids: GtidSet): void {
     this.#foreign = this.#foreign.union(gtids);
   }
 
-  /** A name that is taken already would make replicas pass over the transaction: it gets one of our own instead. */
+  /**
+   * Returns the GTID for a transaction. If `wanted` is already taken, a new one is assigned, because replicas would
+   * skip a duplicate.
+   */
   take(wanted: { readonly source: string; readonly number: bigint } | undefined): {
     readonly source: Uint8Array;
     readonly number: bigint;

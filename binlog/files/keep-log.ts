@@ -1,4 +1,4 @@
-/** The log that is on the disk already, if the record that started it is still in force. */
+/** Recovers the existing binlog files at startup, provided that they belong to the current start record. */
 
 import type { Logger, Ts } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
@@ -9,17 +9,20 @@ import { findCheckpoint, type LostLog } from './lost-checkpoint.ts';
 
 export interface KeptLog {
   readonly checkpoint: Checkpoint;
-  /** At least one. */
+  /** There is at least one file. */
   readonly files: ListedFile[];
 }
 
 export interface KeepOptions extends LostLog {
   readonly logger: Logger;
-  /** Whether the store still has every change since. */
+  /** Returns whether the store still has every change after `ts`. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
 }
 
-/** What cannot be read is named in the process's log; the files in front of it are kept. */
+/**
+ * Returns the recovered files and their checkpoint, or undefined if the binlog must be created from scratch. Corruption
+ * is logged, and the intact files before it are kept.
+ */
 export async function keepLog(options: KeepOptions): Promise<KeptLog | undefined> {
   const { disk, directory, startTs, logger } = options;
   try {
@@ -29,22 +32,22 @@ export async function keepLog(options: KeepOptions): Promise<KeptLog | undefined
       return await withoutDamage({ checkpoint, files: await keepFiles(options, checkpoint) }, options);
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
-    logger.error({ err: error }, 'the binlog is damaged: its end is written again');
+    logger.error({ err: error }, 'the binlog is damaged; regenerating it from the last intact position');
   }
   const checkpoint = await findCheckpoint(options);
   return checkpoint && { checkpoint, files: await keepFiles(options, checkpoint) };
 }
 
-/** What was changed in the last file lately can be had again from the store. */
+/** Checks the last file for corruption, and regenerates the damaged part if the store still has its history. */
 async function withoutDamage(kept: KeptLog, options: KeepOptions): Promise<KeptLog> {
   const { logger, reaches } = options;
   const damage = await findDamage(options, kept.files.at(-1) as ListedFile);
   if (damage === undefined) return kept;
   const checkpoint = await findCheckpoint(options);
   if (checkpoint !== undefined && (await reaches?.(checkpoint.ts)) === true) {
-    logger.error({ err: damage }, 'the binlog is damaged: it is written again from there');
+    logger.error({ err: damage }, 'the binlog is damaged; regenerating the end of the last file');
     return { checkpoint, files: await keepFiles(options, checkpoint) };
   }
-  logger.error({ err: damage }, 'the binlog is damaged: what lies there is not served');
+  logger.error({ err: damage }, 'the binlog is damaged; the affected events cannot be served');
   return kept;
 }

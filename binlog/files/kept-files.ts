@@ -1,4 +1,4 @@
-/** What is on the disk when a log is opened, brought back to its last checkpoint. */
+/** Lists the binlog files on disk at startup and truncates them to the last checkpoint. */
 
 import type { Disk, Logger } from '../../base/index.ts';
 import { GtidSet } from '../../engine/index.ts';
@@ -7,16 +7,16 @@ import { EVENT, EVENT_FLAG, HEADER_BYTES, MAGIC } from '../format/event-types.ts
 import type { Checkpoint } from './checkpoint.ts';
 import { logName, logNumber } from './log-names.ts';
 
-/** A file, as far as it is known without reading its transactions. */
+/** The metadata of a binlog file that is available without reading its transactions. */
 export interface ListedFile {
   readonly number: number;
-  /** When it began: seconds since the Unix epoch. */
+  /** The creation time, in seconds since the Unix epoch. */
   readonly seconds: number;
-  /** Everything that earlier files hold, or held. */
+  /** The GTIDs of all earlier files, including purged ones. */
   readonly previous: GtidSet;
-  /** Where its transactions begin. */
+  /** The position of the first transaction. */
   readonly head: number;
-  /** Behind its last whole transaction. */
+  /** The position after the last complete transaction. */
   end: number;
 }
 
@@ -26,9 +26,9 @@ export interface KeptDirectory {
   readonly logger: Logger;
 }
 
-/** The first two events of most files fit in. */
+/** The size of the first read, which covers the first two events of most files. */
 const HEAD_BYTES = 4096;
-/** Of the first event of a file. */
+/** The file offset of the flags of the first event. */
 export const FLAGS_AT = MAGIC.length + HEADER_BYTES - 2;
 
 export async function fileNumbers(disk: Disk, directory: string): Promise<readonly number[]> {
@@ -37,8 +37,8 @@ export async function fileNumbers(disk: Disk, directory: string): Promise<readon
 }
 
 /**
- * Cuts off what lies behind the checkpoint, and lists the files up to it, from the newest back to one that is missing or
- * damaged. Throws DamagedLog where the newest is shorter than it was.
+ * Truncates the files to the checkpoint and lists them, going back from the newest until one is missing or damaged.
+ * Throws DamagedLog if the checkpoint's file is missing or shorter than the checkpoint.
  */
 export async function keepFiles(
   { disk, directory, logger }: KeptDirectory,
@@ -55,7 +55,7 @@ export async function keepFiles(
     for (let number = file - 1; numbers.has(number); number--) files.unshift(await readHead(disk, directory, number));
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
-    logger.error({ err: error }, 'a file of the binlog is damaged: it and those in front of it are not served');
+    logger.error({ err: error }, 'a binlog file is damaged; it and all earlier files will not be served');
   }
   return files;
 }
@@ -80,14 +80,14 @@ export async function readHead(disk: Disk, directory: string, number: number): P
       const head = Buffer.from(await file.read(0, length));
       const facts = factsOf(head);
       if (facts !== undefined) return { number, end, ...facts };
-      if (head.length < length) throw new DamagedLog(`${file.path} does not begin like a file of the binlog`);
+      if (head.length < length) throw new DamagedLog(`${file.path} has no valid binlog file header`);
     }
   } finally {
     await file.close();
   }
 }
 
-/** Undefined while PREVIOUS_GTIDS is not whole. */
+/** Returns undefined if `head` does not contain the complete PREVIOUS_GTIDS event. */
 function factsOf(head: Buffer): Pick<ListedFile, 'seconds' | 'previous' | 'head'> | undefined {
   try {
     for (const event of readEvents(head)) {

@@ -1,9 +1,9 @@
 /**
- * The files of the log, `binlog.000001` and so on: a pure function of the record that starts the log, of the settings and of
- * the transactions, so that every node writes the same bytes.
+ * The binlog files (`binlog.000001` and so on): appending, GTIDs, rotation, purging and reading. Their content is a
+ * pure function of the start record, the settings and the committed transactions, so every node writes identical bytes.
  *
- * Therefore no commit waits for a sync here, and readers get what is not synced yet: after a crash everything behind the
- * last checkpoint is cut off and written again from the history, with the same bytes at the same positions.
+ * No commit therefore waits for a sync here, and readers may receive unsynced events. After a crash, everything after
+ * the last checkpoint is truncated and regenerated with the same bytes at the same positions.
  */
 
 import {
@@ -47,29 +47,29 @@ export interface LogFilesOptions {
   readonly clock: Clock;
   readonly timers: Timers;
   readonly logger: Logger;
-  /** Belongs to the log alone. */
+  /** A directory that contains only this binlog. */
   readonly directory: string;
-  /** What readers know it by, in the names of its files. */
+  /** The base name of the files as clients see them. */
   readonly name?: string | undefined;
-  /** The source of the GTIDs that all logs with the same tables have in common; see `sync-points.ts`. */
+  /** The source UUID of the GTIDs that all streams share; see `sync-points.ts`. */
   readonly syncUuid?: string | undefined;
-  /** The record that starts the log, and when it was committed. Files that another record began are removed. */
+  /** The record that starts the binlog, and its timestamp. Files that belong to another start record are removed. */
   readonly start: BinlogStart;
   readonly startTs: Ts;
-  /** In force at `startTs`; a log that has files already does not ask for them. */
+  /** The settings in effect at `startTs`. They are ignored if a checkpoint exists. */
   readonly settings: BinlogSettings;
-  /** Space on the disk that is left to others; 0 by default. */
+  /** The free disk space that the binlog must not use. The default is 0. */
   readonly reserveBytes?: number | undefined;
-  /** Whether the store still has every change since: the end of the log can be written again from there. */
+  /** Returns whether the store still has every change after `ts`, so that the binlog can be regenerated from there. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
-  /** Told whenever the log has other settings. */
+  /** Called whenever the settings change. */
   readonly used?: ((settings: BinlogSettings) => void) | undefined;
-  /** How far those are for whom files are kept, by name. */
+  /** Returns the replication slots by name. */
   readonly slots?: SlotFilesOptions['slots'];
 }
 
-/** Between two pieces of the files that are looked through after a start. */
-const LOOKING_PAUSE_MS = 10;
+/** The pause between two chunks of the corruption scan after a start. */
+const SCAN_PAUSE_MS = 10;
 
 export interface LogPlace {
   readonly file: number;
@@ -89,22 +89,24 @@ export class LogFiles {
   readonly #places = new Places();
   readonly #slots: SlotFiles;
   readonly #out = new EventBuffer();
-  /** Transactions in the last file. */
+  /** The number of transactions in the last file. */
   #sequence: number;
   #syncSecond: number;
-  /** In force for what comes next. */
+  /** The settings for the next transaction. */
   #settings: BinlogSettings;
   #version: number;
-  /** Up to where the history was handed over; `#isWhole` says that nothing else was committed at that time. */
+  /**
+   * The commit timestamp reached so far. `#isWhole` is true once no further transaction with this timestamp can arrive.
+   */
   #ts: Ts;
   #isWhole = true;
-  /** Of the last transaction in the files; after a restart perhaps of something later that is not in them. */
+  /** The commit timestamp of the last transaction in the files. After a restart it may be later than that. */
   #lastCommitTs: Ts;
-  /** A transaction is under way, or broke off: then the log can only be closed. */
+  /** True while a transaction is partly written. If it failed, the binlog can only be closed. */
   #isInside = false;
   #isClosed = false;
-  /** Through the files that were there at the start. */
-  #looking: Promise<void> = Promise.resolve();
+  /** The corruption scan of the files that existed at startup. */
+  #damageScan: Promise<void> = Promise.resolve();
   #waiting: { readonly ts: Ts; readonly resolve: () => void; readonly reject: (error: Error) => void }[] = [];
 
   private constructor(options: LogFilesOptions, files: ListedFile[], checkpoint: Checkpoint) {
@@ -132,7 +134,7 @@ export class LogFiles {
     });
   }
 
-  /** What a crash has left behind the last checkpoint is cut off. */
+  /** Opens the files and truncates anything that a crash left after the last checkpoint. */
   static async open(options: LogFilesOptions): Promise<LogFiles> {
     const { disk, directory } = options;
     await disk.makeDirectory(directory);
@@ -140,14 +142,14 @@ export class LogFiles {
     const log = new LogFiles(options, kept?.files ?? [], kept?.checkpoint ?? emptyCheckpoint(options));
     if (kept === undefined) await log.#begin(options);
     log.#checkpoints.start();
-    log.#looking = log.#lookForDamage();
+    log.#damageScan = log.#lookForDamage();
     return log;
   }
 
   async #begin({ disk, directory, start, startTs }: LogFilesOptions): Promise<void> {
     await disk.remove(directory);
     await disk.makeDirectory(directory);
-    // Nobody waits for a log that was never there; whoever opens it tries again.
+    // Fail on a full disk instead of waiting. The binlog does not exist yet, and the caller retries.
     this.#tail.hurry();
     this.#beginFile(start.firstFile, secondsOf(startTs));
     try {
@@ -161,24 +163,24 @@ export class LogFiles {
 
   // ---- writing --------------------------------------------------------------------------------------------------------
 
-  /** Everything committed after it is to be handed over (again), in the order of the log. */
+  /** The caller must append, in order, every transaction committed after this timestamp. */
   get resumeAfter(): Ts {
     return this.#ts;
   }
 
-  /** A restart may ask for everything committed after it: garbage collection keeps that. */
+  /** GC must keep all changes after this timestamp, because a restart resumes from it. */
   get neededAfter(): Ts {
     return this.#checkpoints.saved.ts;
   }
 
-  /** The disk is full: the log stands still until there is space. */
+  /** True while the binlog is stalled by a full disk. */
   get isFull(): boolean {
     return this.#tail.isFull;
   }
 
   /**
-   * Puts a transaction behind the others and closes it. The answer is a promise while there is more than the disk takes; the
-   * next transaction waits for it. After a failure the log can only be closed.
+   * Appends a transaction and closes the entry. A returned promise signals backpressure, and the next transaction must
+   * wait for it. After a failure, the binlog can only be closed.
    */
   append(entry: LogEntry): ValueOrPromise<void> {
     this.#advanceTo(entry.commitTs);
@@ -191,8 +193,9 @@ export class LogFiles {
   }
 
   /**
-   * Something is committed that this log or one beside it has. The first time in a second all of them have a transaction without
-   * changes under the same name: between these nobody can say which of two logs is further.
+   * Called for each transaction that belongs to any stream. For the first one in each second, it writes a sync point:
+   * an empty transaction with the same GTID in all streams. Between sync points, the streams are not ordered relative
+   * to each other.
    */
   sync(commitTs: Ts): ValueOrPromise<void> {
     const { syncUuid } = this.#options;
@@ -202,7 +205,7 @@ export class LogFiles {
     return this.append(syncPoint(commitTs, { source: syncUuid, number }, this.#settings.serverId));
   }
 
-  /** In force from here on. */
+  /** Applies new settings from the current position on. */
   use(settings: BinlogSettings): void {
     if (settings === this.#settings) return;
     if (settings.adopted !== this.#settings.adopted) this.#gtids.adopt(adoptedBy(settings));
@@ -215,7 +218,7 @@ export class LogFiles {
     return this.#settings;
   }
 
-  /** A new file begins, as FLUSH BINARY LOGS asks for. */
+  /** Starts a new file, as requested by FLUSH BINARY LOGS. */
   rotate(commitTs: Ts): ValueOrPromise<void> {
     this.#advanceTo(commitTs);
     this.#beginNextFile();
@@ -223,10 +226,10 @@ export class LogFiles {
     return this.#tail.room();
   }
 
-  /** Everything committed up to `ts` was handed over. */
+  /** Records that every transaction committed up to `ts` has been appended. */
   reached(ts: Ts): void {
     if (ts < this.#ts) return;
-    assert(!this.#isInside, 'transactions are handed over one after the other');
+    assert(!this.#isInside, 'a transaction is still being appended');
     this.#ts = ts;
     this.#isWhole = true;
     this.#markIfSmall(ts, ts);
@@ -235,7 +238,7 @@ export class LogFiles {
     for (const wait of waiting) if (wait.ts <= ts) wait.resolve();
   }
 
-  /** Resolves once everything committed up to `ts` is in the log; rejects when it is closed before. */
+  /** Resolves once every transaction committed up to `ts` is in the binlog. Rejects if the binlog is closed first. */
   untilReached(ts: Ts): Promise<void> {
     if (ts < this.#ts || (ts === this.#ts && this.#isWhole)) return Promise.resolve();
     return new Promise((resolve, reject) => {
@@ -243,45 +246,49 @@ export class LogFiles {
     });
   }
 
-  /** What cannot be saved any more, as on a full disk, is written again after a restart. */
+  /**
+   * Saves a final checkpoint and closes the files. Anything that cannot be saved, for example on a full disk, is
+   * regenerated after a restart.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     for (const { reject } of this.#waiting.splice(0)) reject(new Error('the binlog was closed'));
     this.#wake();
     this.#tail.hurry();
-    await this.#looking;
+    await this.#damageScan;
     await this.#checkpoints.close();
     try {
       await this.#checkpoints.save();
       await this.#checkpoints.save();
     } catch (error) {
-      this.logger.warn({ err: error }, 'the end of the binlog could not be saved');
+      this.logger.warn(
+        { err: error },
+        'failed to save the final binlog checkpoint; the end will be regenerated after a restart',
+      );
     }
     await this.#tail.close();
   }
 
-  /** From the newest on; the last one is known to be whole. */
+  /** Scans the older files for corruption, newest first. The current file was checked when it was opened. */
   async #lookForDamage(): Promise<void> {
     const { timers } = this.#options;
     for (const file of this.#files.slice(0, -1).reverse()) {
-      const goOn = (): Promise<boolean> => pause(timers, LOOKING_PAUSE_MS).then(() => !this.#isClosed);
+      const goOn = (): Promise<boolean> => pause(timers, SCAN_PAUSE_MS).then(() => !this.#isClosed);
       if (!(await goOn())) return;
       try {
         const damage = await findDamage(this.#options, file, goOn);
         if (damage !== undefined)
-          this.logger.error({ err: damage }, 'the binlog is damaged: what lies there is not served');
+          this.logger.error({ err: damage }, 'the binlog is damaged; the affected events cannot be served');
       } catch (error) {
-        // It was purged meanwhile.
-        if (this.#files.includes(file)) this.logger.error({ err: error }, 'a file of the binlog cannot be read');
+        // Ignore the error if the file was purged in the meantime.
+        if (this.#files.includes(file))
+          this.logger.error({ err: error }, 'failed to read a binlog file while scanning for corruption');
       }
     }
   }
 
   #advanceTo(commitTs: Ts): void {
-    assert(
-      !this.#isInside && commitTs >= this.#ts,
-      'transactions come one after the other, in the order of their commits',
-    );
+    assert(!this.#isInside && commitTs >= this.#ts, 'transactions must be appended one at a time, in commit order');
     if (commitTs > this.#ts) this.#markIfSmall((commitTs - 1n) as Ts, commitTs);
     this.#ts = commitTs;
     this.#isWhole = false;
@@ -297,7 +304,7 @@ export class LogFiles {
         this.#put(piece);
         await this.#tail.room();
       }
-      assert(bytes === entry.byteLength, 'a transaction is as long as it says');
+      assert(bytes === entry.byteLength, 'a transaction must have its declared length');
     } finally {
       entry.close();
     }
@@ -374,12 +381,12 @@ export class LogFiles {
     if (this.#isWhole && this.#checkpoints.isWanted) this.#mark(this.#ts);
   }
 
-  /** The same, where that takes little: about once a second. */
+  /** Marks a checkpoint only if it needs no dependency state, which is the case about once a second. */
   #markIfSmall(ts: Ts, nextTs: Ts): void {
     if (this.#checkpoints.isWanted && this.#dependencies.isFresh(this.#sequence, secondsOf(nextTs))) this.#mark(ts);
   }
 
-  /** The log holds everything up to `ts` and nothing later: a restart can go on from here. */
+  /** Marks a checkpoint. The binlog must contain exactly the transactions up to `ts`. */
   #mark(ts: Ts): void {
     this.#checkpoints.mark({
       startTs: this.#options.startTs,
@@ -402,8 +409,8 @@ export class LogFiles {
   // ---- purging --------------------------------------------------------------------------------------------------------
 
   /**
-   * Removes the files in front of `number`, but for those that are being read, or are still to be by who has a slot. Two nodes may keep different ones: no byte of
-   * later files depends on it.
+   * Removes the files before `number`, except those that are being read or that a replication slot still needs. Nodes
+   * may keep different files, which does not affect the content of later ones.
    */
   async purge(number: number): Promise<void> {
     // A restart needs the file of the last checkpoint.
@@ -414,7 +421,7 @@ export class LogFiles {
     await this.#remove(number);
   }
 
-  /** Removes what was last written before that time; the file that is being written stays. */
+  /** Removes the files that were last written before the given time. The current file is kept. */
   purgeBefore(timeMs: number): Promise<void> {
     return this.purge(this.#firstSince(timeMs));
   }
@@ -426,15 +433,18 @@ export class LogFiles {
     await this.#remove(Math.min(first, this.#checkpoints.saved.file));
   }
 
-  /** A file was last written when the one behind it began. */
+  /**
+   * Returns the first file that was written at or after the time. A file's last write is the creation time of its
+   * successor.
+   */
   #firstSince(timeMs: number): number {
     const next = this.#files.findIndex((file, i) => i > 0 && file.seconds * 1000 >= timeMs);
-    return next < 0 ? this.#last().number : defined(this.#files[next - 1], 'there is one in front').number;
+    return next < 0 ? this.#last().number : defined(this.#files[next - 1], 'an earlier binlog file must exist').number;
   }
 
   async #remove(number: number): Promise<void> {
     const { disk, directory } = this.#options;
-    if (defined(this.#files[0], 'a log has a file').number >= number) return;
+    if (defined(this.#files[0], 'a binlog must have at least one file').number >= number) return;
     const wanted = await this.#slots.firstKept(number, this.#files, this.#settings);
     const first = Math.min(wanted, ...[...this.#readers].map((reader) => reader.file));
     const gone = this.#files.filter((file) => file.number < first);
@@ -449,7 +459,7 @@ export class LogFiles {
 
   // ---- reading --------------------------------------------------------------------------------------------------------
 
-  /** Nothing more will come. */
+  /** True if no more events will be appended. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
@@ -462,7 +472,7 @@ export class LogFiles {
     return this.#options.logger;
   }
 
-  /** From the oldest to the one that is being written. */
+  /** The files, from the oldest to the current one. */
   get files(): readonly Readonly<ListedFile>[] {
     return this.#files;
   }
@@ -472,10 +482,10 @@ export class LogFiles {
   }
 
   get purged(): GtidSet {
-    return defined(this.#files[0], 'a log has a file').previous.union(adoptedBy(this.#settings));
+    return defined(this.#files[0], 'a binlog must have at least one file').previous.union(adoptedBy(this.#settings));
   }
 
-  /** Where the log stood behind everything committed up to `ts`, and in front of everything later. */
+  /** Returns the position after all transactions committed up to `ts` and before all later ones. */
   async placeAt(ts: Ts): Promise<LogPlace> {
     if (ts >= this.#lastCommitTs)
       return { file: this.#last().number, position: this.#last().end, executed: this.executed };
@@ -488,12 +498,12 @@ export class LogFiles {
     return { file: number, position: MAGIC.length, executed: previous };
   }
 
-  /** The last known place in the file in front of which nothing is that `gtids` lacks. */
+  /** Returns the last indexed position in the file before which every transaction is in `gtids`. */
   placeWithin(file: number, gtids: GtidSet): number | undefined {
     return this.#places.last(file, ({ executed }) => gtids.contains(executed))?.position;
   }
 
-  /** Behind the last transaction for which `isWanted` holds; undefined where it holds for none. */
+  /** Returns the position after the last transaction that satisfies `isWanted`, or undefined if there is none. */
   async #scan(
     { number, previous }: ListedFile,
     from: Place | undefined,
@@ -518,13 +528,13 @@ export class LogFiles {
     return position === undefined ? undefined : { position, executed: executed.all };
   }
 
-  /** Called whenever more can be read, until the answer is called. */
+  /** Registers a listener that is called whenever more events can be read. Returns a function that removes it. */
   onGrowth(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);
   }
 
-  /** Whether an event begins there, or will: at the end of the file. */
+  /** Returns whether the position is the start of an event or the end of the file. */
   async hasEventAt(file: number, position: number): Promise<boolean> {
     const reader = this.read(file, position);
     try {
@@ -538,7 +548,7 @@ export class LogFiles {
     }
   }
 
-  /** `position` is the beginning of an event. */
+  /** Opens a reader. `position` must be the start of an event. */
   read(file: number, position: number): LogReader {
     const { disk, directory } = this.#options;
     const reader = new LogReader(
@@ -557,7 +567,7 @@ export class LogFiles {
   }
 
   #last(): ListedFile {
-    return defined(this.#files.at(-1), 'a log has a file');
+    return defined(this.#files.at(-1), 'a binlog must have at least one file');
   }
 }
 
@@ -565,7 +575,7 @@ function adoptedBy({ adopted = '' }: Pick<BinlogSettings, 'adopted'>): GtidSet {
   return GtidSet.parse(adopted) ?? GtidSet.empty;
 }
 
-/** In front of the first file. */
+/** Returns the checkpoint of a binlog that has no file yet. */
 function emptyCheckpoint({ start, startTs, settings }: LogFilesOptions): Checkpoint {
   return {
     startTs,
@@ -583,7 +593,7 @@ function secondsOf(ts: Ts): number {
   return Math.floor(physicalMsOf(ts) / 1000);
 }
 
-/** `8.0.44-…` is 80044. */
+/** Converts a version such as `8.0.44-…` to 80044. */
 function versionNumber(version: string): number {
   const [major = 0, minor = 0, patch = 0] = version.split(/[.-]/, 3).map(Number);
   return major * 10_000 + minor * 100 + patch;

@@ -1,8 +1,8 @@
-/** `binlog.000001` and so on, and the list of them that other tools read. */
+/** The names of binlog files (`binlog.000001` and so on), and the `binlog.index` file that other tools read. */
 
 import type { Disk } from '../../base/index.ts';
 
-/** On the disk files of all logs are called so, each log in a folder of its own. */
+/** The base name of the main binlog. On disk, side logs use it too, each in its own directory. */
 export const MAIN_LOG = 'binlog';
 const NAME = /^([a-z]+\d*)\.(\d{6,9})$/;
 
@@ -10,7 +10,7 @@ export function logName(number: number, log = MAIN_LOG): string {
   return `${log}.${String(number).padStart(6, '0')}`;
 }
 
-/** Undefined for what is no file of the log. */
+/** Returns the number of a file, or undefined if the name is not that of a file of this binlog. */
 export function logNumber(name: string, log = MAIN_LOG): number | undefined {
   const [, prefix, digits] = NAME.exec(name) ?? [];
   return prefix === log ? Number(digits) : undefined;

@@ -1,6 +1,6 @@
 /**
- * One reader's place in the log. It gets whole events in large pieces: those appended lately from memory, which all readers
- * share, older ones from the disk, where each is held against its checksum first.
+ * A cursor that reads complete binlog events in large chunks. Recent events come from a memory buffer that all readers
+ * share. Older ones come from disk and have their checksums verified.
  */
 
 import { crc32 } from 'node:zlib';
@@ -10,15 +10,15 @@ import { CHECKSUM_BYTES, EVENT, HEADER_BYTES, POSITION_WRAP } from '../format/ev
 import { checksumOf } from '../format/place-events.ts';
 import { logName } from './log-names.ts';
 
-/** What a reader needs of the files. */
+/** The operations that a reader needs from the files. */
 export interface LogContents {
   readonly disk: Disk;
   readonly directory: string;
-  /** Behind the last whole transaction; undefined where there is no such file. */
+  /** Returns the position after the file's last complete transaction, or undefined if there is no such file. */
   endOf(file: number): number | undefined;
-  /** What is still in memory. */
+  /** Returns the events from `position` on if they are still in memory. */
   recent(file: number, position: number, end: number): Buffer | undefined;
-  /** The reader is done. */
+  /** Called when the reader is closed. */
   left(reader: LogReader): void;
 }
 
@@ -32,7 +32,7 @@ export class LogReader {
   #file: number;
   #position: number;
   #open: DiskFile | undefined;
-  /** Used again and again: fresh memory for all that is read would have the garbage collector look through the whole heap. */
+  /** The read buffer is reused, because allocating one per read would trigger full garbage collections. */
   #buffer: Buffer | undefined;
 
   constructor(contents: LogContents, file: number, position: number) {
@@ -45,19 +45,22 @@ export class LogReader {
     return this.#file;
   }
 
-  /** Where the next piece begins. */
+  /** The position of the next chunk. */
   get position(): number {
     return this.#position;
   }
 
-  /** Another place, at the beginning of an event. */
+  /** Moves to another position, which must be the start of an event. */
   async moveTo(file: number, position: number): Promise<void> {
     if (file !== this.#file) await this.#closeFile();
     this.#file = file;
     this.#position = position;
   }
 
-  /** Whole events, for reading only and until the next call; undefined at the end of the file. Throws DamagedLog. */
+  /**
+   * Returns the next complete events, or undefined at the end of the file. The buffer is read-only and valid until the
+   * next call. Throws DamagedLog.
+   */
   next(): ValueOrPromise<Buffer | undefined> {
     const end = this.#contents.endOf(this.#file);
     if (end === undefined) throw new DamagedLog(`${logName(this.#file)} is gone`);
@@ -99,7 +102,7 @@ export class LogReader {
   }
 }
 
-/** Bytes of the whole and intact events at the beginning. Throws DamagedLog where that is none. */
+/** Returns the length of the complete, intact events at the start of `bytes`. Throws DamagedLog if there are none. */
 function wholeEvents(bytes: Buffer, position: number, name: string): number {
   let at = 0;
   while (at + HEADER_BYTES <= bytes.length && at + bytes.readUInt32LE(at + LENGTH_AT) <= bytes.length) {
@@ -110,7 +113,7 @@ function wholeEvents(bytes: Buffer, position: number, name: string): number {
   return at;
 }
 
-/** Whether a whole event begins at `position`, where `bytes` do. */
+/** Returns whether `bytes`, which were read at `position`, start with a complete, intact event. */
 export function beginsWithEvent(bytes: Buffer, position: number): boolean {
   return bytes.length >= HEADER_BYTES && bytes.readUInt32LE(LENGTH_AT) <= bytes.length && isIntact(bytes, 0, position);
 }

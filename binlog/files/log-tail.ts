@@ -1,21 +1,21 @@
 /**
- * The end of the log. What was appended lately is in memory, where all who read it share it, and goes to the disk in the
- * background: nobody waits for a sync, and for a write only while too much is waiting.
+ * The write buffer of the binlog. Recent events stay in memory, where all readers share them, and are written to disk
+ * in the background. An append never waits for a sync, and waits for a write only under backpressure.
  */
 
 import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
 import { FLAGS_AT } from './kept-files.ts';
 import { logName } from './log-names.ts';
 
-/** Whole events of one file, one behind the other. */
+/** Consecutive complete events of one file. */
 interface Chunk {
   readonly file: number;
-  /** Position of its first byte. */
+  /** The file position of the first byte. */
   readonly start: number;
-  /** Readers keep views of it, so it is never used again. */
+  /** The buffer is never reused, because readers keep views of it. */
   readonly bytes: Buffer;
   length: number;
-  /** So many of them are on the disk. */
+  /** The number of bytes already written to disk. */
   written: number;
 }
 
@@ -24,18 +24,21 @@ export interface LogTailOptions {
   readonly timers: Timers;
   readonly logger: Logger;
   readonly directory: string;
-  /** Space on the disk that is left to others: the log stands still before the stores do. */
+  /** The free disk space that the binlog must not use, so that it stalls before the stores do. */
   readonly reserveBytes: number;
 }
 
 const CHUNK_BYTES = 256 << 10;
-/** Kept in memory behind the end. */
+/** The amount of recent events kept in memory. */
 const SHARED_BYTES = 16 << 20;
-/** A write begins once so much is waiting, or when a sync asks for it. */
+/** A write starts when this many bytes are buffered, or on a sync. */
 const WRITE_BYTES = 256 << 10;
-/** Whoever appends waits while more is on its way to the disk. */
+/** Appends wait while more than this many bytes are unwritten. */
 const MAX_WAITING_BYTES = 8 << 20;
-/** Of a long transaction: a sync of hundreds of megabytes would keep the disk from the raft log, and so from all commits. */
+/**
+ * Sync after this many bytes. A single sync of hundreds of megabytes would block the Raft log on the same disk, and
+ * with it all commits.
+ */
 const MAX_UNSYNCED_BYTES = 8 << 20;
 const FULL_DISK_PAUSE_MS = 1000;
 
@@ -53,30 +56,33 @@ export class LogTail {
   #isFull = false;
   #isHurried = false;
 
-  /** Goes on at `position` of `file`; a new file begins with `beginFile`. */
+  /** Continues at `position` of `file`. Call `beginFile` to start a new file. */
   constructor(options: LogTailOptions, file: number, position: number) {
     this.#options = options;
     this.#file = file;
     this.#position = position;
   }
 
-  /** Behind everything that was put. */
+  /** The position after the last appended event. */
   get position(): number {
     return this.#position;
   }
 
-  /** The disk is full, and the log waits for space. */
+  /** True while the binlog is waiting for free disk space. */
   get isFull(): boolean {
     return this.#isFull;
   }
 
-  /** What follows stands in this file, from its beginning on. */
+  /** Directs the following events to the start of a new file. */
   beginFile(number: number): void {
     this.#file = number;
     this.#position = 0;
   }
 
-  /** Puts whole events behind the others. The answer is where they are now; the caller completes them there at once. */
+  /**
+   * Appends complete events and returns a view of the copy. The caller must fill in their positions and checksums
+   * immediately.
+   */
   put(events: Uint8Array): Buffer {
     this.#requireHealth();
     const last = this.#chunks.at(-1);
@@ -89,13 +95,13 @@ export class LogTail {
     return partOf(chunk.bytes, from, chunk.length);
   }
 
-  /** A promise while too much is on its way to the disk. */
+  /** Returns a promise to wait for if too many bytes are unwritten (backpressure). */
   room(): Promise<void> | undefined {
     if (this.#waitingBytes >= WRITE_BYTES) this.#startWriting();
     return this.#waitingBytes > MAX_WAITING_BYTES ? this.#written() : undefined;
   }
 
-  /** Events from `position` on up to `end` at most, if they are still in memory. */
+  /** Returns events from `position` up to at most `end`, if they are still in memory. */
   read(file: number, position: number, end: number): Buffer | undefined {
     for (let i = this.#chunks.length - 1; i >= 0; i--) {
       const chunk = this.#chunks[i] as Chunk;
@@ -106,11 +112,11 @@ export class LogTail {
     return undefined;
   }
 
-  /** Everything that was put before the call survives a power cut. */
+  /** Makes everything appended before the call durable. */
   async sync(): Promise<void> {
     await this.#written();
     await this.#syncWritten();
-    // Of two syncs that meet only one may hear of a failure.
+    // Of two concurrent syncs, only one may report a failure, so wait for the other too.
     await this.#lastPieceSync;
   }
 
@@ -119,7 +125,7 @@ export class LogTail {
     await this.#open?.file.sync();
   }
 
-  /** From now on a full disk is a failure. */
+  /** Makes a full disk fail writes instead of stalling them. */
   hurry(): void {
     this.#isHurried = true;
   }
@@ -128,7 +134,7 @@ export class LogTail {
     this.#isHurried = false;
   }
 
-  /** What was not synced may be lost. */
+  /** Closes the file. Unsynced events may be lost. */
   async close(): Promise<void> {
     this.#isHurried = true;
     await this.#writing;
@@ -163,7 +169,7 @@ export class LogTail {
     this.#requireHealth();
   }
 
-  /** It never rejects: who uses the log next is told. */
+  /** Starts a background write. A failure is stored and thrown by the next operation. */
   #startWriting(): void {
     this.#writing ??= this.#write()
       .catch((error: unknown) => {
@@ -177,9 +183,9 @@ export class LogTail {
   async #write(): Promise<void> {
     for (let chunks = this.#unwritten(); chunks.length > 0; chunks = this.#unwritten()) {
       const [{ file: number, start, written }] = chunks as [Chunk];
-      const file = await this.#patiently(() => this.#fileOf(number));
+      const file = await this.#retryWhileFull(() => this.#fileOf(number));
       const views = chunks.map((chunk) => chunk.bytes.subarray(chunk.written, chunk.length));
-      await this.#patiently(() => file.write(start + written, views));
+      await this.#retryWhileFull(() => file.write(start + written, views));
       for (const [i, view] of views.entries()) {
         (chunks[i] as Chunk).written += view.length;
         this.#waitingBytes -= view.length;
@@ -192,7 +198,7 @@ export class LogTail {
     }
   }
 
-  /** Those of one file. */
+  /** Returns the unwritten chunks of the oldest file that has any. */
   #unwritten(): readonly Chunk[] {
     const first = this.#chunks.find((chunk) => chunk.written < chunk.length);
     return this.#chunks.filter((chunk) => chunk.file === first?.file && chunk.written < chunk.length);
@@ -208,7 +214,7 @@ export class LogTail {
     }
   }
 
-  /** Before a file is begun, the one in front of it is whole on the disk. */
+  /** Opens a file for writing. The previous file is synced and closed first. */
   async #fileOf(number: number): Promise<DiskFile> {
     if (this.#open?.number === number) return this.#open.file;
     const { disk, directory } = this.#options;
@@ -225,25 +231,25 @@ export class LogTail {
     return file;
   }
 
-  /** A full disk stops the log, not the server: it goes on as soon as there is space. */
-  async #patiently<T>(action: () => Promise<T>): Promise<T> {
+  /** Runs a disk operation and retries it while the disk is full. That stalls the binlog but not the server. */
+  async #retryWhileFull<T>(action: () => Promise<T>): Promise<T> {
     const { disk, timers, logger, directory, reserveBytes } = this.#options;
     for (;;) {
       try {
         if (reserveBytes > 0 && (await disk.freeBytes(directory)) < reserveBytes) {
           throw new DiskError(
             'ENOSPC',
-            `${directory}: the last ${reserveBytes} bytes of the disk are not for the binlog`,
+            `${directory}: the last ${reserveBytes} free bytes of the disk are reserved for data`,
           );
         }
         const result = await action();
-        if (this.#isFull) logger.info({ directory }, 'the binlog has space again and goes on');
+        if (this.#isFull) logger.info({ directory }, 'disk space is available again; resuming the binlog');
         this.#isFull = false;
         return result;
       } catch (error) {
         if (!(error instanceof DiskError && error.code === 'ENOSPC') || this.#isHurried) throw error;
         if (!this.#isFull)
-          logger.error({ directory, err: error }, 'the disk is full: the binlog stands still until there is space');
+          logger.error({ directory, err: error }, 'the disk is full; the binlog is paused until space is available');
         this.#isFull = true;
         await pause(timers, FULL_DISK_PAUSE_MS);
       }

@@ -1,4 +1,4 @@
-/** What the files say of their transactions: names, commit timestamps and places. */
+/** Scans binlog files for their transactions: GTID, commit timestamp and end position. */
 
 import type { Ts } from '../../base/index.ts';
 import { GtidSet, sourceText } from '../../engine/index.ts';
@@ -11,11 +11,11 @@ export interface LoggedTransaction {
   readonly source: string;
   readonly number: bigint;
   readonly commitTs: Ts;
-  /** The position behind it. */
+  /** The position after the transaction. */
   readonly end: number;
 }
 
-/** The transactions of the reader's file from its place on, until `visit` answers false. */
+/** Visits the transactions from the reader's position to the end of its file, until `visit` returns false. */
 export async function visitTransactions(
   reader: LogReader,
   visit: (transaction: LoggedTransaction) => boolean,
@@ -36,8 +36,8 @@ export async function visitTransactions(
 }
 
 /**
- * The end of a transaction tells when it was committed. Where MySQL's events have no number for that, it stands in the place of one
- * that means nothing to their statement.
+ * Returns the commit timestamp if the event ends a transaction. It is stored as the XID. A QUERY event without an XID
+ * carries it in a status variable that is irrelevant to its statement.
  */
 function commitOf(type: number, body: Buffer, flags: number): Ts | undefined {
   if (type === EVENT.xid) return body.readBigUInt64LE(0) as Ts;
@@ -46,7 +46,7 @@ function commitOf(type: number, body: Buffer, flags: number): Ts | undefined {
   return (ddlXid ?? changedTables) as Ts | undefined;
 }
 
-/** Names of transactions, few at a time: sets are made when they are asked for. */
+/** Accumulates GTIDs cheaply: consecutive numbers extend one interval, and the set is built only on request. */
 export class GtidRuns {
   #set: GtidSet;
   #source = '';

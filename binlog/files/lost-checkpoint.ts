@@ -1,6 +1,6 @@
 /**
- * Where a log can go on whose checkpoint is lost, or whose disk has lost what was synced: the files tell up to where they are
- * intact. The last transactions are left out, since nothing says whether others were committed at the same time.
+ * Reconstructs a checkpoint from the binlog files, after the checkpoint file or synced data was lost. The last intact
+ * transactions are discarded, because the files do not show whether others were committed at the same time.
  */
 
 import { type Disk, physicalMsOf, type Ts } from '../../base/index.ts';
@@ -20,7 +20,7 @@ export interface LostLog {
   readonly settings: BinlogSettings;
 }
 
-/** Undefined where no file has anything that was committed since the log was begun. */
+/** Returns undefined if no file contains a transaction committed since the binlog started. */
 export async function findCheckpoint(log: LostLog): Promise<Checkpoint | undefined> {
   const { disk, directory } = log;
   for (const number of (await fileNumbers(disk, directory)).toReversed()) {
@@ -31,7 +31,10 @@ export async function findCheckpoint(log: LostLog): Promise<Checkpoint | undefin
   return undefined;
 }
 
-/** Behind the last but one second in which something was committed; undefined for a file without transactions. */
+/**
+ * Returns a checkpoint just before the last second in which a transaction was committed, or undefined for a file
+ * without transactions.
+ */
 async function lastPlace(log: LostLog, file: ListedFile): Promise<Checkpoint | undefined> {
   const { disk, directory, start, startTs, settings } = log;
   const executed = new GtidRuns(file.previous);
@@ -59,13 +62,13 @@ async function lastPlace(log: LostLog, file: ListedFile): Promise<Checkpoint | u
   return { ...place, ...numbersOf(names.all, start.uuid), startTs, file: file.number, settings };
 }
 
-/** What a log goes on with behind `executed`. */
+/** Returns the GTID state with which to continue after `executed`. */
 function numbersOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNumber' | 'foreign'> {
   const nextNumber = executed.last(uuid) + 1n;
   return { nextNumber, foreign: executed.minus(GtidSet.of(uuid, 1n, nextNumber - 1n)) };
 }
 
-/** How a log goes on behind a transaction, or at the beginning of a file. */
+/** Returns the state with which to continue at a position, which must be a transaction boundary. */
 export async function placeBehind(
   { disk, directory }: Pick<LostLog, 'disk' | 'directory'>,
   { file: number, position }: Pick<Checkpoint, 'file' | 'position'>,

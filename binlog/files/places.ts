@@ -1,6 +1,6 @@
 /**
- * Places in the files at which transactions begin, about one for each MiB that was written or read since the start: whoever
- * looks for a time or a set of GTIDs reads little of a large file.
+ * A sparse in-memory index of transaction boundaries, with about one entry per MiB written or read since startup. It
+ * lets a lookup by timestamp or GTID set skip most of a large file.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -8,14 +8,14 @@ import type { GtidSet } from '../../engine/index.ts';
 
 export interface Place {
   readonly position: number;
-  /** Everything in front of it was committed up to then. */
+  /** All transactions before the position were committed at or before this timestamp. */
   readonly ts: Ts;
-  /** Everything in front of it, earlier files included. */
+  /** The GTIDs of all transactions before the position, including earlier files. */
   readonly executed: GtidSet;
 }
 
 const APART_BYTES = 1 << 20;
-/** Of all files; then half of them go. */
+/** The limit for all files together. When it is exceeded, every second entry is dropped. */
 const MAX_PLACES = 8192;
 
 function isAt(position: number): (place: Place) => boolean {
@@ -26,7 +26,7 @@ export class Places {
   readonly #files = new Map<number, Place[]>();
   #count = 0;
 
-  /** Whether `position` lies far enough behind the one in front of it. */
+  /** Returns whether `position` is far enough from the previous entry to be indexed. */
   isWanted(file: number, position: number): boolean {
     const last = this.#files.get(file)?.at(-1);
     const before = last === undefined || last.position <= position ? last : this.last(file, isAt(position));
@@ -41,7 +41,10 @@ export class Places {
     if (++this.#count > MAX_PLACES) this.#thinOut();
   }
 
-  /** The last in the file of which `isBefore` holds; it holds of all in front of that one. */
+  /**
+   * Returns the file's last entry that satisfies `isBefore`, by binary search. The predicate must also hold for all
+   * earlier entries.
+   */
   last(file: number, isBefore: (place: Place) => boolean): Place | undefined {
     const places = this.#files.get(file) ?? [];
     let [low, high] = [0, places.length];

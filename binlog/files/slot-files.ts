@@ -1,11 +1,11 @@
-/** Files that would go, but that consumers with a slot have not read. */
+/** Replication slots: retains expired or purged binlog files that the consumer of a slot has not read yet. */
 
 import type { Disk, Logger } from '../../base/index.ts';
 import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_BYTES } from '../../sql/index.ts';
 import type { ListedFile } from './kept-files.ts';
 import { logName, logNumber } from './log-names.ts';
 
-/** Below so much free space nothing is kept for anybody. */
+/** With less free disk space than this, slots retain no files. */
 const RESERVED_DISK_BYTES = 1 << 30;
 
 export interface SlotFilesOptions {
@@ -17,14 +17,14 @@ export interface SlotFilesOptions {
 
 export class SlotFiles {
   readonly #options: SlotFilesOptions;
-  /** Slots that keep too much, as the process's log was told. */
-  readonly #passedOver = new Set<string>();
+  /** The slots that are being ignored and for which that has been logged. */
+  readonly #ignored = new Set<string>();
 
   constructor(options: SlotFilesOptions) {
     this.#options = options;
   }
 
-  /** The first file that stays, where those in front of `wanted` are to go. */
+  /** Returns the first file to keep when the caller wants to remove all files before `wanted`. */
   async firstKept(wanted: number, files: readonly ListedFile[], settings: BinlogSettings): Promise<number> {
     const { slots: read, disk, directory } = this.#options;
     if (read === undefined || (settings.slots ?? '') === '') return wanted;
@@ -37,19 +37,19 @@ export class SlotFiles {
       const kept = files.filter(({ number }) => number >= from && number < wanted);
       const bytes = kept.reduce((sum, { end }) => sum + end, 0);
       const [oldest] = kept;
-      if (oldest === undefined) this.#passedOver.delete(name);
-      else if (isFull || bytes > maxBytes) this.#passOver(name, { bytes, isFull, before: logName(wanted) });
+      if (oldest === undefined) this.#ignored.delete(name);
+      else if (isFull || bytes > maxBytes) this.#ignore(name, { bytes, isFull, before: logName(wanted) });
       else first = Math.min(first, oldest.number);
     }
     return first;
   }
 
-  #passOver(slot: string, details: Readonly<Record<string, unknown>>): void {
-    if (this.#passedOver.has(slot)) return;
-    this.#passedOver.add(slot);
+  #ignore(slot: string, details: Readonly<Record<string, unknown>>): void {
+    if (this.#ignored.has(slot)) return;
+    this.#ignored.add(slot);
     this.#options.logger.error(
       { slot, ...details },
-      'binary logs that the reader of a slot has not read are removed: it keeps too much, and needs a new snapshot',
+      'removing unread binlog files of a slot that retains too much data; its consumer needs a new snapshot',
     );
   }
 }

@@ -1,6 +1,7 @@
 /**
- * Where several logs share the tables, a reader of all of them has to know when it has the same moment of each. So they have
- * transactions in common, which change nothing: all logs between the same two of them hold the same part of the history.
+ * Sync points: empty transactions that have the same GTID in all binlog streams. When the tables are divided among
+ * several streams, they let a consumer of all streams find a consistent state. Between the same two sync points, all
+ * streams cover the same part of the commit history.
  */
 
 import { physicalMsOf, type Ts } from '../../base/index.ts';

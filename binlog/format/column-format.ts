@@ -1,6 +1,6 @@
 /**
- * How the values of a column stand in row events: MySQL's type byte, the metadata that tells readers their sizes, and a
- * function that writes one value. Values are those of `engine/types/datum.ts`, a TIMESTAMP in UTC.
+ * The encoding of column values in row events: MySQL's type byte, the type metadata, and a function that writes one
+ * value. Values are those of `engine/types/datum.ts`, with TIMESTAMP in UTC.
  */
 
 import { assertNever } from '../../base/index.ts';
@@ -39,7 +39,10 @@ export const FIELD = {
   geometry: 255,
 } as const;
 
-/** What a TABLE_MAP says of every column; the kinds below follow from it, for whoever writes and whoever reads. */
+/**
+ * The type and metadata of a column in a TABLE_MAP event. Writers and readers classify columns with the predicates
+ * below.
+ */
 export interface FieldCode {
   readonly type: number;
   readonly metadata: readonly number[];
@@ -73,7 +76,7 @@ export function hasMembers(code: FieldCode): boolean {
   return isEnum(code) || isSet(code);
 }
 
-/** Text and bytes. */
+/** Returns whether the column is a character or binary string. */
 export function isText(code: FieldCode): boolean {
   const { type } = code;
   return type === FIELD.varchar || type === FIELD.blob || (type === FIELD.string && !hasMembers(code));
@@ -92,7 +95,7 @@ const INTEGERS = {
   int: [FIELD.long, 4],
 } as const;
 
-/** Bytes of the length in front of a value. */
+/** The size of the length prefix of each type. */
 const LONG_TEXTS = {
   tinytext: 1,
   text: 2,
@@ -106,11 +109,11 @@ const LONG_TEXTS = {
 
 const MICROS_PER_SECOND = 1_000_000;
 const TWO_24 = 2 ** 24;
-/** Added to a TIME and a DATETIME, so that their bytes order like they do. */
+/** Added to TIME and DATETIME values, so that their bytes sort like the values. */
 const TIME_OFFSET = 0x80_0000;
 const DATETIME_OFFSET = 0x80_0000_0000;
 
-/** `declared` names types that are kept as bytes only. */
+/** Returns the format of a column. `declared` is set for types that are stored as plain bytes (VECTOR and geometry). */
 export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
   if (declared !== undefined) return bytesOf(declared === 'vector' ? FIELD.blob : FIELD.geometry);
   switch (type.name) {
@@ -193,7 +196,7 @@ export function columnFormat(type: FieldType, declared?: string): ColumnFormat {
         write: (out, value) => void out.sizedBytes(encodeMysqlJson(value as Json), 4),
       };
     case 'null':
-      throw new TypeError('no column is of type NULL');
+      throw new TypeError('a column cannot have type NULL');
     default:
       return assertNever(type.name);
   }
@@ -203,7 +206,7 @@ function bytesOf(type: number): ColumnFormat {
   return { type, metadata: [4], write: (out, value) => void out.sizedBytes(value as Uint8Array, 4) };
 }
 
-/** Negative values as their two's complement. */
+/** Negative values are written in two's complement. */
 function integerWriter(size: number): ValueWriter {
   if (size === 1) return (out, value) => void out.u8((value as number) & 255);
   if (size === 2) return (out, value) => void out.u16(value as number);
@@ -222,7 +225,7 @@ function bitWriter(size: number): ValueWriter {
 
 // ---- text and bytes -----------------------------------------------------------------------------------------------------
 
-/** CHAR and BINARY, without the padding at the end. */
+/** Returns the format of CHAR and BINARY, whose trailing padding is not written. */
 function fixedText(type: FieldType): ColumnFormat {
   const maxBytes = type.length * type.charset.maxBytes;
   const metadata = [FIELD.string ^ ((maxBytes & 0x300) >> 4), maxBytes & 255];
@@ -289,7 +292,7 @@ function packClock(micros: number): number {
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
 }
 
-/** Two digits a byte. Of a negative time the fraction is negative, too. */
+/** Writes fractional seconds, two decimal digits per byte. The fraction of a negative TIME is negative too. */
 function writeFraction(out: EventBuffer, micros: number, scale: number): void {
   if (scale === 0) return;
   if (scale <= 2) out.u8((micros / 10_000) & 255);

@@ -1,6 +1,7 @@
 /**
- * Events one behind the other, as a file holds them but for two things that depend on where they will stand: the position
- * behind each, and its checksum. `placeEvents` fills these in. Numbers are little-endian unless they say otherwise.
+ * A growable buffer for encoding binlog events. The events are as in a file, except for their end position and
+ * checksum, which depend on their location and are filled in by `placeEvents`. Numbers are little-endian unless stated
+ * otherwise.
  */
 
 import { partOf } from '../../base/index.ts';
@@ -8,14 +9,14 @@ import { CHECKSUM_BYTES, type EventType, HEADER_BYTES } from './event-types.ts';
 
 const INITIAL_BYTES = 4096;
 const TWO_32 = 2 ** 32;
-/** Texts up to this length are written character by character while they are ASCII: a call of `write` costs more. */
+/** ASCII strings up to this length are copied in a loop, which is cheaper than calling `Buffer.write`. */
 const SHORT_TEXT = 24;
 const wide = new DataView(new ArrayBuffer(8));
 
 export class EventBuffer {
   #bytes: Buffer;
   #length = 0;
-  /** Of the event that is being written. */
+  /** The offset of the event being written. */
   #start = 0;
 
   constructor(initialBytes = INITIAL_BYTES) {
@@ -26,7 +27,7 @@ export class EventBuffer {
     return this.#length;
   }
 
-  /** Bytes of the event under way. */
+  /** The length of the event being written. */
   get eventLength(): number {
     return this.#length - this.#start;
   }
@@ -36,7 +37,7 @@ export class EventBuffer {
     return partOf(this.#bytes, 0, this.#length);
   }
 
-  /** A copy of what was written from `from` on, which is the caller's. */
+  /** Returns a copy of a range of the buffer. */
   copy(from = 0, to = this.#length): Buffer {
     const copy = Buffer.allocUnsafe(to - from);
     copy.set(partOf(this.#bytes, from, to));
@@ -47,7 +48,7 @@ export class EventBuffer {
     return this.#bytes[at]!;
   }
 
-  /** Forgets what was written; the room is kept. */
+  /** Empties the buffer and keeps its capacity. */
   clear(): void {
     this.#length = 0;
     this.#start = 0;
@@ -60,14 +61,14 @@ export class EventBuffer {
     return this.u32(seconds).u8(type).u32(serverId).u32(0).u32(0).u16(flags);
   }
 
-  /** Leaves room for the checksum and writes down how long the event is. */
+  /** Finishes an event: reserves space for the checksum and stores the length in the header. */
   end(): void {
     this.#reserve(CHECKSUM_BYTES);
     this.#length += CHECKSUM_BYTES;
     this.#bytes.writeUInt32LE(this.#length - this.#start, this.#start + HEADER_BYTES - 10);
   }
 
-  /** Appends an event that was written before, as of another second and server. */
+  /** Appends a previously encoded event with a new timestamp and server id. */
   repeat(event: Uint8Array, seconds: number, serverId: number): this {
     const at = this.#length;
     this.bytes(event);
@@ -76,14 +77,15 @@ export class EventBuffer {
     return this;
   }
 
-  // ---- changes of what is written -------------------------------------------------------------------------------------
+  // ---- changing written events
+  // ----------------------------------------------------------------------------------------
 
   /** Adds flags to the byte at `at`. */
   flag(at: number, bits: number): void {
     this.#bytes[at]! |= bits;
   }
 
-  /** Puts `bytes` in the place of what stands from `from` to `to`, between two events. */
+  /** Replaces the range from `from` to `to` with `bytes`. Call this only between events. */
   replace(from: number, to: number, bytes: Uint8Array): void {
     const shift = bytes.length - (to - from);
     this.#reserve(Math.max(0, shift));
@@ -92,15 +94,19 @@ export class EventBuffer {
     this.#length += shift;
   }
 
-  // ---- without a call per value ---------------------------------------------------------------------------------------
+  // ---- direct access
+  // --------------------------------------------------------------------------------------------------
 
-  /** All bytes, with room for `size` more from `length` on; `moveTo` says where they end. Until the next other write. */
+  /**
+   * Returns the underlying buffer with at least `size` free bytes after `length`. It is valid until the next write
+   * through another method. Call `moveTo` after writing to it.
+   */
   room(size: number): Buffer {
     this.#reserve(size);
     return this.#bytes;
   }
 
-  /** Where what is written ends: behind what `room` was asked for, or earlier, to forget the rest. */
+  /** Sets the length: forward after writing into `room`, or backward to discard bytes. */
   moveTo(end: number): void {
     this.#length = end;
   }
@@ -128,7 +134,7 @@ export class EventBuffer {
     return this;
   }
 
-  /** Negative values as their two's complement. */
+  /** Negative values are written in two's complement. */
   u32(value: number): this {
     const at = this.#take(4);
     this.#bytes[at] = value;
@@ -138,14 +144,14 @@ export class EventBuffer {
     return this;
   }
 
-  /** A safe integer, negative ones as their two's complement, or a bigint. */
+  /** Writes a safe integer or a bigint. Negative values are written in two's complement. */
   u64(value: number | bigint): this {
     if (typeof value === 'number') return this.u32((value % TWO_32) | 0).u32(Math.floor(value / TWO_32) | 0);
     wide.setBigUint64(0, value, true);
     return this.u32(wide.getInt32(0, true)).u32(wide.getInt32(4, true));
   }
 
-  /** The low `size` bytes of a whole number up to 2^53, little-endian. */
+  /** Writes the low `size` bytes of an integer up to 2^53, little-endian. */
   le(value: number, size: number): this {
     const at = this.#take(size);
     let rest = value;
@@ -156,7 +162,7 @@ export class EventBuffer {
     return this;
   }
 
-  /** The same, big-endian. */
+  /** Like `le`, but big-endian. */
   be(value: number, size: number): this {
     const at = this.#take(size);
     let rest = value;
@@ -179,7 +185,7 @@ export class EventBuffer {
     return this;
   }
 
-  /** MySQL's length-encoded integer. */
+  /** Writes a MySQL length-encoded integer. */
   packed(value: number): this {
     if (value < 251) return this.u8(value);
     if (value < 0x1_0000) return this.u8(0xfc).u16(value);
@@ -195,14 +201,14 @@ export class EventBuffer {
     return this;
   }
 
-  /** One byte per character. */
+  /** Writes a string with one byte per character. */
   binaryString(value: string): this {
     const at = this.#take(value.length);
     this.#bytes.write(value, at, 'latin1');
     return this;
   }
 
-  /** UTF-8 behind its length, which takes `lengthBytes`. */
+  /** Writes a UTF-8 string with a length prefix of `lengthBytes`. */
   sizedText(value: string, lengthBytes: number): this {
     const at = this.#take(lengthBytes);
     const start = this.#length;
@@ -214,33 +220,33 @@ export class EventBuffer {
     return this;
   }
 
-  /** Bytes behind their length, which takes `lengthBytes`. */
+  /** Writes bytes with a length prefix of `lengthBytes`. */
   sizedBytes(value: Uint8Array, lengthBytes: number): this {
     const at = this.#take(lengthBytes);
     this.#putLength(at, value.length, lengthBytes);
     return this.bytes(value);
   }
 
-  /** `count` zero bytes, whose bits `setBit` sets; answers where they are. */
+  /** Writes `count` zero bytes and returns their offset, for use with `setBit`. */
   zeros(count: number): number {
     const at = this.#take(count);
     this.#bytes.fill(0, at, at + count);
     return at;
   }
 
-  /** `count` bytes with all their bits set. */
+  /** Writes `count` bytes of 0xff. */
   ones(count: number): this {
     const at = this.#take(count);
     this.#bytes.fill(0xff, at, at + count);
     return this;
   }
 
-  /** Of zeros at `at`, counted from the lowest bit of the first byte. */
+  /** Sets a bit in the bitmap at offset `at`. Bit 0 is the lowest bit of the first byte. */
   setBit(at: number, bit: number): void {
     this.#bytes[at + (bit >>> 3)]! |= 1 << (bit & 7);
   }
 
-  /** False, with nothing written, where a character is not ASCII. */
+  /** Writes an ASCII string. Returns false without writing anything if a character is not ASCII. */
   #ascii(value: string): boolean {
     this.#reserve(value.length);
     const at = this.#length;

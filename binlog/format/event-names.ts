@@ -1,4 +1,4 @@
-/** What MySQL calls its events, in SHOW BINLOG EVENTS and in its messages. */
+/** MySQL's names of the event types, as used in SHOW BINLOG EVENTS and in error messages. */
 
 import { EVENT } from './event-types.ts';
 

@@ -1,4 +1,4 @@
-/** Events out of the bytes of a file or a stream, each checked: its length, and its checksum where the log has them. */
+/** Splits the bytes of a binlog file or stream into events, and verifies their lengths and checksums. */
 
 import { CHECKSUM_BYTES, EVENT, HEADER_BYTES, MAGIC } from './event-types.ts';
 import { checksumOf } from './place-events.ts';
@@ -8,10 +8,10 @@ export interface ReadEvent {
   readonly seconds: number;
   readonly serverId: number;
   readonly flags: number;
-  /** Where it begins in `bytes`, and what its header says comes behind it. */
+  /** The event's offset in the buffer, and the position of the next event according to its header. */
   readonly at: number;
   readonly nextPosition: number;
-  /** Without header and checksum; a view. */
+  /** A view of the event without its header and checksum. */
   readonly body: Buffer;
 }
 
@@ -19,10 +19,10 @@ export class DamagedLog extends Error {
   override readonly name = 'DamagedLog';
 }
 
-/** Offset of the last byte of a format description's variable part: the algorithm of the checksums. */
+/** The offset, from the end of a format description event, of the byte that names the checksum algorithm. */
 const ALGORITHM_FROM_END = CHECKSUM_BYTES + 1;
 
-/** Reads whole events one behind the other; an event that the bytes cut off is damage. */
+/** Yields consecutive events. Throws DamagedLog for a truncated event or a wrong checksum. */
 export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ReadEvent, void> {
   let hasChecksums = true;
   for (let at = from; at < bytes.length; ) {
@@ -32,7 +32,7 @@ export function* readEvents(bytes: Buffer, from = MAGIC.length): Generator<ReadE
     const event = bytes.subarray(at, at + length);
     const type = event[4] ?? 0;
     if (type === EVENT.formatDescription) hasChecksums = event[length - ALGORITHM_FROM_END] === 1;
-    // A format description has the room in any case.
+    // A format description event always has space for a checksum.
     const isSigned = hasChecksums || type === EVENT.formatDescription;
     if (hasChecksums && event.readUInt32LE(length - CHECKSUM_BYTES) !== checksumOf(event)) {
       throw new DamagedLog(`the event at ${at} does not match its checksum`);

@@ -1,4 +1,4 @@
-/** Numbers of binlog version 4: event types, flags, sizes. */
+/** The constants of binlog format version 4: event types, flags and sizes. */
 
 export const EVENT = {
   query: 2,
@@ -22,22 +22,25 @@ export type EventType = (typeof EVENT)[keyof typeof EVENT];
 
 /** Flags of the common header. */
 export const EVENT_FLAG = {
-  /** Of a format description: the file is still being written. Counts as absent in the checksum. */
+  /** Set in the format description event while the file is being written. The checksum is computed with it cleared. */
   inUse: 0x0001,
-  /** The text of a query needs its connection's temporary tables: MySQL says so of every DROP TABLE. */
+  /** The statement depends on its connection's temporary tables. MySQL sets this for every DROP TABLE. */
   threadSpecific: 0x0004,
-  /** The text of a query needs no USE of its database. */
+  /** The statement needs no USE of its database. */
   suppressUse: 0x0008,
-  /** Made for one reader, in no file. */
+  /** The event was generated for one client and is not in any file. */
   artificial: 0x0020,
-  /** Readers that do not know the type pass over it. */
+  /** Readers that do not know the event type may skip the event. */
   ignorable: 0x0080,
 } as const;
 
 /** Flags of rows events. */
 export const ROWS_FLAG = {
   statementEnd: 0x0001,
-  /** Rows that a foreign key's action changed: whoever applies them does not act again. */
+  /**
+   * Disables foreign key checks. It is set for rows changed by a cascading action, so that a replica does not cascade
+   * again.
+   */
   noForeignKeyChecks: 0x0002,
   relaxedUniqueChecks: 0x0004,
   useSqlForeignKey: 0x0010,
@@ -46,16 +49,18 @@ export const ROWS_FLAG = {
 /** Flags of a TABLE_MAP. */
 export const MAP_FLAG = {
   lengthsAreExact: 0x0001,
-  /** Its rows, or those of a table beside it, are tied to others by foreign keys: they wait for all that came before. */
+  /**
+   * The statement's rows are related to others by foreign keys, so a replica must apply all earlier transactions first.
+   */
   nearForeignKey: 0x0002,
 } as const;
 
 /** timestamp u32, type u8, server id u32, length u32, next position u32, flags u16. */
 export const HEADER_BYTES = 19;
-/** Where rows events and TABLE_MAPs have their flags: behind the table's number. */
+/** The offset of the flags in rows and TABLE_MAP events, after the table id. */
 export const ROWS_FLAGS_AT = HEADER_BYTES + 6;
 export const CHECKSUM_BYTES = 4;
-/** What every file begins with. */
+/** The magic number at the start of every binlog file. */
 export const MAGIC = Uint8Array.of(0xfe, 0x62, 0x69, 0x6e);
-/** Positions in event headers have 32 bits; they wrap in a file that grows beyond. */
+/** Positions in event headers have 32 bits and wrap around in larger files. */
 export const POSITION_WRAP = 2 ** 32;

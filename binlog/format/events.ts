@@ -1,4 +1,7 @@
-/** Every event but those of rows: what stands between them, and what files begin and end with. */
+/**
+ * Encodes all binlog events except TABLE_MAP and rows events: FORMAT_DESCRIPTION, PREVIOUS_GTIDS, GTID, QUERY,
+ * ROWS_QUERY, XID, XA_PREPARE, ROTATE and HEARTBEAT.
+ */
 
 import type { GtidSet } from '../../engine/index.ts';
 import { EventBuffer } from './event-buffer.ts';
@@ -6,24 +9,28 @@ import { EVENT, EVENT_FLAG } from './event-types.ts';
 
 const VERSION_BYTES = 50;
 const CRC32 = 1;
-/** Bytes in front of the variable part, by event type from 1 on, as MySQL 8.0 lists them. The 15th is this event's own. */
+/**
+ * The post-header length of each event type, starting at type 1, as in MySQL 8.0. The 15th is that of
+ * FORMAT_DESCRIPTION itself.
+ */
 const POST_HEADERS = [
   0, 13, 0, 8, 0, 0, 0, 0, 4, 0, 4, 0, 0, 0, 98, 0, 4, 26, 8, 0, 0, 0, 8, 8, 8, 2, 0, 0, 0, 10, 10, 10, 42, 42, 0, 18,
   52, 0, 10, 40, 0,
 ];
-/** Dependencies are told as logical clocks. */
+/** The type code that marks `last_committed` and `sequence_number` as logical timestamps. */
 const LOGICAL_CLOCK = 2;
 const COMMIT_TIME_BYTES = 7;
 
-/** The second in which an event came about, and the server that it names as its source. */
+/** The timestamp and the server id in an event's header. */
 export interface Origin {
   readonly seconds: number;
   readonly serverId: number;
 }
 
 /**
- * The first event of a file. `serverVersion` begins with three numbers, which decide how readers ask and read. With
- * `isFirst` the file is the first of a server that has just started: replicas drop its temporary tables.
+ * Writes FORMAT_DESCRIPTION, the first event of a file. `serverVersion` must start with three numbers, from which
+ * clients choose their protocol. `isFirst` marks the first file after a server start, which makes replicas drop that
+ * server's temporary tables.
  */
 export function formatDescription(
   out: EventBuffer,
@@ -43,40 +50,43 @@ export function formatDescription(
   out.end();
 }
 
-/** The second event of a file: everything that earlier files hold. */
+/** Writes PREVIOUS_GTIDS, the second event of a file, with the GTIDs of all earlier files. */
 export function previousGtids(out: EventBuffer, { seconds, serverId }: Origin, gtids: GtidSet): void {
   out.begin(EVENT.previousGtids, seconds, serverId, EVENT_FLAG.ignorable).bytes(gtids.toBytes());
   out.end();
 }
 
 export interface GtidEvent {
-  /** Sixteen bytes. */
+  /** The source UUID as 16 bytes. */
   readonly source: Uint8Array;
   readonly number: number | bigint;
-  /** Something other than rows may follow: a change of the schema. */
+  /** True if the transaction may contain statements, such as DDL, and not only rows. */
   readonly mayHoldStatements: boolean;
-  /** Of this transaction, counted anew in each file, and of the last one that it has to wait for. */
+  /**
+   * The transaction's sequence number, which restarts in each file, and that of the last transaction on which it
+   * depends.
+   */
   readonly sequenceNumber: number;
   readonly lastCommitted: number;
   readonly committedMicros: number;
-  /** Bytes of the events that follow in this transaction. */
+  /** The length of the transaction's remaining events. */
   readonly followingBytes: number;
-  /** e.g. 80044. */
+  /** The version as a number, such as 80044. */
   readonly serverVersion: number;
 }
 
-/** Opens a transaction. */
+/** Writes the GTID event that starts a transaction. */
 export function gtid(out: EventBuffer, { seconds, serverId }: Origin, event: GtidEvent): void {
   out.begin(EVENT.gtid, seconds, serverId).u8(event.mayHoldStatements ? 1 : 0);
   out.bytes(event.source).u64(event.number).u8(LOGICAL_CLOCK);
   out.u64(event.lastCommitted).u64(event.sequenceNumber).le(event.committedMicros, COMMIT_TIME_BYTES);
-  // What is still to come: the length itself, the version, the checksum.
+  // The transaction length includes the rest of this event: the length field, the version and the checksum.
   const rest = event.followingBytes + out.eventLength + 8;
   out.packed(packedWithItself(rest)).u32(event.serverVersion);
   out.end();
 }
 
-/** A length that counts its own length-encoded bytes. */
+/** Returns `rest` plus the size of the length-encoded integer that holds the result. */
 function packedWithItself(rest: number): number {
   for (const size of [1, 3, 4, 9]) {
     const length = rest + size;
@@ -89,43 +99,43 @@ function packedSize(value: number): number {
   return value < 251 ? 1 : value < 0x1_0000 ? 3 : value < 0x100_0000 ? 4 : 9;
 }
 
-/** What a statement was run under, as far as its text depends on it. */
+/** A statement and the session state on which its meaning depends. */
 export interface QueryEvent {
   readonly threadId: number;
-  /** How long it ran. */
+  /** The execution time. */
   readonly seconds?: number | undefined;
   readonly database: string;
   readonly text: string;
   readonly errno?: number | undefined;
   readonly flags?: number | undefined;
-  /** foreign_key_checks and unique_checks off, sql_auto_is_null on, autocommit off: MySQL's bits. */
+  /** MySQL's option bits: foreign_key_checks off, unique_checks off, sql_auto_is_null on, autocommit off. */
   readonly options?: number | undefined;
   readonly sqlMode: bigint;
-  /** Numbers of collations: of the client, the connection and the server. */
+  /** The collation ids of the client, the connection and the server. */
   readonly collations: readonly [number, number, number];
-  /** auto_increment_increment and auto_increment_offset, where one of them is not 1. */
+  /** auto_increment_increment and auto_increment_offset, if either is not 1. */
   readonly increments?: readonly [number, number] | undefined;
   readonly timeZone?: string | undefined;
-  /** Of lc_time_names, where it is not en_US. */
+  /** The id of lc_time_names, if it is not en_US. */
   readonly locale?: number | undefined;
-  /** Which of the tables of an UPDATE are changed, bit by bit. */
+  /** The bitmap of the tables that a multi-table UPDATE changes. */
   readonly changedTables?: bigint | undefined;
-  /** Who creates something, as the definer that its text does not name. */
+  /** The account that ran the statement, which is the definer if the statement names none. */
   readonly invoker?: { readonly user: string; readonly host: string } | undefined;
-  /** Names of databases that it changes; 'all' for more than an event lists, or for rows. */
+  /** The databases that the statement changes, or 'all' for rows or for more than an event can list. */
   readonly changedDatabases?: readonly string[] | 'all' | undefined;
   readonly microseconds?: number | undefined;
-  /** explicit_defaults_for_timestamp, where the statement makes columns. */
+  /** explicit_defaults_for_timestamp, for statements that define columns. */
   readonly timestampsAreNullable?: boolean | undefined;
-  /** Of a change of the schema: names it where a server looks for what a crash left undone. */
+  /** The XID of a DDL statement, which MySQL uses in crash recovery. */
   readonly ddlXid?: bigint | undefined;
-  /** Of utf8mb4, where the statement does not say it: 255 in MySQL 8. */
+  /** The id of default_collation_for_utf8mb4, which is 255 by default in MySQL 8. */
   readonly defaultCollation?: number | undefined;
   readonly requiresPrimaryKey?: boolean | undefined;
   readonly encryptsByDefault?: boolean | undefined;
 }
 
-/** Codes of the status variables, in the order in which they stand. */
+/** The codes of the status variables, in the order in which they are written. */
 export const STATUS = {
   options: 0,
   sqlMode: 1,
@@ -146,10 +156,10 @@ export const STATUS = {
 } as const;
 
 const MAX_LISTED_DATABASES = 16;
-/** In place of a list of databases. */
+/** The database count that means "too many to list". */
 export const ALL_DATABASES = 254;
 
-/** A statement as text: changes of the schema, and BEGIN, SAVEPOINT and COMMIT between rows. */
+/** Writes a QUERY event: a DDL statement, or BEGIN, SAVEPOINT or COMMIT. */
 export function query(out: EventBuffer, { seconds, serverId }: Origin, event: QueryEvent): void {
   const database = Buffer.from(event.database);
   out.begin(EVENT.query, seconds, serverId, event.flags ?? 0);
@@ -208,20 +218,20 @@ function writeDatabases(out: EventBuffer, names: readonly string[] | 'all'): voi
   for (const name of names) out.bytes(Buffer.from(`${name}\0`));
 }
 
-/** The text of the statement whose rows follow. */
+/** Writes a ROWS_QUERY event with the SQL text of the statement whose rows follow. */
 export function rowsQuery(out: EventBuffer, { seconds, serverId }: Origin, text: string): void {
   const bytes = Buffer.from(text);
   out.begin(EVENT.rowsQuery, seconds, serverId, EVENT_FLAG.ignorable).u8(Math.min(bytes.length, 255)).bytes(bytes);
   out.end();
 }
 
-/** Commits the rows since BEGIN. */
+/** Writes the XID event that commits a transaction. */
 export function xid(out: EventBuffer, { seconds, serverId }: Origin, number: bigint): void {
   out.begin(EVENT.xid, seconds, serverId).u64(number);
   out.end();
 }
 
-/** Ends a branch of a distributed transaction: it is prepared, or, in one phase, committed. */
+/** Writes the XA_PREPARE event that prepares an XA transaction or commits it in one phase. */
 export function xaPrepare(out: EventBuffer, { seconds, serverId }: Origin, branch: XaBranch): void {
   const { formatId, gtrid, bqual, isOnePhase } = branch;
   out.begin(EVENT.xaPrepare, seconds, serverId).u8(isOnePhase ? 1 : 0);
@@ -229,7 +239,7 @@ export function xaPrepare(out: EventBuffer, { seconds, serverId }: Origin, branc
   out.end();
 }
 
-/** As MySQL writes the name of a branch. */
+/** Formats an XA transaction id as MySQL does. */
 export function branchName({ gtrid, bqual, formatId }: Omit<XaBranch, 'isOnePhase'>): string {
   const [first, second] = [gtrid, bqual].map((part) => `X'${Buffer.from(part).toString('hex')}'`);
   return `${first},${second},${formatId}`;
@@ -242,14 +252,14 @@ export interface XaBranch {
   readonly isOnePhase: boolean;
 }
 
-/** The last event of a file that has a successor, or, `artificial`, the first that a reader gets: where what follows stands. */
+/** Writes a ROTATE event, which names the next file. It ends a file or, if `artificial`, starts a client's stream. */
 export function rotate(out: EventBuffer, { seconds, serverId }: Origin, file: string, artificial = false): void {
   out.begin(EVENT.rotate, artificial ? 0 : seconds, serverId, artificial ? EVENT_FLAG.artificial : 0);
   out.u64(4).binaryString(file);
   out.end();
 }
 
-/** Nothing happened since: the reader has everything up to the position that `placeHeartbeat` writes down. */
+/** Writes a HEARTBEAT event. The caller fills in the position up to which the client is up to date. */
 export function heartbeat(out: EventBuffer, serverId: number, file: string): void {
   out.begin(EVENT.heartbeat, 0, serverId).binaryString(file);
   out.end();

@@ -1,10 +1,10 @@
-/** What MariaDB has instead of things that came with MySQL 8. */
+/** Converts MySQL 8 features that MariaDB lacks (collations, JSON columns and some statements) for MariaDB replicas. */
 
 import { type ColumnInfo, findCollation, textFunction } from '../../engine/index.ts';
 import { type ColumnFormat, columnFormat, FIELD } from './column-format.ts';
 import type { QueryEvent } from './events.ts';
 
-/** From the next number on MariaDB has other collations than MySQL, or none. */
+/** Collation ids above this one differ between MySQL and MariaDB, or do not exist in MariaDB. */
 const LAST_SHARED = 247;
 const GENERAL = { id: 45, name: 'utf8mb4_general_ci' };
 const BINARY = { id: 46, name: 'utf8mb4_bin' };
@@ -13,13 +13,13 @@ function replacementOf(name: string): typeof GENERAL {
   return /_(bin|cs)$/i.test(name) ? BINARY : GENERAL;
 }
 
-/** The collation with that number, or the one that comes nearest. */
+/** Returns the id of the same or the closest collation in MariaDB. */
 export function mariaDbCollation(id: number): number {
   const collation = id > LAST_SHARED ? findCollation(id) : undefined;
   return collation?.charset === 'utf8mb4' ? replacementOf(collation.name).id : id;
 }
 
-/** JSON is text there. */
+/** Returns a column's format for MariaDB, which stores JSON as text. */
 export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
   readonly format: ColumnFormat;
   readonly collationId: number;
@@ -37,12 +37,15 @@ export function mariaDbColumn({ type, declaredType }: ColumnInfo): {
   };
 }
 
-/** Quoted texts, names and plain comments stay. */
+/**
+ * Matches utf8mb4_0900 collation names. The first group matches strings, quoted names and comments, which are left
+ * unchanged.
+ */
 const COLLATIONS =
   /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*(?!!)[\s\S]*?\*\/)|\butf8mb4_(?:0900|\w+_0900)_\w+/gi;
 const LAST_WORDS = /(\n\)) START TRANSACTION(?= |$)/;
 
-/** Accounts have other ways to log in there. */
+/** Matches account management statements, which are omitted because MariaDB uses other authentication methods. */
 const ACCOUNTS =
   /^\s*(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role))\b/i;
 
@@ -50,7 +53,7 @@ export function isNothingToMariaDb({ text }: Pick<QueryEvent, 'text'>): boolean 
   return ACCOUNTS.test(text);
 }
 
-/** A statement under collations that MariaDB has. */
+/** Rewrites a QUERY event to use only collations and syntax that MariaDB supports. */
 export function mariaDbQuery<Event extends Pick<QueryEvent, 'collations'> & { readonly text?: string }>(
   event: Event,
 ): Event {

@@ -1,4 +1,4 @@
-/** What an event knows only in its place: the position behind it, and the checksum over all of it. */
+/** Fills in the parts of an event that depend on its location in a file: the end position and the checksum. */
 
 import { crc32 } from 'node:zlib';
 import { partOf } from '../../base/index.ts';
@@ -9,7 +9,7 @@ const LENGTH_AT = 9;
 const POSITION_AT = 13;
 const FLAGS_AT = 17;
 
-/** Completes the whole events in `events`, which stand from `position` on; answers the position behind them. */
+/** Fills in the positions and checksums of the events, which start at `position`. Returns the position after them. */
 export function placeEvents(events: Buffer, position: number): number {
   let end = position;
   for (let at = 0; at < events.length; ) {

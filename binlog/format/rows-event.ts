@@ -1,4 +1,4 @@
-/** Events of written, updated and deleted rows: which columns an image has, and the images. */
+/** Encodes WRITE_ROWS, UPDATE_ROWS and DELETE_ROWS events, and selects the columns of their row images. */
 
 import type { Datum } from '../../engine/index.ts';
 import { FIELD } from './column-format.ts';
@@ -10,7 +10,7 @@ import type { EventColumn, TableFormat } from './table-format.ts';
 /** binlog_row_image. */
 export type RowImage = 'full' | 'minimal' | 'noblob';
 
-/** A row by the table's event columns; `before` is null for a new one, `after` for one that is gone. */
+/** The before and after images of a row. `before` is null for an insert, and `after` for a delete. */
 export interface RowChange {
   readonly before: readonly Datum[] | null;
   readonly after: readonly Datum[] | null;
@@ -20,10 +20,10 @@ const KINDS = { write: EVENT.writeRows, update: EVENT.updateRows, delete: EVENT.
 
 export type ChangeKind = keyof typeof KINDS;
 
-/** Length of the part that MySQL keeps for later, its own two bytes. */
+/** The length of an empty extra-data section, which counts its own two bytes. */
 const NOTHING_EXTRA = 2;
 
-/** Opens an event for changes of one kind; `writeRow` adds them and `finishRows` ends it. */
+/** Starts a rows event. Add rows with `writeImage`, and end the event with `finishRows`. */
 export function beginRows(
   out: EventBuffer,
   { seconds, serverId }: Origin,
@@ -47,26 +47,32 @@ export function finishRows(out: EventBuffer): void {
   out.end();
 }
 
-/** Positions of the columns that images of an event hold. */
+/** The positions of the columns in an event's before and after images. */
 export interface Images {
   readonly before: readonly number[];
   readonly after: readonly number[];
-  /** `after` is made of the columns that a statement names: where these are all, MySQL's bits differ from those of a whole row. */
+  /**
+   * True if `after` lists the columns that the statement names. If those are all columns, MySQL's bitmap differs from
+   * that of a full image in its padding bits.
+   */
   readonly isNamed?: boolean;
 }
 
-/** Positions of columns; 'all' where the statement names none. */
+/** Column positions, or 'all' if the statement has no column list. */
 export type WrittenSet = ReadonlySet<number> | 'all';
 
 export interface ImageRules {
   readonly image: RowImage;
-  /** The columns that the statement writes, where that is known; else all of a new row, and those of another that changed. */
+  /**
+   * The columns that the statement writes, if known. By default, these are all columns of an inserted row and the
+   * changed columns of an updated row.
+   */
   readonly written?: WrittenSet | undefined;
-  /** In logs of earlier versions a unique key does not stand for a primary one. */
+  /** False for older event formats, in which a unique key does not substitute for a missing primary key. */
   readonly knowsUniqueKeys?: boolean;
 }
 
-/** The images of a change; those that hold the same columns may share an event. */
+/** Returns the columns of a change's images. Changes with the same columns may share an event. */
 export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRules): Images {
   const all = table.columns.map((_, i) => i);
   const { image, written, knowsUniqueKeys = true } = rules;
@@ -90,7 +96,7 @@ export function imagesOf(table: TableFormat, change: RowChange, rules: ImageRule
   return isNamed ? { before: found, after: kept, isNamed } : { before: found, after: kept };
 }
 
-/** JSON is not among them, as in MySQL. */
+/** Returns whether `noblob` omits the column. As in MySQL, it does not omit JSON. */
 function isLarge({ format }: EventColumn): boolean {
   return format.type === FIELD.blob;
 }
@@ -115,7 +121,7 @@ function writeBitmap(out: EventBuffer, columns: readonly number[], count: number
   for (const column of columns) out.setBit(at, column);
 }
 
-/** One image: which of its columns are NULL, then the others' values. */
+/** Writes one row image: the NULL bitmap, followed by the non-NULL values. */
 export function writeImage(
   out: EventBuffer,
   table: TableFormat,

@@ -1,4 +1,4 @@
-/** Rows events read back, with the table that their TABLE_MAP described. */
+/** Decodes rows events, using the table that the preceding TABLE_MAP event described. */
 
 import { ByteReader } from '../../base/index.ts';
 import type { Datum } from '../../engine/index.ts';
@@ -14,12 +14,12 @@ export interface ReadRows {
   readonly rows: readonly RowChange[];
 }
 
-/** What a rows event calls its table. */
+/** Returns the table id of a rows event. */
 export function tableNumberOf(body: Buffer): number {
   return body.readUIntLE(0, 6);
 }
 
-/** Columns that an image lacks are undefined in its rows. */
+/** Decodes a rows event. Columns that are absent from an image are undefined in its row. */
 export function readRows(type: number, body: Buffer, table: MappedTable): ReadRows {
   const reader = new ByteReader(body, 6);
   const flags = reader.u16le();

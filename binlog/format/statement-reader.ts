@@ -1,14 +1,14 @@
-/** GTID and QUERY events read back. */
+/** Decodes GTID, QUERY and XA_PREPARE events. */
 
 import { ByteReader } from '../../base/index.ts';
 import { ALL_DATABASES, type GtidEvent, type QueryEvent, STATUS, type XaBranch } from './events.ts';
 import { readPacked } from './table-reader.ts';
 
-/** `transactionBytes` in place of the bytes that follow. */
+/** A decoded GTID event, which has the length of the whole transaction instead of `followingBytes`. */
 export type ReadGtid = Omit<GtidEvent, 'followingBytes'> & { readonly transactionBytes: number };
 
 const COMMIT_TIME_BYTES = 7;
-/** Set in a commit time behind which that of the first server follows, and in a version likewise. */
+/** This bit in the commit time or the version means that the original server's value follows. */
 const HAS_ORIGINAL = { time: 2 ** 55, version: 2 ** 31 };
 
 export function readGtid(body: Uint8Array): ReadGtid {
@@ -46,7 +46,7 @@ export function readXaPrepare(body: Uint8Array): XaBranch {
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Status variables behind one that is unknown are passed over, as every reader does. */
+/** Decodes a QUERY event. Like every reader, it ignores all status variables from the first unknown one on. */
 export function readQuery(body: Uint8Array, flags: number): QueryEvent {
   const reader = new ByteReader(body);
   const threadId = reader.u32le();

@@ -1,7 +1,4 @@
-/**
- * What row events need to know of a table: its columns as consumers see them, how their values are written, and the
- * TABLE_MAP event that tells readers so.
- */
+/** Describes a table for row events: its columns as consumers see them, the encoding of their values, and its keys. */
 
 import type { ColumnInfo, FieldType, IndexColumn, IndexInfo, TableInfo } from '../../engine/index.ts';
 import { type ColumnFormat, columnFormat } from './column-format.ts';
@@ -12,15 +9,15 @@ export interface EventColumn {
   readonly type: FieldType;
   readonly declaredType?: string | undefined;
   readonly isVisible: boolean;
-  /** MySQL's number of the column's collation. */
+  /** MySQL's id of the column's collation. */
   readonly collationId: number;
   readonly format: ColumnFormat;
 }
 
 export interface PrimaryKeyPart {
-  /** Position among the event's columns. */
+  /** The position among the event's columns. */
   readonly column: number;
-  /** Characters of a prefix; 0 for the whole column. */
+  /** The prefix length in characters, or 0 for the whole column. */
   readonly prefix: number;
 }
 
@@ -28,13 +25,13 @@ export interface TableFormat {
   readonly database: string;
   readonly name: string;
   readonly columns: readonly EventColumn[];
-  /** Empty without a primary key. */
+  /** Empty if the table has no primary key. */
   readonly primaryKey: readonly PrimaryKeyPart[];
-  /** Columns of the unique key that stands for a primary one, where there is none. */
+  /** The columns of the unique key that substitutes for a missing primary key. */
   readonly uniqueKey?: readonly number[];
-  /** Columns that any statement writes which updates a row. */
+  /** The columns that every update of a row writes. */
   readonly alwaysWritten?: readonly number[];
-  /** A foreign key refers to a table of its database. */
+  /** True if the TABLE_MAP event has the flag `MAP_FLAG.nearForeignKey`. */
   readonly isNearForeignKey: boolean;
 }
 
@@ -44,7 +41,7 @@ function plainColumn({ type, declaredType }: ColumnInfo): WrittenColumn {
   return { format: columnFormat(type, declaredType), collationId: type.collation.id };
 }
 
-/** Columns that only an index has are no part of it. */
+/** Returns the format of a table, without the hidden columns of functional indexes. */
 export function tableFormat(database: string, table: TableInfo, isForMariaDb = false): TableFormat {
   const shown = table.columns.filter(isReplicated);
   const primary = table.indexes.find((index) => index.primary);

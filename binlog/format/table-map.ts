@@ -1,4 +1,4 @@
-/** The TABLE_MAP event: announces a table to the rows events of its statement. */
+/** Encodes the TABLE_MAP event, which describes a table to the rows events of the same statement. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { EventBuffer } from './event-buffer.ts';
@@ -7,7 +7,7 @@ import type { Origin } from './events.ts';
 import type { TableFormat } from './table-format.ts';
 import { type RowMetadata, writeTableMetadata } from './table-metadata.ts';
 
-/** Announces a table under a number that the rows events of the statement name. */
+/** Writes a TABLE_MAP event. The rows events refer to the table by `tableNumber`. */
 export function tableMap(
   out: EventBuffer,
   { seconds, serverId }: Origin,

@@ -1,6 +1,7 @@
 /**
- * The optional metadata behind a TABLE_MAP: fields of code, length and value, in MySQL's order. Readers find signs,
- * character sets, names, members and the primary key here; an unknown code makes some of them stop, so there are no others.
+ * Encodes the optional metadata of a TABLE_MAP event as type-length-value fields in MySQL's order: signedness,
+ * character sets, column names, ENUM and SET members, and the primary key. Shoal adds no fields of its own, because
+ * some consumers stop at an unknown type.
  */
 
 import { FIELD, hasMembers, isNumeric, isText } from './column-format.ts';
@@ -26,7 +27,7 @@ export const METADATA = {
   visibility: 12,
 } as const;
 
-/** In the order of their numbers. */
+/** The geometry types in the order of their codes. */
 export const GEOMETRY_TYPES = [
   'geometry',
   'point',
@@ -90,7 +91,7 @@ function field(out: EventBuffer, code: number, write: (value: EventBuffer) => vo
   out.u8(code).packed(value.length).bytes(value.view);
 }
 
-/** One bit per column, from the highest of the first byte on. */
+/** Writes a field with one bit per column, starting with the highest bit of the first byte. */
 function bits(out: EventBuffer, code: number, flags: readonly boolean[]): void {
   if (flags.length === 0) return;
   const bytes = Buffer.alloc((flags.length + 7) >> 3);
@@ -100,7 +101,7 @@ function bits(out: EventBuffer, code: number, flags: readonly boolean[]): void {
   field(out, code, (value) => value.bytes(bytes));
 }
 
-/** Either the collation that most columns have and those that differ, or one for each: whichever MySQL takes for shorter. */
+/** Writes either the most common collation with its exceptions, or one collation per column, choosing as MySQL does. */
 function charsets(out: EventBuffer, columns: readonly EventColumn[], defaultCode: number, columnCode: number): void {
   if (columns.length === 0) return;
   const ids = columns.map(({ collationId }) => collationId);

@@ -1,6 +1,6 @@
 /**
- * TABLE_MAP read back. With full metadata (binlog_row_metadata=FULL) the columns have names, signs, character sets and
- * members; without it they are what their type bytes say.
+ * Decodes TABLE_MAP events. With binlog_row_metadata=FULL, the columns have names, signedness, character sets and
+ * members. Otherwise, they are derived from the type bytes and whatever metadata is present.
  */
 
 import { ByteReader } from '../../base/index.ts';
@@ -18,7 +18,7 @@ import type { EventColumn, PrimaryKeyPart, TableFormat } from './table-format.ts
 import { GEOMETRY_TYPES, METADATA } from './table-metadata.ts';
 
 export interface MappedTable extends TableFormat {
-  /** What rows events call it. */
+  /** The table id that rows events refer to. */
   readonly number: number;
   readonly metadata: readonly (readonly number[])[];
   readonly hasNames: boolean;
@@ -99,7 +99,7 @@ function readName(reader: ByteReader): string {
   return name;
 }
 
-/** Answers the primary key. Unknown fields are passed over. */
+/** Reads the optional metadata into `columns` and returns the primary key. Unknown fields are skipped. */
 function readOptional(reader: ByteReader, columns: readonly RawColumn[]): readonly PrimaryKeyPart[] {
   const primaryKey: PrimaryKeyPart[] = [];
   const numbers = columns.filter(isNumeric);
@@ -228,8 +228,8 @@ function textType(column: RawColumn): FieldType {
   if (type === FIELD.string) {
     return fieldTypes.char(characters(second + (((first ^ FIELD.string) & 0x30) << 4)), collation);
   }
-  if (type !== FIELD.blob) throw new DamagedLog(`no column type has the number ${type}`);
+  if (type !== FIELD.blob) throw new DamagedLog(`unknown column type ${type}`);
   const make = [fieldTypes.tinytext, fieldTypes.text, fieldTypes.mediumtext, fieldTypes.longtext][first - 1];
-  if (make === undefined) throw new DamagedLog(`no text has a length of ${first} bytes`);
+  if (make === undefined) throw new DamagedLog(`invalid BLOB length size ${first}`);
   return make(collation);
 }

@@ -1,4 +1,4 @@
-/** Values of row events, read back. The inverse of `column-format.ts`; a TIMESTAMP is in UTC. */
+/** Decodes the column values of rows events. This is the inverse of `column-format.ts`. TIMESTAMP values are in UTC. */
 
 import { assertNever, type ByteReader } from '../../base/index.ts';
 import {
@@ -20,7 +20,9 @@ const TWO_24 = 2 ** 24;
 const TIME_OFFSET = 0x80_0000;
 const DATETIME_OFFSET = 0x80_0000_0000;
 
-/** `metadata` is that of the column's TABLE_MAP entry, which has the sizes that `type` may not tell. */
+/**
+ * Returns the decoder of a column. `metadata` comes from the TABLE_MAP event and has the sizes that `type` may lack.
+ */
 export function valueReader(type: FieldType, metadata: readonly number[]): ValueReader {
   switch (type.name) {
     case 'tinyint':
@@ -85,7 +87,7 @@ export function valueReader(type: FieldType, metadata: readonly number[]): Value
         return decodeMysqlJson(bytes);
       };
     case 'null':
-      throw new TypeError('no column is of type NULL');
+      throw new TypeError('a column cannot have type NULL');
     case 'char':
     case 'varchar':
     case 'tinytext':
@@ -126,7 +128,7 @@ function textReader(type: FieldType, size: number): ValueReader {
   return (reader) => {
     const bytes = read(reader);
     const text = type.charset.decode(bytes);
-    if (text === undefined) throw new DamagedLog(`a value is no text in ${type.charset.name}`);
+    if (text === undefined) throw new DamagedLog(`a value is not a valid string in ${type.charset.name}`);
     return text;
   };
 }
@@ -156,7 +158,7 @@ function readTime(reader: ByteReader, scale: number): number {
     let whole = big(reader, 3) - TIME_OFFSET;
     const size = (scale + 1) >> 1;
     let fraction = big(reader, size);
-    // Of a negative time both are two's complements.
+    // In a negative TIME, both the seconds and the fraction are in two's complement.
     if (whole < 0 && fraction > 0) {
       whole++;
       fraction -= 256 ** size;

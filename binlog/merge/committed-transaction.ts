@@ -1,19 +1,23 @@
-/** A transaction as the merge hands it over: whole, and in the order of its statements. */
+/** The output of the merge: a complete committed transaction, with its changes in statement order. */
 
 import type { Key, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { BinlogNote } from '../../sql/index.ts';
 
-/** What became of one key. A row that was changed several times comes several times, each with what was there before. */
+/**
+ * One change of a key. A row that was changed several times has one entry per change, each with its own previous value.
+ */
 export interface KeyChange {
   readonly kind: 'key';
   readonly order: number;
   readonly key: Key;
-  /** Undefined: there was nothing. */
+  /** Undefined if the key did not exist. */
   readonly before: Uint8Array | undefined;
   readonly after: Uint8Array | undefined;
 }
 
-/** What the transaction tells of itself; in front of the changes with the same order. */
+/**
+ * A note, which is a binlog metadata record that the transaction wrote. It precedes the changes with the same order.
+ */
 export interface PlacedBinlogNote {
   readonly kind: 'note';
   readonly order: number;
@@ -25,7 +29,10 @@ export type TransactionItem = KeyChange | PlacedBinlogNote;
 export interface CommittedTransaction {
   readonly startTs: Ts;
   readonly commitTs: Ts;
-  /** The next items by order; those without one, as changes of the schema, have 0. Empty at the end only. */
+  /**
+   * Returns the next items in order, or an empty array at the end. Items without a statement order, such as schema
+   * changes, have order 0.
+   */
   next(): ValueOrPromise<readonly TransactionItem[]>;
   close(): void;
 }

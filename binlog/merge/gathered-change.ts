@@ -1,4 +1,4 @@
-/** A change on its way to its place: what decides about that, and its bytes where it waits on disk. */
+/** A change that is buffered in the merge, with its sort order and its encoding in spill files. */
 
 import type { Key, Ts } from '../../base/index.ts';
 import { placeOfBinlogNote } from '../../sql/index.ts';
@@ -19,7 +19,7 @@ export function gathered({ commitTs, startTs, order, key, value, oldValue }: Com
   return { commitTs, startTs, order: place?.order ?? order ?? 0, isNote: place !== undefined, key, value, oldValue };
 }
 
-/** Which of two transactions is in front: the sign of the difference. */
+/** Compares two transactions by commit timestamp and then by start timestamp. */
 export function compareTransactions(left: TransactionName, right: TransactionName): number {
   if (left.commitTs !== right.commitTs) return left.commitTs < right.commitTs ? -1 : 1;
   if (left.startTs === right.startTs) return 0;
@@ -31,7 +31,7 @@ export interface TransactionName {
   readonly startTs: Ts;
 }
 
-/** Inside one transaction; notes stand in front of what they are about. */
+/** Compares two changes of one transaction. A note sorts before the changes that it describes. */
 export function compareInTransaction(left: GatheredChange, right: GatheredChange): number {
   if (left.order !== right.order) return left.order - right.order;
   if (left.isNote !== right.isNote) return left.isNote ? -1 : 1;

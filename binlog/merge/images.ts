@@ -1,6 +1,7 @@
 /**
- * Rows that a transaction changed more than once. The store keeps the last state of a key only; notes ('image') tell the
- * ones in between. Together with what was there before the transaction they give each change its own before and after.
+ * Reconstructs the intermediate states of rows that a transaction changed more than once. The store keeps only the
+ * final value of a key, and 'image' notes hold the intermediate ones. Together with the value before the transaction,
+ * they give each change its own before and after image.
  */
 
 import type { Key } from '../../base/index.ts';
@@ -8,28 +9,28 @@ import { type BinlogNote, decodeBinlogNote } from '../../sql/index.ts';
 import type { TransactionItem } from './committed-transaction.ts';
 import type { GatheredChange } from './gathered-change.ts';
 
-/** What a key held; `undefined` inside: nothing. */
+/** The value of a key, which is undefined if the key does not exist. */
 interface State {
   readonly value: Uint8Array | undefined;
 }
 
-/** A change of a key, or a note; an image stands for the change that it tells of. */
+/** A decoded key change or note. An image note represents an intermediate change of its key. */
 export interface Reading {
   readonly change: GatheredChange;
-  /** Undefined for changes of keys. */
+  /** Undefined for a key change. */
   readonly note: BinlogNote | undefined;
-  /** The key that is changed; for other notes their own. */
+  /** The changed key. For a note that is not an image, this is the note's own key. */
   readonly subject: Key;
 }
 
 export function readingOf(change: GatheredChange): Reading {
   const { key, value } = change;
-  // A note is written once, and deleted when it has been read.
+  // A note without a value is the deletion of a note that the binlog has consumed.
   const note = change.isNote && value !== undefined ? decodeBinlogNote(key, value) : undefined;
   return { change, note, subject: note?.kind === 'image' ? note.key : key };
 }
 
-/** The items of a transaction whose changes, by order, are all here. */
+/** Returns the items of a transaction, given all of its changes in order. */
 export function unfold(changes: readonly GatheredChange[], hasImages: boolean): TransactionItem[] {
   const readings = changes.map(readingOf);
   const first = hasImages ? statesBefore(readings) : undefined;
@@ -41,12 +42,15 @@ export function unfold(changes: readonly GatheredChange[], hasImages: boolean): 
   return items;
 }
 
-/** An image in front of all changes: what a key held that the transaction leaves as it was. */
+/**
+ * Returns whether an image precedes all changes. It then holds the original value of a key that the transaction leaves
+ * unchanged.
+ */
 export function isOriginal({ order }: GatheredChange): boolean {
   return order === 0;
 }
 
-/** What was there before the transaction, for keys that it changed several times. */
+/** Returns the values before the transaction of the keys that it changed several times. */
 function statesBefore(readings: readonly Reading[]): Map<Key, State> {
   const states = new Map<Key, State>();
   for (const { note } of readings) if (note?.kind === 'image') states.set(note.key, { value: undefined });
@@ -55,7 +59,10 @@ function statesBefore(readings: readonly Reading[]): Map<Key, State> {
   return states;
 }
 
-/** Undefined where nothing became of it. `states` says what keys hold at this point, and is kept up. */
+/**
+ * Converts a change to an item, or returns undefined if it has no effect. `states` holds the current value of each key
+ * and is updated.
+ */
 export function itemOf(
   { change, note, subject }: Reading,
   states: Map<Key, State> | undefined,

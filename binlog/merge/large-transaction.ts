@@ -1,4 +1,4 @@
-/** Reading a transaction that does not fit into memory: what lies in runs, in the order of its statements. */
+/** Reads a transaction that does not fit in memory from spill files, in statement order. */
 
 import type { Key, TemporaryFiles, ValueOrPromise } from '../../base/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -14,7 +14,7 @@ import { type RecordOrder, SortedRuns } from './sorted-runs.ts';
 
 const ITEMS_PER_PAGE = 1024;
 
-/** The changes of one transaction, one after the other; undefined at the end. */
+/** Returns the next change of a transaction, or undefined at the end. */
 export type ChangeSource = () => ValueOrPromise<GatheredChange | undefined>;
 
 export class LargeTransaction implements CommittedTransaction {
@@ -23,7 +23,7 @@ export class LargeTransaction implements CommittedTransaction {
   readonly #source: ChangeSource;
   readonly #close: () => void;
 
-  /** Changes by order, those of keys with what was there before. */
+  /** `source` must return the changes in order, each with its previous value. */
   constructor(name: TransactionName, source: ChangeSource, close = (): void => undefined) {
     this.startTs = name.startTs;
     this.commitTs = name.commitTs;
@@ -47,7 +47,7 @@ export class LargeTransaction implements CommittedTransaction {
   }
 }
 
-/** By key, and the last state of a key first, since it comes with the one from before the transaction. */
+/** Orders by key. The final change of a key comes first, because it carries the value from before the transaction. */
 const byKey: RecordOrder<GatheredChange> = {
   compare(left, right) {
     const [one, other] = [readingOf(left), readingOf(right)];
@@ -65,7 +65,10 @@ const byOrder: RecordOrder<GatheredChange> = {
   decode: decodeGathered,
 };
 
-/** Gives each change of a key the state that it met, as `unfold` does for what fits into memory: sorted twice. */
+/**
+ * Gives each change its previous value, like `unfold` but with two external sorts: by key, and then back into statement
+ * order.
+ */
 export async function unfoldLarge(
   source: ChangeSource,
   files: TemporaryFiles,
@@ -93,7 +96,7 @@ export async function unfoldLarge(
   };
 }
 
-/** The states of one key. Its final change comes first and leaves last. */
+/** The successive values of one key. Its final change is read first and emitted last. */
 class Chain {
   readonly key: Key;
   readonly #final: GatheredChange | undefined;
@@ -105,7 +108,10 @@ class Chain {
     this.#state = this.#final?.oldValue;
   }
 
-  /** An image as the change that it tells of; other notes as they are. Undefined where it is none. */
+  /**
+   * Converts an image note to the change that it represents, and returns other notes unchanged. Returns undefined for
+   * an original value.
+   */
   follow({ change, note }: Reading): GatheredChange | undefined {
     if (note?.kind !== 'image') return change;
     const { value } = note;
@@ -123,7 +129,7 @@ class Chain {
   }
 }
 
-/** Sorts any number of changes with `pieceBytes` of them in memory. */
+/** An external sort that keeps at most `pieceBytes` of changes in memory. */
 class PiecewiseSort {
   readonly #runs: SortedRuns<GatheredChange>;
   readonly #order: RecordOrder<GatheredChange>;
@@ -163,7 +169,7 @@ class PiecewiseSort {
   }
 }
 
-/** What a change takes in memory, roughly. */
+/** Returns the approximate memory size of a change. */
 export function sizeOf({ key, value, oldValue }: GatheredChange): number {
   return 160 + key.length + (value?.length ?? 0) + (oldValue?.length ?? 0);
 }

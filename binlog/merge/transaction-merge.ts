@@ -1,7 +1,7 @@
 /**
- * Committed keys come in any order and from many regions; whole transactions leave, by (commit_ts, start_ts), as far as the
- * feed says that nothing is missing. What is much waits on disk: one large transaction as well as many small ones that a
- * region holds up.
+ * Reassembles transactions from the change feed. Committed keys arrive in any order and from many regions. Complete
+ * transactions are returned in (commit_ts, start_ts) order, up to the resolved ts. Beyond a memory limit, changes spill
+ * to disk, whether they are one large transaction or many small ones that a lagging region holds back.
  */
 
 import { PassingMap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -25,11 +25,11 @@ import { TransactionQueue } from './transaction-queue.ts';
 
 export interface MergeOptions {
   readonly files: TemporaryFiles;
-  /** What may wait in memory. */
+  /** The memory limit for buffered changes. */
   readonly maxBytes: number;
 }
 
-/** The changes of a transaction that are in memory. */
+/** The changes of a transaction that are buffered in memory. */
 export interface Gathering extends TransactionName {
   readonly changes: GatheredChange[];
   hasImages: boolean;
@@ -40,11 +40,11 @@ export class TransactionMerge {
   readonly #queue = new TransactionQueue<Gathering>(compareTransactions);
   readonly #open = new PassingMap<Ts, Gathering>();
   readonly #runs: SortedRuns<GatheredChange>;
-  /** Transactions on disk that changed a row more than once. */
+  /** The spilled transactions that changed a row more than once. */
   readonly #withImages = new Set<Ts>();
   #bytes = 0;
   #diskWork: Promise<void> = Promise.resolve();
-  /** What was in memory is neither there nor on disk yet. */
+  /** True while changes are being spilled and are readable neither in memory nor on disk. */
   #isPuttingAside = false;
 
   constructor(options: MergeOptions) {
@@ -56,7 +56,7 @@ export class TransactionMerge {
     });
   }
 
-  /** A promise while memory is made free: nothing else is to be added then. */
+  /** Buffers changes. If it returns a promise, a spill is running, and the caller must wait before adding more. */
   add(changes: readonly CommittedChange[]): ValueOrPromise<void> {
     for (const committed of changes) {
       const change = gathered(committed);
@@ -69,8 +69,8 @@ export class TransactionMerge {
   }
 
   /**
-   * The next transaction committed at or below `ts`, of which every change was added; undefined when there is none. It is
-   * read to its end before the next one is asked for.
+   * Returns the next transaction committed at or before `ts`, or undefined if there is none. All changes up to `ts`
+   * must have been added. The caller must read a transaction to its end before requesting the next.
    */
   next(ts: Ts): ValueOrPromise<CommittedTransaction | undefined> {
     if (this.#isPuttingAside) return this.#onDisk(() => undefined).then(() => this.next(ts));
@@ -96,7 +96,7 @@ export class TransactionMerge {
     return transaction;
   }
 
-  /** Its changes by order. */
+  /** Removes the first transaction from the queue and returns its changes in order. */
   #takeFirst(transaction: Gathering): GatheredChange[] {
     this.#queue.shift();
     this.#open.delete(transaction.startTs);
@@ -117,7 +117,7 @@ export class TransactionMerge {
     });
   }
 
-  /** The runs are used by one at a time: a transaction is read while others are put aside. */
+  /** Serializes access to the spill files, because one transaction may be read while others are being spilled. */
   #onDisk<R>(work: () => ValueOrPromise<R>): Promise<R> {
     const done = this.#diskWork.then(work);
     this.#diskWork = done.then(
@@ -127,7 +127,7 @@ export class TransactionMerge {
     return done;
   }
 
-  /** A transaction of which some, or all, lies on disk; the rest goes there, too. */
+  /** Reads a transaction that is partly or wholly on disk. Any part still in memory is spilled first. */
   async #fromDisk({ startTs, commitTs }: TransactionName): Promise<CommittedTransaction> {
     const { first: rest } = this.#queue;
     if (rest?.startTs === startTs) {
@@ -160,13 +160,13 @@ export class TransactionMerge {
   }
 }
 
-/** Changes that are unfolded at once: whoever reads them gives others their turn in between. */
+/** The number of changes converted per call, so that the caller can yield in between. */
 const PAGE = 1024;
 
 class SmallTransaction implements CommittedTransaction {
   readonly startTs: Ts;
   readonly commitTs: Ts;
-  /** By order. */
+  /** The changes in statement order. */
   #changes: readonly GatheredChange[];
   readonly #hasImages: boolean;
   #next = 0;
@@ -182,7 +182,7 @@ class SmallTransaction implements CommittedTransaction {
     const changes = this.#changes;
     while (this.#next < changes.length) {
       const first = this.#next;
-      // Images tell what later changes of the same rows begin with.
+      // With images, later changes depend on earlier ones, so all are converted at once.
       this.#next = this.#hasImages ? changes.length : first + PAGE;
       const isWhole = first === 0 && this.#next >= changes.length;
       const items = unfold(isWhole ? changes : changes.slice(first, this.#next), this.#hasImages);

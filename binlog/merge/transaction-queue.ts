@@ -1,4 +1,4 @@
-/** A binary heap: what was added leaves by its order. */
+/** A priority queue, implemented as a binary min-heap. */
 
 export class TransactionQueue<T> {
   readonly #compare: (left: T, right: T) => number;
@@ -24,7 +24,7 @@ export class TransactionQueue<T> {
     heap[at] = item;
   }
 
-  /** Takes the first one out. */
+  /** Removes the first item. */
   shift(): void {
     const heap = this.#heap;
     const item = heap.pop();

@@ -1,4 +1,4 @@
-/** What of `binlog` speaks over the network; processes that speak to nobody do not load it. */
+/** The gRPC parts of the binlog. They have a separate entry point, so that a single process does not load them. */
 
 export { addBinlogService } from './log-service.ts';
 export { announceNode, binlogAddresses, eventFormats } from './node-addresses.ts';

@@ -1,4 +1,4 @@
-/** The log of this process for the gateways of its cluster (`binlogpb.BinaryLog`). */
+/** The gRPC service (`binlogpb.BinaryLog`) through which a binlog node serves the gateways of its cluster. */
 
 import type { Ts } from '../../base/index.ts';
 import { binlogpb, type GrpcServer, type MessageStream, RpcError } from '../../base/rpc/index.ts';
@@ -16,7 +16,8 @@ export function addBinlogService(server: GrpcServer, log: BinaryLog): void {
         log.files().then((files) => ({ files: files.map(({ name, bytes }) => ({ name, bytes: BigInt(bytes) })) })),
       ),
     purge: ({ until }) => {
-      if (until === undefined) throw new RpcError('invalid-argument', 'up to where');
+      if (until === undefined)
+        throw new RpcError('invalid-argument', 'the purge request has neither a file nor a time');
       const place = until.$case === 'file' ? { file: until.value } : { beforeMs: Number(until.value) };
       return answered(log.purge(place).then(() => ({})));
     },
@@ -50,7 +51,7 @@ function statusToProto({ file, position, executed, purged }: LogStatus): binlogp
   return { file, position: BigInt(position), executed: executed.toBytes(), purged: purged.toBytes() };
 }
 
-/** What a client is to hear of it travels as text: number, state and message of MySQL's error. */
+/** Converts a SqlError to a gRPC status whose message holds the error number, SQLSTATE and text. */
 function answered<T>(answer: Promise<T>): Promise<T> {
   return answer.catch((error: unknown) => {
     throw error instanceof SqlError ? asStatus(error) : error;
@@ -83,7 +84,7 @@ async function sendLines(
   await flow.send({ lines: waiting });
 }
 
-/** A stream whose reader decides how fast it goes. */
+/** Wraps a gRPC stream with backpressure. */
 class Flow<Message> {
   readonly #stream: MessageStream<never, Message>;
   readonly #ended: (() => void)[] = [];
@@ -105,7 +106,7 @@ class Flow<Message> {
     else this.#ended.push(ended);
   }
 
-  /** A promise while the reader is behind. */
+  /** Sends a message. Returns a promise to wait for if the receiver is lagging. */
   send(message: Message): Promise<void> | undefined {
     if (this.#stream.send(message) || this.isOver) return undefined;
     return new Promise((resolve) => {
@@ -114,7 +115,7 @@ class Flow<Message> {
   }
 }
 
-/** A client of a gateway. What is sent in one go travels in one message. */
+/** The dump client that represents a gateway's client. Events that are sent together are batched into one message. */
 class DistantClient implements DumpClient {
   readonly #flow: Flow<binlogpb.Events>;
   #events: Uint8Array[] = [];
@@ -134,7 +135,7 @@ class DistantClient implements DumpClient {
 
   send(event: Uint8Array): Promise<void> | undefined {
     if (this.#events.length === 0) queueMicrotask(() => void this.pass());
-    // The message may be encoded later, when the bytes are the log's again.
+    // Copy the event, because the message may be encoded after the reader has reused its buffer.
     this.#events.push(Buffer.from(event));
     this.#bytes += event.length;
     return this.#bytes < MESSAGE_BYTES ? undefined : this.pass();

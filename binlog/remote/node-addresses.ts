@@ -1,4 +1,7 @@
-/** Where the binlog nodes of a cluster are: a record each, which a node that ends in order takes away. */
+/**
+ * The registry of a cluster's binlog nodes. Each node stores a record with its address, and deletes it on a clean
+ * shutdown.
+ */
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange } from '../../base/index.ts';
 import { EVENT_FORMAT } from '../../sql/index.ts';
@@ -17,7 +20,7 @@ export async function binlogAddresses(storage: Storage): Promise<readonly string
   return [...(await eventFormats(storage)).keys()];
 }
 
-/** By address: the newest format of events that the node knows. */
+/** Returns the newest event format that each node supports, by address. */
 export async function eventFormats(storage: Storage): Promise<ReadonlyMap<string, number>> {
   const scanner = storage.snapshot(await storage.currentTs()).scan(NODES, { limit: MAX_NODES });
   try {
@@ -30,7 +33,7 @@ export async function eventFormats(storage: Storage): Promise<ReadonlyMap<string
   }
 }
 
-/** Nodes of earlier versions leave their address only. */
+/** Nodes of earlier versions store only their address, which means format 1. */
 function formatOf(value: Buffer): number {
   const text = value.toString();
   return text.startsWith('{') ? (JSON.parse(text) as NodeRecord).eventFormat : 1;
@@ -40,7 +43,7 @@ interface NodeRecord {
   readonly eventFormat: number;
 }
 
-/** From now on gateways find it, or no longer. */
+/** Registers or unregisters a node, so that gateways can find it. */
 export async function announceNode(storage: Storage, address: string, isThere: boolean): Promise<void> {
   const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', maxMemoryBytes: RECORD_BYTES });
   const record: NodeRecord = { eventFormat: EVENT_FORMAT };

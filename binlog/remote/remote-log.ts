@@ -1,6 +1,6 @@
 /**
- * The log of the cluster as a gateway has it: binlog nodes tell in the store where they are, any of them will do, and when one
- * goes away the next one has the same files.
+ * A gateway's client of the cluster's binlog. It finds the binlog nodes in the store and uses any of them. All nodes
+ * have identical files, so it can fail over to another at any point.
  */
 
 import { type Clock, earlierTs, type Logger, pause, Rounds, type Timers, type Ts } from '../../base/index.ts';
@@ -36,9 +36,9 @@ export interface RemoteLogOptions {
   readonly logger: Logger;
   readonly security: RpcSecurity | undefined;
   readonly serverUuid: string;
-  /** The address of a node that is not asked. */
+  /** Returns the address of a node that must not be used. */
   readonly except?: (() => string) | undefined;
-  /** It only answers, and looks after nothing by itself. */
+  /** If true, no background tasks run: neither status polling nor the deletion of notes. */
   readonly isPassive?: boolean | undefined;
 }
 
@@ -50,17 +50,17 @@ interface Node {
   readonly service: Service;
 }
 
-/** A status waits until the log has caught up. */
+/** The timeout is long because a status request waits for the binlog to catch up. */
 const CALL = { timeoutMs: 30_000 } as const;
 const CONNECT = { timeoutMs: 2000 } as const;
 const WATCH_MS = 1000;
 const UNREAD_MS = 60_000;
-/** Nodes that a question may meet on their way out. */
+/** The maximum number of attempts of a request that finds its node unavailable. */
 const MAX_ATTEMPTS = 3;
-/** How long a dump looks for a node to go on at: clients give up when they hear nothing for some time. */
+/** How long a dump tries to fail over. Clients disconnect if they receive nothing for too long. */
 const PATIENCE_MS = 20_000;
 const RETRY_MS = 100;
-/** A node does not answer, or tells its clients that it ends. */
+/** The MySQL errors that mean that a node is unreachable or shutting down. */
 const LOGGING_IMPOSSIBLE = 1598;
 const SERVER_SHUTDOWN = 1053;
 const NOTHING: LogStatus = { file: '', position: 0, executed: GtidSet.empty, purged: GtidSet.empty };
@@ -90,12 +90,15 @@ export class RemoteLog implements BinaryLog {
     this.#node?.channel.close();
   }
 
-  /** A cluster has no log until a node is started for it. */
+  /** Returns whether the cluster has a binlog, which is not the case until a binlog node is started. */
   async #hasBegun(): Promise<boolean> {
     return this.#node !== undefined || (await this.#options.storage.getLatest(binlogStartKey)) !== undefined;
   }
 
-  /** Transactions leave notes for a log that may begin at any time; without one nobody reads them. */
+  /**
+   * Returns the timestamp up to which notes can be deleted in a cluster without a binlog. Transactions always write
+   * notes, because a binlog may start at any time.
+   */
   async #unreadUpTo(): Promise<Ts | undefined> {
     const { storage } = this.#options;
     if ((await storage.getLatest(binlogStartKey)) !== undefined) return undefined;
@@ -135,7 +138,10 @@ export class RemoteLog implements BinaryLog {
     }
   }
 
-  /** A client does not notice when its node goes away: the next one goes on with the same bytes. */
+  /**
+   * Serves a binlog dump. If the node fails, the dump continues on another node at the same position, unnoticed by the
+   * client.
+   */
   async dump(request: DumpRequest, receiver: DumpClient): Promise<void> {
     const client = readerOf(request, receiver);
     if (!(await this.#hasBegun())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
@@ -181,7 +187,7 @@ export class RemoteLog implements BinaryLog {
     }
   }
 
-  /** Any node has the answer: when one goes away, the next is asked. */
+  /** Sends a request to any node, and fails over to the next if that node is unavailable. */
   async #ask<T>(call: (service: Service) => Promise<T>): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       const node = await this.#connected();
@@ -208,8 +214,8 @@ export class RemoteLog implements BinaryLog {
   }
 
   /**
-   * The node that answered last, or the first that answers. Where there is none nobody is told what the log was before: a copy of
-   * the tables would be given a place that does not match it.
+   * Returns the current node, or connects to the first reachable one. Throws if there is none instead of using the last
+   * known status, which would give a table snapshot the wrong binlog position.
    */
   async #connected(): Promise<Node> {
     if (this.#node !== undefined) return this.#node;

@@ -1,6 +1,6 @@
 /**
- * How far a client has been sent the log, so that another node can go on there: all have the same files. What the new dump
- * begins with, where it is and what events look like, the client has heard already.
+ * Tracks the position up to which a client has received the binlog, so that a dump can resume there on another node. It
+ * also filters out the ROTATE and FORMAT_DESCRIPTION events with which the resumed dump starts.
  */
 
 import type { GtidSet } from '../../engine/index.ts';
@@ -16,26 +16,28 @@ export class SentPlace {
   #file = '';
   #position = 0;
   #events = 0;
-  /** A new dump has begun, and told nothing yet that the client does not know. */
+  /** True while a resumed dump is sending its initial events, which the client already has. */
   #isRepeating = false;
 
   constructor(request: DumpRequest) {
     this.#request = request;
   }
 
-  /** How many have come so far, known ones too: signs of life. */
+  /** The number of events received, including repeated ones. It shows whether a dump makes progress. */
   get events(): number {
     return this.#events;
   }
 
-  /** What to ask the next node for. Whatever is `purged` there stood in front of this place. */
+  /**
+   * Returns the request for the next node. All `purged` GTIDs precede the current position, so they count as received.
+   */
   next(purged: GtidSet): DumpRequest {
     const { gtids } = this.#request;
     this.#isRepeating = this.#position > MAGIC.length;
     return { ...this.#request, file: this.#file, position: this.#position, gtids: gtids?.union(purged) };
   }
 
-  /** Takes the event down as sent, unless the client has it. */
+  /** Records an event as sent and returns true, unless the client already has it. */
   isNews(event: Buffer): boolean {
     this.#events++;
     const type = event[TYPE_AT];
@@ -49,14 +51,16 @@ export class SentPlace {
   }
 
   #rotate(event: Buffer): void {
-    // Before the first file has told of checksums, only those get them who asked for them.
+    // Before the first format description, events have checksums only if the client asked for CRC32.
     const { checksum } = this.#request;
     const hasChecksum = this.#file !== '' ? checksum !== undefined : checksum === 'CRC32';
     this.#file = event.toString('latin1', ROTATE_NAME_AT, event.length - (hasChecksum ? CHECKSUM_BYTES : 0));
     this.#position = Number(event.readBigUInt64LE(HEADER_BYTES));
   }
 
-  /** Events have the lower 32 bits; some, which stand in no file, have none. */
+  /**
+   * Advances to an event's end position. The header has only the low 32 bits, or 0 for an event that is not in a file.
+   */
   #moveTo(end: number): void {
     if (end === 0) return;
     const position = this.#position - (this.#position % POSITION_WRAP) + end;

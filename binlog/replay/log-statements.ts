@@ -1,4 +1,4 @@
-/** A binlog as the statements that do the same again: what mysqlbinlog prints, one after the other. */
+/** Converts binlog events to the SQL statements that replay them, like mysqlbinlog. */
 
 import { quoteIdentifier } from '../../sql/index.ts';
 import { type ReadEvent, readEvents } from '../format/event-reader.ts';
@@ -11,7 +11,7 @@ const ROWS: ReadonlySet<number> = new Set([EVENT.writeRows, EVENT.updateRows, EV
 const STATEMENT_END = 1;
 const FOREIGN_KEYS_OFF = 1 << 26;
 const UNIQUE_CHECKS_OFF = 1 << 27;
-/** Where a rows event has its flags, and any event its length. */
+/** The offset of the flags in the body of a rows event, and of the length in any event. */
 const ROWS_FLAGS_AT = 6;
 const LENGTH_AT = 9;
 
@@ -25,16 +25,22 @@ export function gtidText({ source, number }: Pick<ReadGtid, 'source' | 'number'>
   return `${digits.replace(/^(.{8})(.{4})(.{4})(.{4})/, '$1-$2-$3-$4-')}:${number}`;
 }
 
-/** Events in their order, those of one log; `events` may be cut anywhere between two of them. */
+/** Converts the events of one binlog, in order. They may be split across calls at any event boundary. */
 export class LogStatements {
-  /** Of a statement that has not ended. */
+  /** The events of the current, unfinished statement. */
   #rows: Buffer[] = [];
-  /** What the session has set already, by the names of the variables. */
+  /** The session variables that earlier statements have set, by name. */
   readonly #set = new Map<string, string>();
-  /** GTID_NEXT names a transaction; behind that the session does nothing until it is set anew. */
+  /**
+   * True after GTID_NEXT was set to a GTID. After that transaction, the session accepts no other until GTID_NEXT is set
+   * again.
+   */
   #hasGtid = false;
 
-  /** `onGtid` is told of each transaction before its statements come; false ends there. */
+  /**
+   * Yields the statements for the events. `onGtid` is called before each transaction, and stops the conversion by
+   * returning false.
+   */
   *of(events: Buffer, from = 0, onGtid?: (gtid: ReadGtid) => boolean): Generator<string, void> {
     for (const event of readEvents(events, from)) {
       if (event.type === EVENT.gtid) {
@@ -91,7 +97,7 @@ export class LogStatements {
     yield text;
   }
 
-  /** Only what is not so already. */
+  /** Yields a SET statement for the variables whose values have changed. */
   *#setting(values: Readonly<Record<string, string>>): Generator<string, void> {
     const changed = Object.entries(values).filter(([name, value]) => this.#set.get(name) !== value);
     if (changed.length === 0) return;

@@ -1,4 +1,4 @@
-/** Events that come back in BINLOG statements: the rows in them, for the tables as they are here. */
+/** Decodes the events in BINLOG statements into rows for the local tables. */
 
 import { AssertionError } from '../../base/index.ts';
 import { type ColumnInfo, type FieldType, sqlErrors } from '../../engine/index.ts';
@@ -17,11 +17,13 @@ const ROWS_KINDS: ReadonlyMap<number, ReplayedRows['kind']> = new Map([
   [EVENT.deleteRows, 'delete'],
 ]);
 
-/** Tables that one session may have mapped; a statement maps its tables anew. */
+/**
+ * The maximum number of table maps per session. Dropping them is safe, because every statement maps its tables again.
+ */
 const MAX_TABLES = 4096;
 
 export class SessionDecoder implements EventDecoder {
-  /** The format description as it came: it tells whether the events behind it have checksums. */
+  /** The last format description event, which says whether the following events have checksums. */
   #format: Buffer | undefined;
   readonly #tables = new Map<number, MappedTable>();
 
@@ -33,7 +35,7 @@ export class SessionDecoder implements EventDecoder {
         if (rows !== undefined) found.push(rows);
       }
     } catch (error) {
-      // A reader asserts that its record does not end early; here the client has made it.
+      // Readers assert that their input is not truncated, but here the input comes from the client.
       const isDamaged = [DamagedLog, RangeError, AssertionError].some((kind) => error instanceof kind);
       if (isDamaged) throw sqlErrors.syntaxError();
       throw error;
@@ -113,7 +115,7 @@ class EventRows implements ReplayedRows {
     const matches = this.match(columns);
     const types = this.#table.columns.map((column, i): FieldType => {
       const target = columns[i];
-      // Sign, character set and members are the table's own, as they are to MySQL.
+      // As in MySQL, signedness, character set and members are taken from the local table.
       return target !== undefined && matches[i]?.kind === 'same' ? target.type : column.type;
     });
     const table: MappedTable = {

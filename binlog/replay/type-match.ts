@@ -1,6 +1,6 @@
 /**
- * Whether the values of an event's column fit that of a table: as they are, converted, or not at all. As in MySQL, a column of
- * the same kind that is longer or shorter counts as a conversion, too.
+ * Determines whether the values of an event's column fit a table's column unchanged, with a conversion, or not at all.
+ * As in MySQL, a different length of the same type counts as a conversion.
  */
 
 import type { ColumnInfo, FieldType } from '../../engine/index.ts';
@@ -11,7 +11,7 @@ export interface SentColumn extends FieldCode {
   readonly fieldType: FieldType;
 }
 
-/** Of whole numbers, the smaller before the larger. */
+/** The integer types from the smallest to the largest. */
 const INTEGERS: readonly number[] = [FIELD.tiny, FIELD.short, FIELD.int24, FIELD.long, FIELD.longLong];
 const REALS: readonly number[] = [FIELD.float, FIELD.double];
 const TEXTS: readonly number[] = [FIELD.string, FIELD.varchar, FIELD.blob];
@@ -31,7 +31,7 @@ function isSame(sent: FieldCode, own: FieldCode): boolean {
   return sent.metadata.length === own.metadata.length && sent.metadata.every((byte, i) => byte === own.metadata[i]);
 }
 
-/** Above 0: values may lose something. Undefined: there is no way. */
+/** Returns a positive number if the conversion may lose data, and undefined if it is impossible. */
 function compare(sent: FieldCode, own: FieldCode): number | undefined {
   const rank = ({ type }: FieldCode, among: readonly number[]): number => among.indexOf(type);
   if (hasMembers(sent) || hasMembers(own)) return undefined;

@@ -1,4 +1,4 @@
-/** Where a dump begins, and the reasons why it cannot. */
+/** Validates a binlog dump request and determines the file and position at which it starts. */
 
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { DumpRequest } from '../../sql/index.ts';
@@ -11,7 +11,7 @@ export interface DumpStart {
   readonly position: number;
 }
 
-/** Throws SqlError 1236 with MySQL's texts, which clients look at. */
+/** Throws SqlError 1236 with MySQL's exact messages, because clients match them. */
 export function startOf(files: LogFiles, serverUuid: string, request: DumpRequest): DumpStart {
   const { gtids, position } = request;
   const name = request.file.replaceAll('\0', '').replace(/^\.\//, '');
@@ -47,7 +47,7 @@ function requireHistory({ executed, purged }: LogFiles, serverUuid: string, gtid
   }
 }
 
-/** The last file in front of which nothing is that the client lacks. */
+/** Returns the last file before which the client has all transactions. */
 function fileWithout(files: LogFiles, gtids: GtidSet): number {
   const file = files.files.findLast(({ previous }) => gtids.contains(previous));
   return (file ?? (files.files[0] as (typeof files.files)[number])).number;

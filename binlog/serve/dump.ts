@@ -1,6 +1,6 @@
 /**
- * The log as one client gets it, in MySQL's order: for each file an artificial ROTATE and its format description, then the
- * events as the file has them. A client that reads slowly holds up its own dump only.
+ * Streams the binlog to one client (COM_BINLOG_DUMP), in MySQL's order: for each file an artificial ROTATE, the format
+ * description, and then the file's events. A slow client delays only its own dump.
  */
 
 import type { TimerHandle, Timers } from '../../base/index.ts';
@@ -36,19 +36,21 @@ const LENGTH_AT = 9;
 export class Dump {
   readonly #options: DumpOptions;
   readonly #reader: LogReader;
-  /** From the events sent: the server that they come from, and whether checksums are on. */
+  /** The server id of the current file, and whether the events are sent with checksums. */
   #serverId = 0;
   #hasChecksums: boolean;
-  /** No transaction of the file was left out yet: much of it may be, at once. */
+  /**
+   * True until the first transaction of the file is skipped, when the position index may allow skipping many at once.
+   */
   #isFirst = true;
-  /** Behind the transactions that were left out since the last event; 0 for none. */
+  /** The position after the transactions skipped since the last sent event, or 0 if there are none. */
   #skippedTo = 0;
-  /** The log has grown, or the client has gone, since the reader was asked last. */
+  /** True if the binlog has grown or the client has disconnected since the last read. */
   #isNews = false;
   #wake: (() => void) | undefined;
-  /** Runs while nothing is sent. */
+  /** The heartbeat timer, which runs while nothing is sent. */
   #alarm: TimerHandle | undefined;
-  /** The client has heard nothing for as long as it wants to wait. */
+  /** True if a heartbeat is due. */
   #isOverdue = false;
 
   constructor(options: DumpOptions) {
@@ -57,7 +59,7 @@ export class Dump {
     this.#reader = options.files.read(options.start.file, MAGIC.length);
   }
 
-  /** Ends when the client is gone, or has everything and does not wait for more. */
+  /** Runs until the client disconnects or, for a non-blocking dump, until the end of the binlog. */
   async run(): Promise<void> {
     const { files, client, start } = this.#options;
     const wake = (): void => {
@@ -73,7 +75,7 @@ export class Dump {
       }
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
-      files.logger.error({ err: error }, 'a dump of the binlog broke off');
+      files.logger.error({ err: error }, 'a binlog dump was aborted because a file is damaged');
       throw sqlErrors.sourceFatalErrorReadingBinlog('event read from binlog did not pass crc check');
     } finally {
       forget();
@@ -96,7 +98,7 @@ export class Dump {
     await client.send(knowsChecksums ? sent : announcingNoChecksums(sent));
     this.#hasChecksums = knowsChecksums;
     if (isFromMiddle && !(await files.hasEventAt(file, position))) {
-      // MySQL takes what it finds there for the length of an event, and misses the rest of it.
+      // MySQL would read a garbage event length there and report a truncated event.
       throw sqlErrors.sourceFatalErrorReadingBinlog(
         'binlog truncated in the middle of event; consider out of disk space on source',
       );
@@ -105,7 +107,7 @@ export class Dump {
     await this.#reader.moveTo(file, isFromMiddle ? position : MAGIC.length + description.length);
   }
 
-  /** False when the dump is over; otherwise the next file follows. */
+  /** Sends the current file. Returns true if the next file follows, and false if the dump is over. */
   async #sendFile(): Promise<boolean> {
     const { files, client, request } = this.#options;
     while (!client.isGone) {
@@ -119,7 +121,7 @@ export class Dump {
       if (this.#skippedTo > 0) await this.#sendHeartbeat(this.#skippedTo);
       if ((files.files.at(-1)?.number ?? 0) > this.#reader.file) return true;
       if (!request.waits) return false;
-      // Clients try again after that; they would give up after error 1236.
+      // Clients reconnect after this error, whereas they give up after error 1236.
       if (files.isClosed) throw sqlErrors.serverShutdown();
       await this.#more();
     }
@@ -140,7 +142,7 @@ export class Dump {
         continue;
       }
       at += event.length;
-      // A replica counts on the position behind what it does not get.
+      // A replica needs a heartbeat with the position after the skipped transactions.
       if (this.#skippedTo > 0) await this.#sendHeartbeat(this.#skippedTo);
       if (this.#alarm !== undefined) this.#stopAlarm();
       const behind = client.send(this.#hasChecksums ? event : withoutChecksum(event));
@@ -148,7 +150,7 @@ export class Dump {
     }
   }
 
-  /** The client has the transaction that ends there. */
+  /** Skips to `position`, the end of a transaction that the client already has. */
   async #skipTo(position: number): Promise<void> {
     this.#skippedTo = position;
     if (position > this.#reader.position) await this.#reader.moveTo(this.#reader.file, position);
@@ -159,7 +161,7 @@ export class Dump {
   async #sendHeartbeat(position: number): Promise<void> {
     this.#skippedTo = 0;
     this.#stopAlarm();
-    // A position beyond 32 bits would look like one in front of what the client has.
+    // A position that does not fit in 32 bits would appear to go backward.
     if (position >= POSITION_WRAP) return;
     await this.#sendOwn(heartbeatAt(this.#serverId, logName(this.#reader.file, this.#options.files.name), position));
   }
@@ -168,7 +170,7 @@ export class Dump {
     await this.#options.client.send(this.#hasChecksums ? event : withoutChecksum(event));
   }
 
-  /** Waits until the log has grown or the client is gone; heartbeats keep the connection alive meanwhile. */
+  /** Waits until the binlog grows, the client disconnects, or a heartbeat is due, which it then sends. */
   async #more(): Promise<void> {
     this.#startAlarm();
     if (!this.#isNews && !this.#isOverdue) {

@@ -1,4 +1,4 @@
-/** Events as SHOW BINLOG EVENTS lists them, with MySQL's names and texts. */
+/** Formats the Info column of SHOW BINLOG EVENTS, with MySQL's wording. */
 
 import { GtidSet, sourceText } from '../../engine/index.ts';
 import type { ReadEvent } from '../format/event-reader.ts';
@@ -8,7 +8,7 @@ import { tableNumberOf } from '../format/rows-reader.ts';
 import { readGtid, readQuery, readXaPrepare } from '../format/statement-reader.ts';
 import { readTableMap } from '../format/table-reader.ts';
 
-/** Of rows events, by bit. */
+/** The names of the flags of rows events, by bit. */
 const ROWS_FLAGS = [
   'STMT_END_F',
   'NO_FOREIGN_KEY_CHECKS_F',
@@ -54,7 +54,7 @@ export function eventInfo({ type, flags, body }: ReadEvent): string {
   }
 }
 
-/** The statement that ends an XA branch. */
+/** Returns the statement that corresponds to an XA_PREPARE event. */
 export function endOfBranch(body: Buffer): string {
   const branch = readXaPrepare(body);
   return `XA ${branch.isOnePhase ? 'COMMIT' : 'PREPARE'} ${branchName(branch)}${branch.isOnePhase ? ' ONE PHASE' : ''}`;

@@ -1,6 +1,6 @@
 /**
- * A reader that speaks MariaDB: it stops at collations that came with MySQL 8, and at CREATE TABLE … START TRANSACTION. What is
- * changed for it keeps its length, since readers add lengths up to know where they are.
+ * Rewrites QUERY events for a MariaDB client, which would stop at MySQL 8 collations and at CREATE TABLE … START
+ * TRANSACTION. Events keep their length, because clients compute their position from the lengths.
  */
 
 import type { DumpClient, DumpRequest } from '../../sql/index.ts';
@@ -10,9 +10,9 @@ import { mariaDbCollation } from '../format/mariadb.ts';
 import { signEvent } from '../format/place-events.ts';
 
 const TYPE_AT = 4;
-/** Of the body of a QUERY event: the lengths of the database's name and of the status variables, and where those begin. */
+/** Offsets in a QUERY event: the length of the database name, the length of the status variables, and their start. */
 const [DATABASE_LENGTH_AT, STATUS_LENGTH_AT, STATUS_AT] = [HEADER_BYTES + 8, HEADER_BYTES + 11, HEADER_BYTES + 13];
-/** Bytes of the variables that may stand in front of the collations, but for the catalog, which tells its own length. */
+/** The sizes of the status variables that may precede the collations, except the catalog, which has a length prefix. */
 const SIZES: Readonly<Record<number, number>> = { [STATUS.options]: 4, [STATUS.sqlMode]: 8, [STATUS.increments]: 4 };
 const WORDS = '\n) START TRANSACTION';
 
@@ -49,7 +49,7 @@ export class MariaDbClient implements DumpClient {
   }
 }
 
-/** Who gets the events of a dump. */
+/** Wraps the client in a MariaDbClient if it is MariaDB. */
 export function readerOf({ isMariaDb, checksum }: DumpRequest, client: DumpClient): DumpClient {
   return isMariaDb === true ? new MariaDbClient(client, checksum === 'CRC32') : client;
 }

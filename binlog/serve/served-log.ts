@@ -1,4 +1,4 @@
-/** The log as statements and clients see it: `BinaryLog` over the files. */
+/** Implements the `BinaryLog` interface over local binlog files: status, SHOW BINLOG EVENTS, purging and dumps. */
 
 import type { Timers, Ts } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
@@ -106,8 +106,9 @@ export class ServedLog implements BinaryLog {
   }
 
   /**
-   * A client that does not wait gets everything that was committed before it came. Others may begin at once, unless they have
-   * something that is not here: after a crash, or from another node, it has to be written here first.
+   * Returns the start of a dump. A non-blocking dump first waits for all earlier commits. A blocking dump starts
+   * immediately, unless the client is ahead of these files, as after a crash or a failover. It then waits for them to
+   * catch up.
    */
   async #startOf(request: DumpRequest): Promise<DumpStart> {
     const { files, serverUuid, catchUp } = this.#options;

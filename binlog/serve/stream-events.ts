@@ -1,4 +1,4 @@
-/** Events that are in no file, or are sent otherwise than the file has them. */
+/** The events of a binlog dump that are not in any file, or that are sent in a different form than they are stored. */
 
 import { EventBuffer } from '../format/event-buffer.ts';
 import { CHECKSUM_BYTES, EVENT_FLAG, HEADER_BYTES } from '../format/event-types.ts';
@@ -8,10 +8,10 @@ import { signEvent } from '../format/place-events.ts';
 const LENGTH_AT = 9;
 const POSITION_AT = 13;
 const FLAGS_AT = 17;
-/** The format description's body: version u16, server version, when the server started. */
+/** The offset of the creation time in a format description, after the binlog version (u16) and the server version. */
 const CREATED_AT = HEADER_BYTES + 52;
 
-/** Where what follows stands: the first event of a stream, and of each file in it. */
+/** Returns the artificial ROTATE event that announces the file and position at the start of a dump and of each file. */
 export function artificialRotate(serverId: number, file: string, position: number): Buffer {
   const out = new EventBuffer(128);
   rotate(out, { seconds: 0, serverId }, file, true);
@@ -21,7 +21,7 @@ export function artificialRotate(serverId: number, file: string, position: numbe
   return event;
 }
 
-/** The reader has everything up to `position`. */
+/** Returns a HEARTBEAT event that says that the client is up to date at `position`. */
 export function heartbeatAt(serverId: number, file: string, position: number): Buffer {
   const out = new EventBuffer(128);
   heartbeat(out, serverId, file);
@@ -31,7 +31,10 @@ export function heartbeatAt(serverId: number, file: string, position: number): B
   return event;
 }
 
-/** Readers need not know that the file is still being written, and a start in the middle is no start of the server. */
+/**
+ * Returns the format description to send, without the in-use flag. For a start in the middle of a file, the position
+ * and the creation time are cleared, so that it does not look like a server restart.
+ */
 export function sentDescription(description: Buffer, fromMiddle: boolean): Buffer {
   const event = Buffer.from(description);
   event.writeUInt16LE(event.readUInt16LE(FLAGS_AT) & ~EVENT_FLAG.inUse, FLAGS_AT);
@@ -42,14 +45,14 @@ export function sentDescription(description: Buffer, fromMiddle: boolean): Buffe
   return event;
 }
 
-/** For those who do not know of checksums. */
+/** Returns the event without its checksum, for clients that do not support checksums. */
 export function withoutChecksum(event: Buffer): Buffer {
   const bare = Buffer.from(event.subarray(0, event.length - CHECKSUM_BYTES));
   bare.writeUInt32LE(bare.length, LENGTH_AT);
   return bare;
 }
 
-/** A format description that announces none; it keeps the room of its own. */
+/** Returns a format description that announces no checksums. The event itself keeps its checksum field. */
 export function announcingNoChecksums(description: Buffer): Buffer {
   const event = Buffer.from(description);
   event[event.length - CHECKSUM_BYTES - 1] = 0;

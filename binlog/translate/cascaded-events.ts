@@ -1,6 +1,7 @@
 /**
- * Rows that a foreign key's action changes: they come before the row that they follow, in events that tell replicas not to
- * look at foreign keys. Whether an event is one of these shows when the row comes that caused it.
+ * Flags the rows events that result from cascading foreign key actions, so that replicas apply them without foreign key
+ * checks. Cascaded rows precede the row that caused them, so an event is recognized as cascaded only when that row
+ * arrives.
  */
 
 import type { Datum, ForeignKeyInfo } from '../../engine/index.ts';
@@ -13,21 +14,21 @@ import type { StoredChange } from './transaction-events.ts';
 interface OpenCase {
   readonly table: FollowedTable;
   readonly kind: ChangeKind;
-  /** In the buffer. */
+  /** The offsets of the events in the buffer. */
   starts: number[];
 }
 
 export class CascadedEvents {
-  /** Events whose cause may still come. */
+  /** The events whose cause may still arrive. */
   #open: OpenCase[] = [];
   readonly #putsParentsFirst: boolean;
 
-  /** Whether rows that a foreign key takes along stand in front of those that follow from them, as in MySQL. */
+  /** `putsParentsFirst` is true if cascaded rows precede the rows that they cascade to in turn, as in MySQL. */
   constructor(putsParentsFirst: boolean) {
     this.#putsParentsFirst = putsParentsFirst;
   }
 
-  /** An event begins; false where no foreign key can be behind it. */
+  /** Records the start of an event. Returns false if no foreign key action can have caused it. */
   note(table: FollowedTable, kind: ChangeKind, start: number, isGoingOn: boolean): boolean {
     if (kind === 'write' || !table.isReachable) return false;
     const last = this.#open.at(-1);
@@ -36,7 +37,7 @@ export class CascadedEvents {
     return true;
   }
 
-  /** `change` begins an event: marks those before it that follow from it, and those that follow from these. */
+  /** Called when `change` starts an event. Flags the earlier events that it caused, directly or transitively. */
   causedBy(out: EventBuffer, table: FollowedTable, kind: ChangeKind, change: StoredChange): void {
     if (this.#open.length === 0 || kind === 'write') return;
     let causes = causesIn(table, kind).filter(({ child }) => isFollowed(table, child, kind, change));
@@ -48,12 +49,15 @@ export class CascadedEvents {
         followed.push(earlier);
         return false;
       });
-      // In logs of earlier versions these stand in front of what they follow from, and are marked already.
+      // In older event formats, transitively caused events precede their cause and are already flagged.
       causes = this.#putsParentsFirst ? followed.flatMap((earlier) => causesIn(earlier.table, earlier.kind)) : [];
     }
   }
 
-  /** Events leave the buffer: marks those that are still open, which harms nobody, since what follows from them is in the log. */
+  /**
+   * Called before events leave the buffer. Flags all undecided ones, which is harmless because their cascaded changes
+   * are in the binlog too.
+   */
   leave(out: EventBuffer): void {
     for (const open of this.#open) {
       mark(out, open.starts);
@@ -61,7 +65,7 @@ export class CascadedEvents {
     }
   }
 
-  /** The statement is over: what is left it changed itself. */
+  /** Called at the end of a statement. Returns the remaining events, which the statement caused directly. */
   rest(): readonly Pick<OpenCase, 'table' | 'kind'>[] {
     const rest = this.#open;
     if (rest.length > 0) this.#open = [];
@@ -73,7 +77,7 @@ function mark(out: EventBuffer, starts: readonly number[]): void {
   for (const start of starts) out.flag(start + ROWS_FLAGS_AT, ROWS_FLAG.noForeignKeyChecks);
 }
 
-/** A change of a table that a foreign key may carry on. */
+/** A change of a table that may cascade through a foreign key. */
 interface Cause {
   readonly table: FollowedTable;
   readonly kind: ChangeKind;
@@ -84,18 +88,21 @@ function causesIn(table: FollowedTable, kind: ChangeKind): Cause[] {
   return table.children.filter((child) => carriesOn(actionOf(child, kind))).map((child) => ({ table, kind, child }));
 }
 
-/** Whether it makes a change of the kind `followed` in its child. Rows of one tree go in one event: see `Orphan`. */
+/**
+ * Returns whether the cause produces a change of kind `followed` in the child table. Self-referencing deletes share one
+ * event; see `Orphan`.
+ */
 function isCause({ table, kind, child }: Cause, followed: ChangeKind): boolean {
   const goes = kind === 'delete' && actionOf(child, kind) === 'CASCADE';
   return followed === (goes ? 'delete' : 'update') && !(goes && child.table === table);
 }
 
-/** A row that goes, perhaps with the row of the same table that it refers to. */
+/** A deleted row that may have been deleted by a cascade from its parent in the same table. */
 export interface Orphan {
   goesWith(parent: StoredChange): boolean;
 }
 
-/** Undefined where rows of the table do not go with others of it. */
+/** Returns undefined if the row cannot be deleted by a self-referencing foreign key. */
 export function orphanOf(table: FollowedTable, { beforeKey, before }: StoredChange): Orphan | undefined {
   const key = table.selfReference;
   if (key === undefined || before === undefined) return undefined;
@@ -119,7 +126,7 @@ function actionOf({ foreignKey }: Child, kind: ChangeKind): ForeignKeyInfo['onDe
   return kind === 'delete' ? foreignKey.onDelete : foreignKey.onUpdate;
 }
 
-/** An update goes on to rows that refer to what it changed. */
+/** Returns whether a change cascades. An update does so only if it changed a referenced column. */
 function isFollowed(table: FollowedTable, { foreignKey }: Child, kind: ChangeKind, change: StoredChange): boolean {
   const { beforeKey, before, afterKey, after } = change;
   if (kind === 'delete' || before === undefined || after === undefined) return true;
@@ -137,16 +144,16 @@ function isSame(left: Datum, right: Datum): boolean {
 interface Reached {
   readonly table: FollowedTable;
   readonly kind: ChangeKind;
-  /** From the changed table on. */
+  /** The tables on the path from the directly changed table. */
   readonly path: readonly FollowedTable[];
 }
 
-/** MySQL names a table for each way that leads to it; there may be many. */
+/** Limits the number of paths. MySQL maps a table once for each foreign key path to it, and there may be many. */
 const MAX_WAYS = 256;
 
 /**
- * The tables whose rows may go or change with those of `changed`, in the order in which foreign keys lead to them. `byWays`: once
- * for each way to them. `mayGo`: rows that were written might have taken the place of others.
+ * Returns the tables that cascading actions from `changed` may reach, in breadth-first order. With `byWays`, a table is
+ * listed once per path. With `mayGo`, inserted rows count as deletes too, because they may have replaced others.
  */
 export function reachedTables(
   changed: ReadonlyMap<FollowedTable, ChangeKind>,

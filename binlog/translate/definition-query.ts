@@ -1,6 +1,6 @@
 /**
- * Changes of the schema as consumers read them: mostly the text that was sent, under the variables that its meaning depends
- * on; some statements MySQL writes anew, so that their text says all that it needs.
+ * Builds the QUERY event of a DDL statement: usually the original SQL text, with the session variables on which its
+ * meaning depends. Like MySQL, it regenerates some statements so that their text is self-contained.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -32,22 +32,22 @@ import { clientCollation, collationId, sessionParts } from './session-parts.ts';
 
 const NO_FOREIGN_KEY_CHECKS = 1 << 26;
 
-/** What became of the statement does not matter here. */
+/** The parts of a DDL job that describe its statement, regardless of the outcome. */
 export type StatementRecord = Pick<DdlJob, 'query' | 'session' | 'connectionId' | 'database' | 'table'>;
 
-/** A statement without a job. */
+/** Returns the record of a statement that has no DDL job. */
 export function recordOf({ text, database = '', variables = {}, connectionId = 0 }: TextNote): StatementRecord {
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
 
 export interface ToldDefinition {
-  /** Undefined where it is nothing to MySQL. */
+  /** Undefined if the statement is not logged because it has no effect in MySQL. */
   readonly event: QueryEvent | undefined;
-  /** The name that ALTER TABLE gives to its table. */
+  /** The old and new names if an ALTER TABLE renames its table. */
   readonly renaming: { readonly from: TableNames; readonly to: TableNames } | undefined;
 }
 
-/** Statements that have no number in MySQL's log, unless they change the schema. */
+/** The statements that have no XID in MySQL's binlog unless they change the schema. */
 const UNNUMBERED: ReadonlySet<Statement['kind']> = new Set([
   'analyze-table',
   'table-maintenance',
@@ -64,19 +64,19 @@ const UNNUMBERED: ReadonlySet<Statement['kind']> = new Set([
 ]);
 
 export interface Telling {
-  /** The format of earlier versions, where numbers stand behind all statements. */
+  /** The event format. In older formats, every statement has an XID. */
   readonly eventFormat: number;
-  /** Otherwise the statement found everything as it wanted it. */
+  /** False if the statement had nothing to change. */
   readonly hasChanged: boolean;
-  /** CREATE TABLE … SELECT: the rows follow in the same transaction. */
+  /** True for CREATE TABLE … SELECT, whose rows follow in the same transaction. */
   readonly hasRows?: boolean;
-  /** The result depends on the session's time zone and on the statement's exact time. */
+  /** True if the result depends on the session's time zone and on the statement's exact time. */
   readonly usesClock?: boolean | undefined;
-  /** The account, as `user@host`, that stands for the current user. */
+  /** The account, as `user@host`, that CURRENT_USER refers to. */
   readonly invoker?: string | undefined;
 }
 
-/** `schema` has the change already. */
+/** Returns the QUERY event of a DDL statement. `schema` must already include the change. */
 export function tellDefinition(
   job: StatementRecord,
   commitTs: Ts,
@@ -89,7 +89,7 @@ export function tellDefinition(
   const statement = readStatement(text, sqlMode);
   if (statement?.kind === 'alter-table' && isNothingToMysql(statement))
     return { event: undefined, renaming: undefined };
-  // Where there is a table already it does nothing, and says nothing either.
+  // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
   const isExact = telling.eventFormat >= EXACT_FORMAT;
   const isIdle = isExact && !telling.hasChanged && statement?.kind === 'create-table';
   if (isIdle && statement.as !== undefined) return { event: undefined, renaming: undefined };
@@ -119,12 +119,12 @@ export function tellDefinition(
   return { event, renaming: renamed };
 }
 
-/** Earlier formats had nothing to say of programs. */
+/** Returns whether the statement is about a stored program, for which older formats have no special handling. */
 function isUnknown({ kind }: Statement, { eventFormat }: Telling): boolean {
   return eventFormat < PROGRAM_FORMAT && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
-/** As MySQL 9.7 has it. */
+/** Adjusts the event to match MySQL 9.7 exactly. */
 function exactly(event: QueryEvent, statement: Statement | undefined, place: Place, telling: Telling): QueryEvent {
   const { ddlXid, ...rest } = event;
   const { options = 0, increments, locale } = sessionParts(place.job.session);
@@ -143,7 +143,7 @@ function exactly(event: QueryEvent, statement: Statement | undefined, place: Pla
     statement === undefined ||
     isUnknown(statement, telling) ||
     (telling.hasChanged ? isTransactional(statement, place) : !UNNUMBERED.has(statement.kind));
-  // Readers of ours find the commit in the place of something that means nothing to the statement.
+  // Without an XID, store the commit timestamp in a status variable that is irrelevant to the statement.
   return isNumbered ? { ...exact, ddlXid } : { ...exact, changedTables: ddlXid };
 }
 
@@ -162,20 +162,20 @@ function renamingOf({ table, actions }: AlterTable, database: string): ToldDefin
   return renaming && { from: namesOf(table), to: namesOf(renaming.to) };
 }
 
-/** The job's session has said of its statement what others say in a note. */
+/** Returns the equivalent of a 'transaction' note (sql_log_bin and gtid_next) from the session of a DDL job. */
 export function noteOf({ session }: DdlJob): Extract<BinlogNote, { readonly kind: 'transaction' }> | undefined {
   const gtid = String(session['gtid_next'] ?? '');
   const isHidden = session['sql_log_bin'] === 0;
   return isHidden || gtid.includes(':') ? { kind: 'transaction', isHidden, gtid } : undefined;
 }
 
-/** The text is UTF-8, however it came. */
+/** Returns the character set to declare. The text is always UTF-8, regardless of how the client sent it. */
 function charsetOf(session: StatementRecord['session'], text: string): string {
   const isAscii = Buffer.byteLength(text) === text.length;
   return isAscii ? String(session['character_set_client']) : 'utf8mb4';
 }
 
-/** A text that only a later version reads goes out as it is. */
+/** Returns undefined for a statement that only a later version can parse. It is then logged unchanged. */
 function readStatement(text: string, sqlMode: string): Statement | undefined {
   try {
     return parse(text, { sqlMode: parseSqlMode(sqlMode) });
@@ -184,7 +184,7 @@ function readStatement(text: string, sqlMode: string): Statement | undefined {
   }
 }
 
-/** What depends on the kind of the statement. */
+/** Returns the fields of the event that depend on the kind of statement. */
 function partsOf(statement: Statement, place: Place, { hasChanged }: Telling): Partial<QueryEvent> {
   const { job, database } = place;
   const timeZone = String(job.session['time_zone'] ?? 'SYSTEM');
@@ -245,14 +245,14 @@ function partsOf(statement: Statement, place: Place, { hasChanged }: Telling): P
     case 'drop-view':
       return changed(place, statement.views);
     case 'create-program':
-      // SHOW TRIGGERS tells when one was made, to the hundredth of a second.
+      // SHOW TRIGGERS displays the creation time to a hundredth of a second.
       if (statement.type === 'trigger') return hasChanged ? { microseconds: microsecondsOf(job) } : {};
       return statement.type === 'event' ? { timeZone } : {};
     case 'alter-program':
       return 'schedule' in statement.changes && statement.changes.schedule !== undefined ? { timeZone } : {};
     case 'create-user':
     case 'alter-user':
-      // The account remembers when it got its password.
+      // The account stores the time of its password change.
       return statement.users.some(({ authenticationString }) => authenticationString !== undefined)
         ? { timeZone, microseconds: microsecondsOf(job) }
         : {};
@@ -272,7 +272,10 @@ function isTimestamp({ type }: ColumnDefinition): boolean {
   return type?.name === 'timestamp';
 }
 
-/** A time as text, which MySQL reads by the session's time zone, whatever the column is. */
+/**
+ * Returns whether a DATETIME or TIMESTAMP column has a literal default, which MySQL reads in the session's time zone
+ * for either type.
+ */
 function hasTimeDefault({ type, options }: ColumnDefinition): boolean {
   const isTime = type?.name === 'timestamp' || type?.name === 'datetime';
   return isTime && options.some((option) => option.kind === 'default' && isTimeText(option.value));
@@ -294,7 +297,7 @@ function dependsOnTime({ actions, table }: AlterTable, { schema, database }: Pla
   });
 }
 
-/** Rows that are there get the time of the statement. */
+/** Returns whether existing rows receive the statement's time as the new column's value. */
 function isFilledWithNow({ options }: ColumnDefinition): boolean {
   return options.some(
     (option) => option.kind === 'default' && !option.parenthesised && !isLiteralKind(option.value.kind),
@@ -305,7 +308,7 @@ function isFilledPrecisely(column: ColumnDefinition): boolean {
   return isFilledWithNow(column) && (column.type?.length ?? 0) > 0;
 }
 
-/** Behind the second that the event's header has. */
+/** Returns the microseconds of the statement's time. The event header has the seconds. */
 function microsecondsOf({ session }: Pick<DdlJob, 'session'>): number {
   return Math.round((Number(session['timestamp'] ?? 0) % 1) * 1_000_000);
 }

@@ -1,6 +1,7 @@
 /**
- * LOAD DATA into an empty table fills another key range, which takes the place of the table's when it is full; CREATE TABLE … SELECT
- * fills one that has no table yet. To others these are rows that one transaction wrote: they are read as of that change.
+ * Logs the rows of bulk-filled tables. LOAD DATA into an empty table fills a shadow table that then replaces it, and
+ * CREATE TABLE … SELECT fills a key range before its table exists. Consumers see these rows as inserts of one
+ * transaction, read from a snapshot at the commit of the schema change.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -12,10 +13,10 @@ import type { DefinitionChange, FollowedSchema, FollowedTable } from './followed
 import type { TransactionEvents } from './transaction-events.ts';
 
 const PAGE_ROWS = 1024;
-/** As if they were the first statement. */
+/** The rows are logged as if they belonged to the transaction's first statement. */
 export const FILLING_ORDER = 2 ** 28;
 
-/** The table that `definitions` put in the place of the empty one, or of none; `schema` has them. */
+/** Returns the bulk-filled table that `definitions` create or swap in, if any. `schema` must already include them. */
 export function filledTable(
   definitions: readonly DefinitionChange[],
   schema: FollowedSchema,

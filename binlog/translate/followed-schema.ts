@@ -1,6 +1,6 @@
 /**
- * The schema as of the transaction that is being translated. It begins with what was in force at the start and follows the
- * records of databases and tables that come by, so that each row is read with the definitions of its time.
+ * The schema as of the transaction being translated. It starts from a snapshot and applies the database and table
+ * records that arrive in the change feed, so that each row is decoded with the schema of its commit time.
  */
 
 import { createHash } from 'node:crypto';
@@ -35,21 +35,21 @@ export class FollowedTable {
   readonly database: string;
   readonly format: TableFormat;
   readonly rows: StoredRows;
-  /** Stands for this definition of the table in events. */
+  /** The table id in events, which identifies this version of the table's definition. */
   readonly number: number;
-  /** Images with all columns. */
+  /** The column lists of full row images. */
   readonly allColumns: Images;
-  /** A foreign key may change its rows. */
+  /** True if a cascading foreign key action may change its rows. */
   readonly isReachable: boolean;
-  /** Rows go with those of the same table that they refer to. */
+  /** The table's self-referencing foreign key with ON DELETE CASCADE, if any. */
   readonly selfReference: ForeignKeyInfo | undefined;
-  /** To MySQL its rows would be committed one by one. */
+  /** False if the declared storage engine is non-transactional in MySQL. */
   readonly hasTransactions: boolean;
   readonly #schema: FollowedSchema;
   readonly #maps: Partial<Record<RowMetadata, Buffer>> = {};
   readonly #keyedMaps: Partial<Record<RowMetadata, Buffer>> = {};
   #children: readonly Child[] | undefined;
-  /** Null: not known yet. */
+  /** Null until it has been computed. */
   #tables: readonly string[] | undefined | null = null;
 
   constructor(schema: FollowedSchema, database: string, info: TableInfo) {
@@ -74,7 +74,9 @@ export class FollowedTable {
     return this.#children;
   }
 
-  /** Tables that stand for what is written here (`write-set.ts`); undefined where the keys of the rows do. */
+  /**
+   * The table ids that represent this table's changes in a write set (`write-set.ts`), or undefined if the row keys do.
+   */
   get tables(): readonly string[] | undefined {
     if (this.#tables === null) {
       const { id, foreignKeys } = this.info;
@@ -87,7 +89,10 @@ export class FollowedTable {
     return this.#tables;
   }
 
-  /** The TABLE_MAP event, for `EventBuffer.repeat`. `knowsUniqueKeys`: one stands for a primary key. */
+  /**
+   * Returns the cached TABLE_MAP event, for `EventBuffer.repeat`. With `knowsUniqueKeys`, a unique key substitutes for
+   * a missing primary key.
+   */
   map(metadata: RowMetadata, knowsUniqueKeys: boolean): Buffer {
     const { primaryKey, uniqueKey = [] } = this.format;
     const isReplaced = knowsUniqueKeys && primaryKey.length === 0 && uniqueKey.length > 0;
@@ -117,12 +122,12 @@ function withoutJsonDefaults(table: TableInfo): TableInfo {
 
 const WITHOUT_TRANSACTIONS: ReadonlySet<string> = new Set(['myisam', 'memory', 'csv', 'archive']);
 
-/** By the engine that the table was to have. */
+/** Returns whether the table's declared storage engine is transactional in MySQL. */
 export function hasTransactions({ options }: Pick<TableInfo, 'options'>): boolean {
   return !WITHOUT_TRANSACTIONS.has((options['engine'] ?? '').toLowerCase());
 }
 
-/** Whether a foreign key's action goes on to the rows that refer to what is changed. */
+/** Returns whether a foreign key action changes the referencing rows. */
 export function carriesOn(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
@@ -130,8 +135,8 @@ export function carriesOn(action: ForeignKeyInfo['onDelete']): boolean {
 const NUMBER_BYTES = 6;
 
 /**
- * Another one after each change of the definition, and the same one wherever and whenever somebody follows the history: so it
- * is made of the definition alone, without what only changes while a schema change is under way.
+ * Returns the table id for events. It must change with the definition and be the same on every node, so it is a hash of
+ * the definition, excluding the parts that change only during an online schema change.
  */
 function numberOf(database: string, table: TableInfo): number {
   const { id, name, comment, charset, collation, foreignKeys, checks, options } = table;
@@ -152,7 +157,7 @@ function numberOf(database: string, table: TableInfo): number {
     .map((index) => [index.id, index.name, index.unique, index.primary, index.invisible, index.kind, index.columns]);
   const definition = [id, database, name, comment, charset, collation, columns, indexes, foreignKeys, checks, options];
   const digest = createHash('sha256').update(JSON.stringify(definition)).digest();
-  // All bits set would stand for no table at all.
+  // Stay below the value with all bits set, which means "no table".
   return (digest.readUIntLE(0, NUMBER_BYTES) % (2 ** 47 - 1)) + 1;
 }
 
@@ -163,7 +168,7 @@ export interface TableNames {
 
 interface KnownTable {
   readonly info: TableInfo;
-  /** Where that is not the one of its record yet. */
+  /** Set if the table was renamed into another database and its record does not show that yet. */
   readonly database?: string;
   followed: FollowedTable | undefined;
 }
@@ -171,13 +176,13 @@ interface KnownTable {
 export class FollowedSchema {
   readonly #databases = new Map<number, string>();
   readonly #tables = new Map<number, KnownTable>();
-  /** By the name of the table that they refer to, as `database\0table`. */
+  /** The foreign keys by referenced table, keyed as `database\0table`. */
   #references: Map<string, { readonly table: TableInfo; readonly foreignKey: ForeignKeyInfo }[]> | undefined;
 
-  /** The tables of partitions, by the ids of these. */
+  /** Maps partition ids to table ids. */
   #partitions: Map<number, number> | undefined;
 
-  /** Tables are told as MariaDB has them. */
+  /** If true, tables are described with MariaDB's types. */
   readonly isForMariaDb: boolean;
 
   #hasJsonDefaults = true;
@@ -194,14 +199,17 @@ export class FollowedSchema {
     return this.#hasJsonDefaults;
   }
 
-  /** Applies to the tables that are looked up from now on. */
+  /** Sets the event format for the tables that are looked up from now on. */
   useFormat(eventFormat: number): void {
     if (this.#hasJsonDefaults === eventFormat >= REPLICA_FORMAT) return;
     this.#hasJsonDefaults = eventFormat >= REPLICA_FORMAT;
     for (const known of this.#tables.values()) known.followed = undefined;
   }
 
-  /** Undefined for what has no rows to tell of: views, copies under way, notes, what was dropped. `id` may be a partition's. */
+  /**
+   * Returns a table by its id or a partition id. Returns undefined for ids whose rows are not logged: views, shadow
+   * tables, their change records, and dropped tables.
+   */
   table(id: number): FollowedTable | undefined {
     const known = this.#tables.get(id) ?? this.#tables.get(this.#tableOfPartition(id) ?? -1);
     if (known === undefined || known.info.view !== undefined) return undefined;
@@ -231,8 +239,8 @@ export class FollowedSchema {
   }
 
   /**
-   * A table that its statement gives another name, which the schema does in a change of its own: rows in between have the new
-   * one already, as the statement is in front of them.
+   * Applies the rename of an ALTER TABLE early. The catalog renames the table in a separate change, but the rows in
+   * between follow the statement in the binlog and need the new name.
    */
   rename(from: TableNames, to: TableNames): void {
     for (const [id, { info }] of this.#tables) {
@@ -249,7 +257,7 @@ export class FollowedSchema {
     });
   }
 
-  /** What a committed transaction did to definitions; anything else in `changes` is passed over. */
+  /** Applies a committed transaction's changes to database and table records. Other changes are ignored. */
   apply(changes: readonly DefinitionChange[]): void {
     for (const { definition, value } of changes) {
       if (definition.kind === 'database') {
@@ -261,7 +269,7 @@ export class FollowedSchema {
       if (definition.kind !== 'table') continue;
       const { databaseId, id } = definition;
       const known = this.#tables.get(id);
-      // A table that moves to another database leaves its old record and has a new one.
+      // Moving a table to another database deletes its old record and creates a new one.
       if (value !== undefined) {
         const info = decodeTable(databaseId as TableInfo['databaseId'], value);
         this.#tables.set(id, { info, followed: undefined });
@@ -294,11 +302,11 @@ export class FollowedSchema {
 export interface DefinitionChange {
   readonly definition: DefinitionKey;
   readonly value: Uint8Array | undefined;
-  /** There was a record before. */
+  /** True if the record existed before. */
   readonly isKnown: boolean;
 }
 
-/** Undefined where the key has nothing to do with definitions. */
+/** Returns undefined if the key is not a schema record. */
 export function definitionChange({ key, before, after }: KeyChange): DefinitionChange | undefined {
   const definition = definitionOf(key);
   return definition && { definition, value: after, isKnown: before !== undefined };

@@ -1,36 +1,44 @@
-/** What one transaction puts into the log: everything behind its GTID event. */
+/** The output of the translator: the events of one binlog transaction, without its GTID event. */
 
 import type { Ts, ValueOrPromise } from '../../base/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
 
 export interface LogEntry {
   readonly startTs: Ts;
-  /** The XID event carries it, and the variable for a schema change's XID: the log itself tells how far it goes. */
+  /**
+   * It is stored as the XID of the transaction or DDL statement, so that the files themselves show how far they reach.
+   */
   readonly commitTs: Ts;
-  /** Something other than rows is in it. */
+  /** True if the transaction contains statements and not only rows. */
   readonly mayHoldStatements: boolean;
-  /** GTID_NEXT and the server that wrote it first; otherwise the log gives it the next number of its own. */
+  /** The GTID from GTID_NEXT, if any. Otherwise, the binlog assigns its own next GTID. */
   readonly gtid: { readonly source: string; readonly number: bigint } | undefined;
   readonly serverId: number;
-  /** Names of what it writes; undefined: a replica has to apply it alone. */
+  /** The write set, or undefined if a replica must not apply the transaction in parallel with others. */
   readonly writes?: ReadonlySet<string> | undefined;
-  /** Bytes of all pieces. */
+  /** The total length of the events. */
   readonly byteLength: number;
-  /** Whole events without positions and checksums (`placeEvents`), which the caller may fill in; empty at the end only. */
+  /**
+   * Returns the next chunk of complete events, or an empty buffer at the end. The caller may fill in their positions
+   * and checksums (`placeEvents`).
+   */
   next(): ValueOrPromise<Buffer>;
   close(): void;
 }
 
-/** What follows from a transaction of the store, in this order. */
+/** The effects of one store transaction on the binlog. */
 export interface Translation {
-  /** Mostly one; none where nothing of it is for others, as with most changes of our own records. */
+  /** Usually one entry. There are none if nothing is logged, as for most changes to Shoal's internal records. */
   readonly entries: readonly LogEntry[];
-  /** It is in this log, or would be if that had all tables. */
+  /** True if the transaction is in this binlog, or would be if this binlog had all tables. */
   readonly isLogged: boolean;
-  /** In force behind it. */
+  /** The settings in effect after the transaction. */
   readonly settings: BinlogSettings | undefined;
-  /** A new file begins behind it. */
+  /** True if a new file starts after the transaction. */
   readonly rotates: boolean;
-  /** A log begins: this one, or another (RESET BINARY LOGS AND GTIDS), and then nothing more belongs to this one. */
+  /**
+   * Set if the transaction starts a binlog. If that is a new one (RESET BINARY LOGS AND GTIDS), the current binlog ends
+   * here.
+   */
   readonly start: BinlogStart | undefined;
 }

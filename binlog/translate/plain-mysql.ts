@@ -1,8 +1,11 @@
-/** What statements have beyond MySQL: consumers read its grammar, so their texts do without. */
+/**
+ * Detects and removes TiDB and MariaDB extensions in DDL statements, because binlog consumers parse only MySQL's
+ * grammar.
+ */
 
 import type { AlterTable, AlterTableAction, CreateTable, IndexOptions, TableOption } from '../../parser/index.ts';
 
-/** TiDB's, which say where rows lie and how ids are handed out. */
+/** TiDB's table options for data placement, id allocation and TTL. */
 const OTHER_OPTIONS: ReadonlySet<string> = new Set([
   'shard_row_id_bits',
   'pre_split_regions',
@@ -24,7 +27,7 @@ function isForeignIndex({ clustered, global }: IndexOptions): boolean {
   return clustered !== undefined || global !== undefined;
 }
 
-/** Such a table is told as SHOW CREATE TABLE shows it. */
+/** Returns whether a CREATE TABLE uses extensions. It is then logged in the form of SHOW CREATE TABLE. */
 export function isBeyondMysql({ columns, constraints, options }: CreateTable): boolean {
   return (
     options.some(isForeignOption) ||
@@ -37,7 +40,7 @@ export function isBeyondMysql({ columns, constraints, options }: CreateTable): b
   );
 }
 
-/** Nothing of it concerns MySQL. */
+/** Returns whether an ALTER TABLE consists only of extensions. */
 export function isNothingToMysql({ actions }: AlterTable): boolean {
   return actions.length > 0 && actions.every(isForeignAction);
 }
@@ -56,7 +59,10 @@ function isForeignAction(action: AlterTableAction): boolean {
   }
 }
 
-/** Quoted texts and names, comments, and MariaDB's conditions for columns and indexes. */
+/**
+ * Matches MariaDB's IF [NOT] EXISTS for columns and indexes. The first group matches strings, quoted names and
+ * comments, which are left unchanged.
+ */
 const CONDITIONS = /('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*"|`[^`]*`|\/\*[\s\S]*?\*\/)|\bif\s+(?:not\s+)?exists\s+/gi;
 
 export function withoutConditions(text: string): string {

@@ -1,4 +1,4 @@
-/** The variables of a session as QUERY events have them. */
+/** Converts session variables to the status variables of a QUERY event. */
 
 import { findCharset, findCollation } from '../../engine/index.ts';
 import { CLIENT_COLLATION, localeNumber, type SessionSettings, sqlModeNumber } from '../../sql/index.ts';
@@ -6,21 +6,27 @@ import type { QueryEvent } from '../format/events.ts';
 
 const DEFAULT_COLLATION = 255;
 const DEFAULT_SQL_MODE = 1_168_113_696n;
-/** MySQL's bits of a session, in QUERY events. */
+/** MySQL's session option bits in QUERY events. */
 export const OPTION = { autoIsNull: 1 << 14, noForeignKeyChecks: 1 << 26, relaxedUniqueChecks: 1 << 27 } as const;
 
 export function collationId(name: string | number | null | undefined): number {
   return findCollation(String(name ?? ''))?.id ?? DEFAULT_COLLATION;
 }
 
-/** SET NAMES and logins set one collation for both the client and the connection. */
+/**
+ * Returns the client's collation id. SET NAMES and the handshake set the same collation for the client and the
+ * connection.
+ */
 export function clientCollation(charset: string, settings: SessionSettings): number {
   const named = settings[CLIENT_COLLATION] ?? settings['collation_connection'] ?? 'utf8mb4_0900_ai_ci';
   const collation = findCollation(String(named));
   return collation?.charset === charset ? collation.id : collationId(findCharset(charset)?.defaultCollation);
 }
 
-/** What is missing is as in a new session. `charset`: of the text, where that is another than the client's. */
+/**
+ * Returns the status variables of a session. Missing settings have their defaults. `charset` is that of the SQL text,
+ * if it differs from the client's.
+ */
 export function sessionParts(
   settings: SessionSettings,
   charset = String(settings['character_set_client'] ?? 'utf8mb4'),

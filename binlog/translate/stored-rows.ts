@@ -1,6 +1,7 @@
 /**
- * Rows as the store has them (format v2, `engine/encoding/row-format.ts`) as images of row events. Most values lie in both
- * as nearly the same bytes, so they are copied without making a value of them; the others go the long way, by column.
+ * Converts stored rows (row format v2, `engine/encoding/row-format.ts`) to the row images of binlog events. Most values
+ * have nearly the same bytes in both formats and are copied without being decoded. The others are decoded and
+ * re-encoded one column at a time.
  */
 
 import { type Key, partOf } from '../../base/index.ts';
@@ -21,19 +22,19 @@ import {
 import type { EventBuffer } from '../format/event-buffer.ts';
 import { isReplicated, type TableFormat } from '../format/table-format.ts';
 
-/** How a column's bytes become those of an event. */
+/** The methods for converting a column's stored bytes to those of an event. */
 const WAY = {
-  /** Through a value: JSON, texts in other character sets, keys that are not whole numbers. */
+  /** The slow path, which decodes the value: JSON, strings in other character sets, and non-integer primary keys. */
   long: 0,
-  /** Whole numbers, little-endian in both. */
+  /** Integers, which are little-endian in both formats. */
   signed: 1,
   unsigned: 2,
-  /** A whole number that is the row's handle. */
+  /** An integer that is the row's handle and is stored in the key. */
   handle: 3,
   year: 4,
   bit: 5,
   text: 6,
-  /** BINARY, without the zeros at its end. */
+  /** BINARY, without its trailing zeros. */
   stripped: 7,
   decimal: 8,
   float: 9,
@@ -43,14 +44,16 @@ const WAY = {
   timestamp: 13,
 } as const;
 
-/** No value but texts and decimals takes more in an event, its length included. */
+/** The maximum size in an event, including any length prefix, of a value that is not a string or a decimal. */
 const MAX_FIXED_BYTES = 12;
 const utc = findTimeZone('UTC') as TimeZone;
 const scratch = new DataView(new ArrayBuffer(8));
 
 interface WayOf {
   readonly way: number;
-  /** Bytes of the number, or of the length in front of a text; of a date its fraction's digits. */
+  /**
+   * The size of the number or of a string's length prefix. For a temporal type, it is the number of fractional digits.
+   */
   readonly size: number;
 }
 
@@ -61,7 +64,7 @@ export class StoredRows {
   readonly #ways: readonly number[];
   readonly #sizes: readonly number[];
   readonly #ids: readonly number[];
-  /** Where each column stood in the last row: rows of a table mostly look alike. */
+  /** The slot of each column in the previous row, which is usually the same in the next. */
   readonly #hints: number[];
   readonly #handleAt: number;
   readonly #decoders: (RowDecoder | undefined)[] = [];
@@ -79,7 +82,7 @@ export class StoredRows {
     this.#handleAt = recordPrefix(table.id).length;
   }
 
-  /** The values of the event's columns, a TIMESTAMP in UTC. */
+  /** Decodes the values of the event's columns, with TIMESTAMP in UTC. */
   read(key: Key, row: Uint8Array): Datum[] {
     this.#whole ??= new RowDecoder(this.#table, this.#columns);
     return this.#whole.decode(handleOfRecordKey(key), row, utc);
@@ -126,7 +129,7 @@ export class StoredRows {
           continue;
         }
       }
-      // The value is in the handle, is older than its column, or needs more than copying.
+      // Slow path: the value is in the handle, the row is older than the column, or the value must be converted.
       out.moveTo(at);
       if (!this.#writeValue(out, i, key, row)) out.setBit(nulls, i);
       at = out.length;
@@ -135,7 +138,7 @@ export class StoredRows {
     out.moveTo(at);
   }
 
-  /** False for NULL. */
+  /** Decodes and writes one value. Returns false if it is NULL. */
   #writeValue(out: EventBuffer, i: number, key: Key, row: Uint8Array): boolean {
     let decoder = this.#decoders[i];
     if (decoder === undefined) {
@@ -204,7 +207,7 @@ function plainWayOf({ type, declaredType }: ColumnInfo, metadata: readonly numbe
   }
 }
 
-// ---- where values stand in a row ------------------------------------------------------------------------------------------
+// ---- locating values in a row ---------------------------------------------------------------------------------------
 
 function u32(row: Uint8Array, at: number): number {
   return (row[at]! | (row[at + 1]! << 8) | (row[at + 2]! << 16) | (row[at + 3]! << 24)) >>> 0;
@@ -216,12 +219,12 @@ function endOf(row: Uint8Array, offsets: number, slot: number, isLarge: boolean)
   return row[at]! | (row[at + 1]! << 8);
 }
 
-/** The slot of a column: below `notNulls` with a value, else NULL; −1: the row has none. */
+/** Returns the slot of a column, or −1 if the row does not have it. Slots from `notNulls` on are NULL. */
 function findId(row: Uint8Array, id: number, isLarge: boolean, notNulls: number, all: number): number {
   for (let slot = 0; slot < all; slot++) {
     const found = isLarge ? u32(row, ROW_HEADER_BYTES + slot * 4) : row[ROW_HEADER_BYTES + slot]!;
     if (found === id) return slot;
-    // Ascending among the values, then again among the NULLs.
+    // The ids are sorted among the non-NULL columns, and separately among the NULL columns.
     if (found > id && slot < notNulls) slot = notNulls - 1;
     else if (found > id) return -1;
   }
@@ -230,14 +233,14 @@ function findId(row: Uint8Array, id: number, isLarge: boolean, notNulls: number,
 
 // ---- values ---------------------------------------------------------------------------------------------------------------
 
-/** The last `size` bytes of an integer handle; its first bit is inverted in keys. */
+/** Writes the low `size` bytes of an integer handle. Its sign bit is inverted in the key. */
 function writeHandle(out: Buffer, at: number, key: Key, handleAt: number, size: number): number {
   for (let i = 0; i < size; i++) out[at + i] = key.charCodeAt(handleAt + 7 - i);
   if (size === 8) out[at + 7]! ^= 0x80;
   return at + size;
 }
 
-/** Answers where the value ends in `out`, or −1 where it has to go the long way. */
+/** Writes one value and returns its end offset in `out`, or −1 if it needs the slow path. */
 function writeCell(
   out: Buffer,
   at: number,
@@ -300,7 +303,7 @@ function writeInteger(
   return at + size;
 }
 
-/** Shorter ones are cheaper to copy in a loop than through a native call. */
+/** Strings up to this length are cheaper to copy in a loop than with a native call. */
 const SHORT_TEXT = 48;
 
 function writeText(out: Buffer, at: number, row: Uint8Array, start: number, end: number, lengthBytes: number): number {
@@ -312,7 +315,10 @@ function writeText(out: Buffer, at: number, row: Uint8Array, start: number, end:
   return to + length;
 }
 
-/** In rows: big-endian, positive ones with the first bit inverted, the others with all. */
+/**
+ * Writes a FLOAT or DOUBLE. It is stored big-endian, with the sign bit inverted if it is positive and all bits inverted
+ * otherwise.
+ */
 function writeReal(out: Buffer, at: number, row: Uint8Array, start: number, size: number): number {
   const mask = row[start]! > 127 ? 0 : 255;
   const first = row[start]! ^ (mask | 0x80);
@@ -330,7 +336,10 @@ function writeReal(out: Buffer, at: number, row: Uint8Array, start: number, size
 
 // ---- dates and times --------------------------------------------------------------------------------------------------------
 
-/** Packed in 64 bits: year × 13 + month, day (5), hour (5), minute (6), second (6), microseconds (24). */
+/**
+ * Writes a temporal value. It is stored in 64 bits: year × 13 + month, day (5), hour (5), minute (6), second (6),
+ * microseconds (24).
+ */
 function writeTime(out: Buffer, at: number, row: Uint8Array, start: number, way: number, scale: number): number {
   if (way === WAY.datetime) {
     out[at] = row[start + 7]! ^ 0x80;
@@ -357,7 +366,7 @@ function writeTime(out: Buffer, at: number, row: Uint8Array, start: number, way:
   return writeFraction(out, at + 4, row, start, scale);
 }
 
-/** Two digits a byte, big-endian. */
+/** Writes fractional seconds big-endian, two decimal digits per byte. */
 function writeFraction(out: Buffer, at: number, row: Uint8Array, start: number, scale: number): number {
   if (scale === 0) return at;
   const micros = row[start]! | (row[start + 1]! << 8) | (row[start + 2]! << 16);
@@ -377,11 +386,11 @@ function writeFraction(out: Buffer, at: number, row: Uint8Array, start: number, 
   return at + 3;
 }
 
-/** Rows that follow each other often have the same date. */
+/** Caches the last date, because consecutive rows often share it. */
 let lastDate = -1;
 let lastSeconds = 0;
 
-/** Seconds since the epoch at a packed date's midnight, in UTC. */
+/** Returns the seconds since the epoch at midnight UTC of a packed date. */
 function secondsOfDate(date: number): number {
   if (date === lastDate) return lastSeconds;
   const months = date >>> 5;

@@ -1,8 +1,10 @@
 /**
- * The events of one transaction as MySQL writes them: BEGIN; for each statement the tables that it changes or whose rows a
- * foreign key may take along, then their rows in events of limited size, the last of which ends the statement; XID.
+ * Builds the row-based events of one transaction as MySQL does: BEGIN, the statements, and XID. Each statement has a
+ * TABLE_MAP for every table that it changes or may reach through foreign keys, followed by rows events of limited size.
+ * The last of those is flagged as the end of the statement.
  *
- * Which tables a statement changes is known at its end only, so their TABLE_MAPs may be put in front of its rows later on.
+ * The tables of a statement are known only at its end, so its TABLE_MAP events may be inserted before its rows
+ * afterward.
  */
 
 import type { Key, TemporaryFiles, Ts } from '../../base/index.ts';
@@ -28,31 +30,31 @@ import { OPTION } from './session-parts.ts';
 import { endTransaction, type SessionParts, type TransactionFrame } from './transaction-frame.ts';
 import type { WrittenColumns } from './written-columns.ts';
 
-/** MySQL's binlog_row_event_max_size: of what follows the event's header. */
+/** MySQL's binlog_row_event_max_size, which excludes the event header. */
 const MAX_ROWS_BYTES = 8192;
-/** Events are passed on in pieces of about this size. */
+/** Events leave the buffer in chunks of about this size. */
 const PIECE_BYTES = 1 << 20;
 
-/** Where a QUERY event has them: behind the header, its own 13 bytes and their code. */
+/** The offset of the options in a QUERY event: after the header, the 13-byte post-header and the status code. */
 const OPTIONS_AT = HEADER_BYTES + 14;
 
-/** What a statement's session has set for its rows. */
+/** The session settings and properties of a statement that affect its rows events. */
 export interface StatementSettings {
   readonly rowImage?: RowImage | undefined;
   readonly skipsForeignKeys?: boolean | undefined;
   readonly skipsUniqueKeys?: boolean | undefined;
   readonly text?: string | undefined;
-  /** Where images are not full. */
+  /** The columns that the statement writes. It is used when row images are not full. */
   readonly written?: WrittenColumns | undefined;
-  /** REPLACE: rows of the tables may go, whether some do or not. */
+  /** True for REPLACE, which may delete rows, whether or not it actually does. */
   readonly replaces?: boolean | undefined;
-  /** Tables that it might have written, in front of the others. */
+  /** The tables that the statement might have written. They are mapped before the others. */
   readonly tables?: readonly FollowedTable[] | undefined;
 }
 
 const ORDINARY: StatementSettings = {};
 
-/** A row as the store had it and as it has it; one of the two may be missing. */
+/** The stored row before and after a change. One of the two may be absent. */
 export interface StoredChange {
   readonly beforeKey: Key;
   readonly before: Uint8Array | undefined;
@@ -63,15 +65,17 @@ export interface StoredChange {
 interface OpenStatement {
   readonly number: number;
   readonly settings: StatementSettings;
-  /** Flags of its rows events, and the same as options of a QUERY. */
+  /** The flags of the statement's rows events, and the same settings as QUERY options. */
   readonly flags: number;
   readonly options: number;
-  /** The TABLE_MAPs in the buffer; `place` instead where they have left it. */
+  /**
+   * The range of the TABLE_MAP events in the buffer. Once they have left the buffer, `place` identifies their chunk.
+   */
   mapsAt: number;
   mapsEnd: number;
   place: number | undefined;
   mapped: FollowedTable | undefined;
-  /** Tables that the statement itself changes, and how. */
+  /** The tables that the statement changes directly, with the kind of change. */
   readonly changed: Map<FollowedTable, ChangeKind>;
 }
 
@@ -81,16 +85,16 @@ interface OpenEvent {
   readonly table: FollowedTable;
   readonly images: Images;
   readonly firstRowAt: number;
-  /** The row that it began with, while the one may come that it goes with (`selfReference`). */
+  /** The event's first row, until it is known whether a self-referencing foreign key deleted it (`selfReference`). */
   undecided: Orphan | undefined;
 }
 
 export interface TransactionFacts {
   readonly origin: Origin;
   readonly metadata: RowMetadata;
-  /** As MySQL 9.7 has it. */
+  /** True if the events must match MySQL 9.7 exactly, which older event formats do not. */
   readonly isExact: boolean;
-  /** A unique key stands for a primary one: not in logs of earlier versions. */
+  /** True if a unique key substitutes for a missing primary key, which it does not in older event formats. */
   readonly knowsUniqueKeys: boolean;
   frameOf(order: number): TransactionFrame;
 }
@@ -106,16 +110,16 @@ export class TransactionEvents {
   readonly #cascaded: CascadedEvents;
   readonly #isExact: boolean;
   readonly #knowsUniqueKeys: boolean;
-  /** Something in it is for MySQL's transactions, too. */
+  /** True if a changed table is transactional in MySQL. */
   #hasTransactions = false;
   #hasRows = false;
-  /** BEGIN, while its options are not known; it stands in front of everything else. */
+  /** The state of the BEGIN event, which is 'open' while its options are not known yet. */
   #begin: 'none' | 'open' | 'done' = 'none';
   #firstPiece: Buffer | undefined;
   readonly #frameOf: (order: number) => TransactionFrame;
   #frame: TransactionFrame | undefined;
 
-  /** `out` is empty and nobody else's until `finish`. `frameOf` is asked for the first change. */
+  /** `out` must be empty and is used exclusively until `finish`. `frameOf` is called for the first change. */
   constructor(
     out: EventBuffer,
     temporaryFiles: TemporaryFiles,
@@ -135,19 +139,21 @@ export class TransactionEvents {
     return this.#begin === 'none';
   }
 
-  /** For the changes of the statement that `order` is the first of. */
+  /** Sets the settings of the statement that starts at `order`. */
   set(order: number, settings: StatementSettings): void {
     this.#settings = { statement: statementOf(order), settings };
   }
 
-  /** A statement as text between rows: SAVEPOINT. `session`: where it is not that of the transaction's beginning. */
+  /**
+   * Adds a statement such as SAVEPOINT between rows. `session` is given if its variables differ from those at BEGIN.
+   */
   query(order: number, database: string, text: string, session?: SessionParts): void {
     this.#endStatement();
     const frame = this.begin(order);
     query(this.#out, this.#origin, { ...(session ?? frame.session), database, text, flags: EVENT_FLAG.suppressUse });
   }
 
-  /** In the transaction that fills the new table. */
+  /** Adds the CREATE TABLE statement of a transaction that also fills the table. */
   definition(event: QueryEvent): void {
     this.begin(0);
     query(this.#out, this.#origin, event);
@@ -196,13 +202,13 @@ export class TransactionEvents {
     if (at > event.firstRowAt) this.#followed(event, at, change);
   }
 
-  /** `change` is not the first of its event; its row begins at `at`. */
+  /** Handles a row that is not the first of its event. The row starts at offset `at`. */
   #followed(event: OpenEvent, at: number, change: StoredChange): void {
     if (this.#out.length - event.start - HEADER_BYTES > MAX_ROWS_BYTES) this.#moveRow(event, at, change);
     else if (event.undecided !== undefined) this.#decide(event, change);
   }
 
-  /** The row from `at` on is too much for its event: it begins the next one. */
+  /** Moves the row at offset `at` to a new event, because it makes its event too large. */
   #moveRow({ table, kind, images }: OpenEvent, at: number, change: StoredChange): void {
     const out = this.#out;
     const row = out.copy(at);
@@ -219,7 +225,10 @@ export class TransactionEvents {
 
   // ---- events -------------------------------------------------------------------------------------------------------------
 
-  /** `first`: the change that it begins with; `isGoingOn`: only its size parts it from the event before. */
+  /**
+   * Starts a rows event with the change `first`. `isGoingOn` means that it continues the previous event, which reached
+   * the size limit.
+   */
   #openEvent(
     table: FollowedTable,
     kind: ChangeKind,
@@ -315,7 +324,7 @@ export class TransactionEvents {
     return out.view;
   }
 
-  /** Opens the transaction where nothing has yet. */
+  /** Writes BEGIN, unless that has already been done. */
   begin(order: number): TransactionFrame {
     if (this.#frame !== undefined) return this.#frame;
     this.#frame = this.#frameOf(order);
@@ -324,7 +333,7 @@ export class TransactionEvents {
     return this.#frame;
   }
 
-  /** The transaction's are those under which its first event was written, which may be a foreign key's. */
+  /** Sets the options of BEGIN to those of the first rows event, which may result from a cascade. */
   #setOptions({ options, mapsEnd, place }: OpenStatement): void {
     this.#begin = 'done';
     const isCascaded =
@@ -335,9 +344,10 @@ export class TransactionEvents {
     else this.#firstPiece[OPTIONS_AT + 3]! |= bits;
   }
 
-  // ---- pieces -------------------------------------------------------------------------------------------------------------
+  // ---- chunks
+  // ---------------------------------------------------------------------------------------------------------
 
-  /** Between two events: what is in the buffer leaves it. */
+  /** Moves the buffered events to the list of chunks. It must be called between events. */
   #passOn(): void {
     const out = this.#out;
     const statement = this.#statement;
@@ -359,12 +369,12 @@ export class TransactionEvents {
     out.clear();
   }
 
-  /** A promise while too much waits for the disk. */
+  /** Returns a promise to wait for if too many bytes are waiting to be spilled. */
   whenWritten(): Promise<void> | undefined {
     return this.#pieces.whenWritten();
   }
 
-  /** Commits what was written; the pieces are the caller's. */
+  /** Writes the commit event and returns the chunks, which the caller then owns. */
   finish(commitTs: Ts): EntryPieces {
     this.#endStatement();
     const isPlain = this.#isExact && this.#hasRows && !this.#hasTransactions;
@@ -380,7 +390,7 @@ function rootOf({ changed }: OpenStatement, table: FollowedTable, kind: ChangeKi
   if (known === undefined || known === 'write') changed.set(table, kind);
 }
 
-/** Whether foreign keys lead from the changes to other rows; a child that goes is nobody's concern. */
+/** Returns whether foreign keys relate the changes to other rows. Deleting a child row does not count. */
 function isNearForeignKey(changed: ReadonlyMap<FollowedTable, ChangeKind>): boolean {
   for (const [table, kind] of changed)
     if (table.children.length > 0 || (kind !== 'delete' && table.info.foreignKeys.length > 0)) return true;

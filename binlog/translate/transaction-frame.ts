@@ -1,6 +1,6 @@
 /**
- * What stands around the rows of a transaction: BEGIN or XA START under the variables of its session in front of them, XID or the end
- * of the XA branch behind them.
+ * The events around the rows of a transaction: BEGIN or XA START with the session's variables, and XID or the end of
+ * the XA transaction.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -11,17 +11,17 @@ import { branchName, type Origin, type QueryEvent, query, type XaBranch, xaPrepa
 import { mariaDbQuery } from '../format/mariadb.ts';
 import { sessionParts } from './session-parts.ts';
 
-/** Of a QUERY event: what its session has set. */
+/** The session variables of a QUERY event. */
 export type SessionParts = Omit<QueryEvent, 'text' | 'database'>;
 
 /** utf8mb4_general_ci. */
 const KNOWN_TO_ALL = 45;
 
-/** Of all sessions, where the log is in the format of earlier versions. */
+/** The variables that older event formats use for every session. */
 const EARLIER: SessionParts = {
   threadId: 0,
   options: 0,
-  // The modes of a new session: ONLY_FULL_GROUP_BY, STRICT_TRANS_TABLES, NO_ZERO_IN_DATE and so on.
+  // The default sql_mode: ONLY_FULL_GROUP_BY, STRICT_TRANS_TABLES, NO_ZERO_IN_DATE and so on.
   sqlMode: 1_168_113_696n,
   collations: [KNOWN_TO_ALL, KNOWN_TO_ALL, KNOWN_TO_ALL],
   defaultCollation: 255,
@@ -31,7 +31,7 @@ export interface TransactionFrame {
   readonly session: SessionParts;
   /** The first event, for `EventBuffer.repeat`. */
   readonly first: Buffer;
-  /** What the session of a branch has set when it ends. */
+  /** The session variables at the end of an XA transaction. */
   readonly end?: SessionParts | undefined;
   readonly branch?: XaNote | undefined;
 }
@@ -49,7 +49,10 @@ function branchOf({ gtrid, bqual, formatId, isOnePhase }: XaNote): XaBranch {
   return { formatId, gtrid: Buffer.from(gtrid, 'latin1'), bqual: Buffer.from(bqual, 'latin1'), isOnePhase };
 }
 
-/** Behind the last rows. `isPlain`: to MySQL these are rows without a transaction. The event that a reader of the log finds `commitTs` in is one of them. */
+/**
+ * Writes the events that end a transaction, one of which carries `commitTs`. `isPlain` means that all rows belong to
+ * non-transactional tables.
+ */
 export function endTransaction(
   out: EventBuffer,
   origin: Origin,
@@ -83,13 +86,13 @@ export function endTransaction(
   xaPrepare(out, origin, branchOf(branch));
 }
 
-/** What ends a branch that was prepared. */
+/** Returns the XA COMMIT or XA ROLLBACK event of a prepared XA transaction. */
 export function endOfBranch(branch: XaNote, session: SessionParts, commitTs: Ts): QueryEvent {
   const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${branchName(branchOf(branch))}`;
   return { ...session, database: '', text, flags: EVENT_FLAG.suppressUse, changedTables: commitTs };
 }
 
-/** The kinds of sessions that the cluster knows by number. */
+/** Caches the BEGIN event for each session kind, which is a numbered set of session variables shared by the cluster. */
 export class SessionFrames {
   readonly #kinds: Map<number, SessionSettings>;
   readonly #frames = new Map<number, TransactionFrame>();
@@ -105,7 +108,7 @@ export class SessionFrames {
     return this.#isForMariaDb ? mariaDbQuery(parts) : parts;
   }
 
-  /** A kind never changes. */
+  /** Registers a session kind. Its settings never change. */
   add(kind: number, settings: SessionSettings): void {
     this.#kinds.set(kind, settings);
   }
@@ -120,7 +123,7 @@ export class SessionFrames {
   }
 }
 
-/** Of a session that tells its settings itself, or of a branch. */
+/** Returns the frame of an XA transaction, or of a session whose settings are in the transaction itself. */
 export function ownFrame(session: SessionParts, branch?: XaNote): TransactionFrame {
   return branch === undefined ? frameOf(session) : { ...frameOf(session, branch), end: sessionParts(branch.settings) };
 }

@@ -1,7 +1,7 @@
 /**
- * From committed transactions to their events. The schema comes through the same stream: a transaction that holds definitions
- * is in force behind its own events, and the record of its job tells the statement. Nothing but the start and the history
- * decides about a byte, so every node writes the same.
+ * Translates committed transactions into binlog events. Schema changes arrive in the same change feed. They take effect
+ * after the events of their own transaction, and the record of their DDL job provides the statement. The output depends
+ * only on the starting state and the history, so every node writes identical bytes.
  */
 
 import { type Key, physicalMsOf, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
@@ -52,26 +52,26 @@ import { WriteSet } from './write-set.ts';
 import { WrittenColumns } from './written-columns.ts';
 
 export interface TranslatorOptions {
-  /** What was in force where the log goes on, as `SchemaHistory.databasesAt` tells it. */
+  /** The schema at the point where the binlog resumes, from `SchemaHistory.databasesAt`. */
   readonly databases: Iterable<CatalogDatabase>;
-  /** Known there, or later on; none by default. */
+  /** The session kinds known at that point or later. The default is none. */
   readonly sessionKinds?: Iterable<readonly [number, SessionSettings]>;
-  /** In force there. */
+  /** The settings in effect at that point. */
   readonly settings: BinlogSettings;
   readonly temporaryFiles: TemporaryFiles;
-  /** For rows that came to their table all at once. */
+  /** Used to read the rows of bulk-filled tables. */
   readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
   readonly turns: Turns;
   readonly form?: LogForm | undefined;
 }
 
-/** How a log differs from the cluster's. */
+/** The differences between a side log and the main binlog. */
 export interface LogForm extends Pick<SideLog, 'part'> {
-  /** Without what MariaDB does not know. */
+  /** If true, features that MariaDB lacks are converted or omitted. */
   readonly isForMariaDb: boolean;
 }
 
-/** After as many it looks whether others wait for their turn. */
+/** The number of items between two checks for whether to yield. */
 const ITEMS_PER_LOOK = 256;
 
 type Note<Kind> = Extract<BinlogNote, { readonly kind: Kind }>;
@@ -84,7 +84,7 @@ export class Translator {
   readonly #turns: Turns;
   readonly #form: LogForm | undefined;
   #settings: BinlogSettings;
-  /** Of one transaction at a time. */
+  /** The buffer is reused for one transaction at a time. */
   readonly #out = new EventBuffer();
 
   private constructor(options: TranslatorOptions) {
@@ -102,7 +102,10 @@ export class Translator {
     return new Translator(options);
   }
 
-  /** Transactions in their order, one after the other. Reads all of this one; closing it is the caller's. */
+  /**
+   * Translates a transaction. Calls must be sequential and in commit order. It reads the whole transaction, and the
+   * caller closes it.
+   */
   translate(transaction: CommittedTransaction): ValueOrPromise<Translation> {
     return this.#read(
       new Reading(transaction, {
@@ -132,7 +135,7 @@ export class Translator {
     return this.#read(reading);
   }
 
-  /** Resolves when all items from `first` on are taken. */
+  /** Processes the items from `first` on. Returns a promise if it had to wait or yield. */
   #take(reading: Reading, items: readonly TransactionItem[], first: number): Promise<void> | undefined {
     for (let at = first; at < items.length; at += ITEMS_PER_LOOK) {
       const next = at + ITEMS_PER_LOOK;
@@ -177,7 +180,7 @@ interface ReadingParts {
   readonly form: LogForm | undefined;
 }
 
-/** One transaction while it is read. */
+/** The state of one transaction while it is translated. */
 class Reading {
   readonly transaction: CommittedTransaction;
   readonly definitions: DefinitionChange[] = [];
@@ -192,20 +195,20 @@ class Reading {
   #session: SessionParts | undefined;
   #branch: XaNote | undefined;
   #hasToldJob = false;
-  /** To MySQL each statement on tables without transactions is one. */
+  /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
   #apart: { readonly statement: number; readonly events: TransactionEvents } | undefined;
   readonly #done: LogEntry[] = [];
   #settings: { readonly order: number; readonly note: Note<'statement'> } | undefined;
-  /** Rows of tables that are in another log. */
+  /** True if the transaction changed tables that belong to another stream. */
   hasOtherRows = false;
-  /** Those of the table that it makes. */
+  /** True if the transaction contains the rows of a table that it creates. */
   hasToldRows = false;
-  /** What changes accounts, as text. */
+  /** A statement that is logged as text and has no DDL job, such as account management. */
   #statement: Note<'query'> | undefined;
   #table: FollowedTable | undefined;
-  /** What the record keys of `#table` begin with. */
+  /** The prefix of the record keys of `#table`. */
   #prefix = '\uffff';
-  /** A row that went or came, which may be half of one that moved to another key. */
+  /** A delete or insert that may be one half of an update that changed the row's key. */
   #half: KeyChange | undefined;
 
   constructor(transaction: CommittedTransaction, parts: ReadingParts) {
@@ -216,7 +219,7 @@ class Reading {
     parts.schema.useFormat(this.#format);
   }
 
-  /** As MySQL 9.7 has it, and not as earlier versions of ours. */
+  /** Returns whether the event format matches MySQL 9.7 exactly, which older formats do not. */
   #isExact(): boolean {
     return this.#format >= EXACT_FORMAT;
   }
@@ -226,7 +229,7 @@ class Reading {
     return { seconds, serverId: this.#about?.serverId ?? this.settings.serverId };
   }
 
-  /** Nothing of it is for others. */
+  /** True if the transaction is not logged (sql_log_bin = 0). */
   get isHidden(): boolean {
     return this.#about?.isHidden === true;
   }
@@ -236,7 +239,7 @@ class Reading {
     return this.#events;
   }
 
-  /** Rows of tables without transactions are no part of an XA transaction: their `branch` is undefined. */
+  /** `branch` returns undefined for rows of non-transactional tables, which are not part of an XA transaction. */
   #newEvents(out: EventBuffer, branch: () => XaNote | undefined): TransactionEvents {
     return new TransactionEvents(out, this.#parts.temporaryFiles, {
       origin: this.#origin(),
@@ -263,7 +266,7 @@ class Reading {
     }
   }
 
-  /** A promise while too much waits for the disk. */
+  /** Returns a promise to wait for if too many bytes are waiting to be spilled. */
   whenWritten(): Promise<void> | undefined {
     return this.#events?.whenWritten();
   }
@@ -281,7 +284,7 @@ class Reading {
     if (note.kind !== 'query') return;
     if (note.opensTransaction === true) this.#define(recordOf(note));
     else if (/^(savepoint|release|rollback)\b/i.test(note.text)) {
-      // The rows in front of it may be in another log.
+      // The rows before the statement may belong to another stream.
       if (this.#events !== undefined || this.#parts.form?.part === undefined)
         this.events.query(order, note.database ?? '', note.text, this.#sessionOf(note));
     } else this.#statement = note;
@@ -291,13 +294,13 @@ class Reading {
     return this.#isExact() ? this.#parts.sessions.partsOf(variables) : undefined;
   }
 
-  /** The first row of another table, or something other than a row. */
+  /** Handles the first row of another table, or a key that is not a row. */
   #takeKey(change: KeyChange): void {
     const { key } = change;
     const tableId = isRecordKey(key) ? tableIdOfKey(key) : undefined;
     if (tableId !== undefined) {
       const known = this.#parts.schema.table(tableId);
-      // The other half may be in another partition of the same table.
+      // The other half of an update may be in another partition of the same table.
       if (known === undefined || known !== this.#table) this.#passHalf();
       const table = known ?? this.#filledTable(tableId);
       if (table === undefined) return;
@@ -316,7 +319,9 @@ class Reading {
     if (definition !== undefined) this.definitions.push(definition);
   }
 
-  /** The transaction makes the table and tells its rows, behind all that it says of definitions. */
+  /**
+   * Returns a table that this transaction creates and fills. Its rows follow all of the transaction's schema records.
+   */
   #filledTable(id: number): FollowedTable | undefined {
     const isNew = this.definitions.some(({ definition: own, value, isKnown }) => {
       return own.kind === 'table' && own.id === id && value !== undefined && !isKnown;
@@ -409,27 +414,28 @@ class Reading {
     this.#apart = undefined;
   }
 
-  /** Whether the log has the rows of the table. */
+  /** Returns whether this binlog contains the rows of the table. */
   has({ info }: FollowedTable): boolean {
     const part = this.#parts.form?.part;
     return part === undefined || identityOf(info) % part.count === part.index;
   }
 
-  // ---- the end --------------------------------------------------------------------------------------------------------------
+  // ---- finishing
+  // ------------------------------------------------------------------------------------------------------
 
-  /** The schema has what the transaction changed. */
+  /** Returns the binlog entries. The schema must already include the transaction's changes. */
   finish(): readonly LogEntry[] {
     this.#passHalf();
     this.#finishApart();
     const entry = this.#last();
     const end = entry && this.#endOfBranch();
     const entries = [...this.#done, entry].filter((each) => each !== undefined);
-    // The GTID that the client chose can stand for only one transaction of the log.
+    // The GTID that the client chose can be used for only one binlog transaction.
     const keepsGtid = (i: number): boolean => this.#format < REPLICA_FORMAT || i === entries.length - 1;
     return [...entries.map((each, i) => (keepsGtid(i) ? each : { ...each, gtid: undefined })), ...(end ? [end] : [])];
   }
 
-  /** Everything but what stands apart. */
+  /** Returns the main entry: everything that is not logged as a separate transaction. */
   #last(): LogEntry | undefined {
     const { commitTs } = this.transaction;
     const { job } = this;
@@ -461,13 +467,13 @@ class Reading {
     return this.#entry(this.#events.finish(commitTs), this.#hasToldJob);
   }
 
-  /** As the readers of the log understand it; undefined where it is nothing to them. */
+  /** Adapts an event for MariaDB if necessary. Returns undefined if it must be omitted. */
   #formed(event: QueryEvent | undefined): QueryEvent | undefined {
     if (event === undefined || this.#parts.form?.isForMariaDb !== true) return event;
     return isNothingToMariaDb(event) ? undefined : mariaDbQuery(event);
   }
 
-  /** What ends a branch that was prepared is a transaction of its own. */
+  /** Returns the separate transaction that commits or rolls back a prepared XA transaction. */
   #endOfBranch(): LogEntry | undefined {
     const branch = this.#branch;
     if (!this.#isExact() || branch === undefined || branch.isOnePhase) return undefined;
@@ -480,7 +486,7 @@ class Reading {
     return { ...this.#entry(pieces, true), gtid: gtidOf(branch.endedAs) };
   }
 
-  /** In front of the rows that fill a table: its definition, if it is new. False where nothing is for others. */
+  /** Logs the DDL that precedes the rows of a bulk-filled table. Returns false if the transaction is not logged. */
   beginFilling(): boolean {
     const { job } = this;
     if (job === undefined) return true;
@@ -498,7 +504,7 @@ class Reading {
     return this.#format >= REPLICA_FORMAT ? job?.logged : undefined;
   }
 
-  /** Returns the table whose rows all follow the statements of the job, under the name that these give it. */
+  /** Returns the table whose rows are all logged after the job's statements, under the name that those give it. */
   refilledTable(): FollowedTable | undefined {
     const { job } = this;
     if (job === undefined || this.#loggedForm(job)?.hasRows !== true) return undefined;
@@ -506,7 +512,7 @@ class Reading {
     return id !== undefined && this.beginFilling() ? this.#parts.schema.table(id) : undefined;
   }
 
-  /** Each statement is a transaction of its own. */
+  /** Adds the job's normalized statements, each as a separate transaction. */
   #addStatements(job: DdlJob, { statements, hasRows, usesClock, sqlMode, invoker }: LoggedForm): void {
     const session = {
       ...job.session,
@@ -525,7 +531,7 @@ class Reading {
     if (hasRows === true) this.events.set(FILLING_ORDER, { skipsForeignKeys: true });
   }
 
-  /** CREATE TABLE … START TRANSACTION. */
+  /** Adds the CREATE TABLE … START TRANSACTION statement. */
   #define(job: StatementRecord): void {
     const { time_zone: _, ...settings } = job.session;
     this.#session = this.#parts.sessions.partsOf(settings);
@@ -536,12 +542,12 @@ class Reading {
         hasRows: true,
       }).event,
     );
-    // MySQL tells it with BEGIN, too.
+    // MySQL includes this variable in BEGIN too.
     if (event?.timestampsAreNullable === true) this.#session = { ...this.#session, timestampsAreNullable: true };
     if (event !== undefined) this.events.definition(event);
   }
 
-  /** The schema change that is public with this transaction. */
+  /** The DDL job whose change becomes public with this transaction. */
   get job(): DdlJob | undefined {
     for (const { definition, value, isKnown } of this.definitions) {
       if (definition.kind !== 'job' || value === undefined || isKnown) continue;
@@ -551,7 +557,7 @@ class Reading {
     return undefined;
   }
 
-  /** A statement has the time that it saw. */
+  /** Returns the entry of a statement. Its event has the session's `timestamp`. */
   #statementEntry(event: Parameters<typeof query>[2], { session }: StatementRecord): LogEntry {
     const seconds = Math.floor(Number(session['timestamp'] ?? this.#origin().seconds));
     query(this.#parts.out, { ...this.#origin(), seconds }, event);
@@ -582,5 +588,5 @@ function gtidOf(text: string | undefined): LogEntry['gtid'] {
   return source === '' ? undefined : { source, number: BigInt(number) };
 }
 
-/** `t`, eight bytes of the table's id, `_r`. */
+/** The length of `t`, the 8-byte table id and `_r`. */
 const RECORD_PREFIX_LENGTH = 11;

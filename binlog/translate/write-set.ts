@@ -1,19 +1,20 @@
 /**
- * What a transaction writes, as far as another one has to wait for it on a replica: the keys of its rows. Where more than those
- * decides whether two changes get along (other unique keys, foreign keys, rows without a key) the whole table stands for them.
+ * The write set of a transaction, from which its dependencies for parallel replication are computed. It normally holds
+ * row keys. It holds the whole table if changes can also conflict in other ways: through other unique keys, foreign
+ * keys, or rows without a primary key.
  */
 
 import type { Key } from '../../base/index.ts';
 import type { TableInfo } from '../../engine/index.ts';
 import type { FollowedTable } from './followed-schema.ts';
 
-/** A transaction with more of them is applied alone. */
+/** A transaction with more entries is not applied in parallel with any other. */
 const MAX_NAMES = 256;
 
 export class WriteSet {
   #names: Set<string> | undefined = new Set();
 
-  /** Undefined: too many. */
+  /** The entries, or undefined if there are too many. */
   get names(): ReadonlySet<string> | undefined {
     return this.#names;
   }
@@ -30,7 +31,7 @@ export class WriteSet {
   }
 }
 
-/** Whether rows of the table get along as soon as their keys differ. */
+/** Returns whether changes to the table can conflict only if they have the same row key. */
 export function hasOnlyRowKeys({ pkIsHandle, isCommonHandle, indexes, foreignKeys }: TableInfo): boolean {
   const others = indexes.filter(({ primary, unique }) => unique && !primary);
   return (pkIsHandle || isCommonHandle) && others.length === 0 && foreignKeys.length === 0;

@@ -1,11 +1,14 @@
-/** Which columns a statement writes, for images that hold no others: as MySQL sees it, values that stay as they are included. */
+/**
+ * Determines the columns that a statement writes, for minimal and noblob row images. As in MySQL, a column counts even
+ * if its value does not change.
+ */
 
 import type { BinlogNote } from '../../sql/index.ts';
 import type { ChangeKind, WrittenSet } from '../format/rows-event.ts';
 import { isReplicated } from '../format/table-format.ts';
 import type { FollowedTable } from './followed-schema.ts';
 
-/** Ids of columns by table, as `StatementNote.given` has them. */
+/** The column ids by table id, as in `StatementNote.given`. */
 export type GivenColumns = NonNullable<Extract<BinlogNote, { readonly kind: 'statement' }>['given']>;
 
 export class WrittenColumns {
@@ -18,7 +21,10 @@ export class WrittenColumns {
     this.#inserts = inserts;
   }
 
-  /** Positions in the table's events. A foreign key's action counts as writing all of its rows. */
+  /**
+   * Returns the positions of the written columns in the table's events. A foreign key action counts as writing all
+   * columns.
+   */
   of(table: FollowedTable, kind: ChangeKind): WrittenSet {
     const ids = this.#given[table.info.id];
     if (ids === undefined || ids === 'all' || (this.#inserts && kind === 'update')) return 'all';
