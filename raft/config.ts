@@ -1,15 +1,18 @@
-/** How a node is set up. Checked once, when it is made. */
+/**
+ * The configuration of a Raft node, which is validated once when the node is created. "Host" means the code that drives
+ * the node.
+ */
 import { assert } from '../base/index.ts';
 import type { Storage } from './log/storage.ts';
 import { NONE } from './message.ts';
 
 /**
- * - `safe`: a read is confirmed by a quorum of heartbeats.
- * - `leaseBased`: answered from the leader's lease at once; needs checkQuorum and clocks of bounded drift.
+ * - `safe`: a read is confirmed by a quorum of heartbeat responses.
+ * - `leaseBased`: a read is served immediately under the leader lease. It needs checkQuorum and bounded clock drift.
  */
 export type ReadOnlyOption = 'safe' | 'leaseBased';
 
-/** Where a node tells what it does; leave it out of the Config where speed counts and no text is ever built. */
+/** The logger of a node. Without one, no log messages are built, which is faster. */
 export interface Logger {
   debug(message: string): void;
   info(message: string): void;
@@ -24,36 +27,39 @@ export interface Config {
   /** Ticks between a leader's heartbeats; smaller than electionTick. */
   readonly heartbeatTick: number;
   readonly storage: Storage;
-  /** An integer 0 ≤ n < bound, for the election timeout. */
+  /** Returns a random integer 0 ≤ n < bound, for the election timeout. */
   readonly randomBelow: (bound: number) => number;
-  /** The last index the host has applied, after a restart; entries up to it are not handed out again. */
+  /** The last index that the host applied before a restart. Entries up to it are not delivered again. */
   readonly applied?: number;
   readonly asyncStorageWrites?: boolean;
-  /** Bytes of entries in one MsgApp (at least one entry goes always). Default: no limit; 0: one entry per message. */
+  /**
+   * The maximum bytes of entries in one MsgApp, which always carries at least one. 0 means one entry per message.
+   * Default: no limit.
+   */
   readonly maxSizePerMsg?: number;
-  /** Bytes of committed entries handed out and not yet applied. Default: maxSizePerMsg. */
+  /** The maximum bytes of committed entries that are delivered but not yet applied. Default: maxSizePerMsg. */
   readonly maxCommittedSizePerReady?: number;
-  /** Bytes of proposals in the leader's uncommitted tail; above it proposals are dropped. Default: no limit. */
+  /** The maximum bytes of uncommitted proposals on the leader. Further proposals are dropped. Default: no limit. */
   readonly maxUncommittedEntriesSize?: number;
-  /** MsgApps with entries on their way to one follower. Default: 256. */
+  /** The maximum number of in-flight MsgApps with entries per follower. Default: 256. */
   readonly maxInflightMsgs?: number;
-  /** Bytes of entries on their way to one follower; at least maxSizePerMsg. Default: no limit. */
+  /** The maximum bytes of in-flight entries per follower. It must be at least maxSizePerMsg. Default: no limit. */
   readonly maxInflightBytes?: number;
   /**
-   * Entries and commit indexes go out when `ready` is called, what came together in one message per follower, instead of
-   * one message for each proposal and each acknowledgement.
+   * Batches replication: entries and commit indexes are sent when `ready` is called, in one message per follower,
+   * instead of one message for each proposal and each acknowledgement.
    */
   readonly batchAppends?: boolean;
   /**
-   * With batchAppends: followers hear of a new commit index with the next entries or heartbeat, or when the host calls
-   * `announceCommit`, and no message goes out for it alone.
+   * Requires batchAppends. A new commit index is not sent by itself, but with the next entries or heartbeat, or when
+   * the host calls `announceCommit`.
    */
   readonly lazyCommits?: boolean;
   readonly checkQuorum?: boolean;
   readonly preVote?: boolean;
   readonly readOnlyOption?: ReadOnlyOption;
   readonly disableProposalForwarding?: boolean;
-  /** The host vouches that its conf changes fit; raft then lets every one of them into the log. */
+  /** Appends every conf change without validation. The host must guarantee that they are valid. */
   readonly disableConfChangeValidation?: boolean;
   /** A leader that was removed or demoted becomes a follower at once. */
   readonly stepDownOnRemoval?: boolean;

@@ -1,4 +1,4 @@
-/** Text for entries, messages and rounds: for logs, dumps and golden files. */
+/** Formats Raft entries, messages and `Ready` batches as text, for logs, dumps and golden files. */
 import { asConfChangeV2, decodeConfChange, describeConfChanges } from './confchange/conf-change.ts';
 import {
   type ConfState,
@@ -17,14 +17,14 @@ function quoted(data: Uint8Array): string {
   return JSON.stringify(Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1'));
 }
 
-/** `term/index type "data"`, conf changes as `v1 l2 r3`. */
+/** Formats an entry as `term/index type "data"`, and a conf change as `v1 l2 r3`. */
 export function describeEntry(entry: Entry): string {
   const change = decodeConfChange(entry);
   const content = change === undefined ? quoted(entry.data) : describeConfChanges(asConfChangeV2(change).changes);
   return `${entry.term}/${entry.index} ${entry.type}${content === '' ? '' : ` ${content}`}`;
 }
 
-/** One line per entry. */
+/** Formats one entry per line. */
 export function describeEntries(entries: readonly Entry[]): string {
   return entries.map((entry) => `${describeEntry(entry)}\n`).join('');
 }
@@ -55,7 +55,7 @@ function describeTarget(id: number): string {
   return id === LOCAL_APPLY_THREAD ? 'ApplyThread' : String(id);
 }
 
-/** One line, more for several entries, a snapshot or responses; no line end. */
+/** Formats a message without a trailing newline. Several entries, a snapshot or responses take additional lines. */
 export function describeMessage(message: Message, indent = ''): string {
   const { from, to, type, term, logTerm, index, entries, snapshot, responses } = message;
   let text = `${indent}${describeTarget(from)}->${describeTarget(to)} ${type} Term:${term} Log:${logTerm}/${index}`;
@@ -76,7 +76,7 @@ export function describeMessage(message: Message, indent = ''): string {
   return text;
 }
 
-/** All parts of a round that are there, one line each and more for lists. */
+/** Formats the non-empty parts of a `Ready`. */
 export function describeReady(ready: Ready): string {
   let text = '';
   if (ready.softState !== undefined) text += `${describeSoftState(ready.softState)}\n`;

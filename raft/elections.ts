@@ -1,10 +1,10 @@
 /**
- * How a group comes by its leaders: the clock that calls for an election, campaigns and votes, the lease inside which
- * nobody votes against a leader, and how one leaves, for want of a quorum or in favour of a follower it was asked to hand
- * over to. Part of Raft, which owns what it looks at and knows what it takes to be in a role.
+ * Raft leader election: the election timeout, pre-vote and vote, the leader lease during which vote requests are
+ * ignored, check-quorum, and leader transfer. This is a component of `Raft`, which owns the state and the role
+ * transitions.
  *
- * Invariants: one vote per term, and only for a log at least as complete as our own; nobody campaigns whose membership may
- * be about to change (a committed conf change not yet applied, a snapshot half restored).
+ * Invariants: a node casts one vote per term, and only for a log that is at least as up to date as its own. A node does
+ * not campaign while it has a committed but unapplied conf change or a pending snapshot.
  */
 import type { FullConfig } from './config.ts';
 import { SCAN_PAGE_BYTES } from './limits.ts';
@@ -24,37 +24,37 @@ import type { Replication } from './replication.ts';
 import type { Progress } from './tracker/progress.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
 
-/** What elections depend on. */
+/** The parts of `Raft` that elections use. */
 export interface ElectingNode {
   readonly id: number;
   readonly term: number;
   readonly lead: number;
   readonly state: StateType;
-  /** Whom this node voted for in its term; elections cast it. */
+  /** The candidate that this node voted for in its term. `Elections` sets it. */
   vote: number;
   readonly log: RaftLog;
   readonly tracker: ProgressTracker;
   readonly outbox: Outbox;
   readonly replication: Pick<Replication, 'sendAppend' | 'broadcastAppend'>;
   becomeFollower(term: number, lead: number): void;
-  /** The term stays: nobody is disturbed by a campaign that cannot be won. */
+  /** Keeps the term, so that a campaign that cannot be won does not disrupt the group. */
   becomePreCandidate(): void;
-  /** In the next term, with a vote for itself. */
+  /** Increments the term and votes for this node. */
   becomeCandidate(): void;
   becomeLeader(): void;
 }
 
 type ElectionConfig = Pick<FullConfig, 'electionTick' | 'randomBelow' | 'checkQuorum' | 'preVote' | 'logger'>;
 
-/** A transfer campaigns without pre-vote, and past the lease of the leader that asked for it. */
+/** A transfer campaign skips pre-vote and overrides the lease of the leader that requested it. */
 type CampaignType = 'preElection' | 'election' | 'transfer';
 
 export class Elections {
   readonly #node: ElectingNode;
   readonly #config: ElectionConfig;
-  /** Our id as log lines show it. */
+  /** This node's id, formatted for logging. */
   readonly #me: string;
-  /** To whom the leader is handing over, taking no proposals meanwhile; NONE for nobody. */
+  /** The target of the running leader transfer, or NONE. The leader drops proposals during a transfer. */
   leadTransferee = NONE;
   /** Ticks since the last message of a leader (followers) or the last quorum check (leaders). */
   #elapsed = 0;
@@ -68,7 +68,7 @@ export class Elections {
 
   // Time
 
-  /** Another term or role begins: with no votes, nobody to hand over to, and a timeout drawn anew. */
+  /** Resets the votes, the transfer and the randomized timeout for a new term or role. */
   restart(): void {
     const { electionTick } = this.#config;
     this.#elapsed = 0;
@@ -77,24 +77,24 @@ export class Elections {
     this.#node.tracker.resetVotes();
   }
 
-  /** Replaces the random timeout until it is next drawn. */
+  /** Overrides the randomized timeout until it is next reset. */
   setRandomizedTimeout(ticks: number): void {
     this.#randomizedTimeout = ticks;
   }
 
-  /** A follower campaigns when its leader was silent for too long, a leader looks for its quorum. */
+  /** Advances the election clock. On a timeout, a follower campaigns and a leader checks its quorum. */
   tick(): void {
     this.#elapsed += 1;
     if (this.#node.state === 'StateLeader') this.#tickLeader();
     else this.#tickFollower();
   }
 
-  /** Moves the clock without acting on it. */
+  /** Advances the clock without acting on a timeout. */
   tickQuiesced(): void {
     this.#elapsed += 1;
   }
 
-  /** The leader lives. */
+  /** Resets the election clock after a message from the leader. */
   heardFromLeader(): void {
     this.#elapsed = 0;
   }
@@ -143,7 +143,9 @@ export class Elections {
     }
   }
 
-  /** Whether this node may campaign: a voter, or a learner that is all that is left, without a snapshot half restored. */
+  /**
+   * Returns whether this node may campaign: it has no pending snapshot, and is a voter or the only surviving learner.
+   */
   #promotable(): boolean {
     const { id, tracker, log } = this.#node;
     const progress = tracker.get(id);
@@ -166,7 +168,7 @@ export class Elections {
     const last = log.lastEntryId;
     for (const id of jointIds(tracker.deciding)) {
       if (id === own) {
-        // Our own vote counts once it is durable, like everyone's.
+        // This node's own vote counts only once it is durable, like any other.
         outbox.answerVote(isPreVote ? 'MsgPreVoteResp' : 'MsgVoteResp', id, termSought, 'granted');
         continue;
       }
@@ -179,7 +181,7 @@ export class Elections {
     }
   }
 
-  /** A candidate got a MsgPreVoteResp or MsgVoteResp; one to an earlier question of its own does not count. */
+  /** Handles a MsgPreVoteResp or MsgVoteResp on a candidate. A response to the other phase is ignored. */
   voteAnswered(message: Message): void {
     const { state, term, tracker } = this.#node;
     const { type, from, reject } = message;
@@ -203,7 +205,10 @@ export class Elections {
 
   // Voters
 
-  /** Whether to ignore a vote request of a higher term: inside a leader's lease, unless that leader asked for the election. */
+  /**
+   * Returns whether to ignore a vote request with a higher term. It is ignored during the leader's lease, unless it
+   * comes from a leader transfer.
+   */
   ignores(request: Message): boolean {
     const { checkQuorum, electionTick } = this.#config;
     const isInLease = checkQuorum && this.#node.lead !== NONE && this.#elapsed < electionTick;
@@ -213,8 +218,8 @@ export class Elections {
   }
 
   /**
-   * A MsgVote or MsgPreVote. Learners vote too: the candidate may know of a promotion that has not reached them. The answer
-   * carries the term of the request, because a pre-vote is granted for a term that nobody has yet.
+   * Handles a MsgVote or MsgPreVote. Learners vote too, because the candidate may know of a promotion that has not
+   * reached them. A grant carries the term of the request, because a pre-vote is for a future term.
    */
   voteRequested(request: Message): void {
     const { term, vote, lead, log, outbox } = this.#node;
@@ -231,7 +236,7 @@ export class Elections {
     this.#node.vote = request.from;
   }
 
-  /** Answers a request that nothing else is done about. */
+  /** Rejects a vote request. */
   reject(request: Message): void {
     this.#log('rejected', request);
     const response = request.type === 'MsgPreVote' ? 'MsgPreVoteResp' : 'MsgVoteResp';
@@ -247,7 +252,7 @@ export class Elections {
 
   // Transfer of leadership
 
-  /** The leader is asked to hand over to `transferee`, which has one election timeout from now to succeed. */
+  /** Starts a leader transfer to `transferee`, which must complete within one election timeout. */
   transferRequested(transferee: number, progress: Progress): void {
     const { logger } = this.#config;
     const { id: own, term, log, replication } = this.#node;
@@ -283,7 +288,7 @@ export class Elections {
     }
   }
 
-  /** A follower got further: it may lead now if it was asked to. */
+  /** Sends MsgTimeoutNow once the transferee's log has caught up. */
   continueTransfer(from: number, progress: Progress): void {
     if (from !== this.leadTransferee || progress.match !== this.#node.log.lastIndex) return;
     this.#config.logger?.info(`${this.#me} sent MsgTimeoutNow to ${hex(from)} after received MsgAppResp`);
@@ -295,7 +300,7 @@ export class Elections {
     outbox.post(outbox.draft('MsgTimeoutNow', transferee, term));
   }
 
-  /** The members changed: only a voter can still be handed over to. */
+  /** Aborts the transfer if a membership change has removed the transferee from the voters. */
   recheckTransferee(): void {
     if (this.leadTransferee === NONE) return;
     if (!isVoter(this.#node.tracker.config.voters, this.leadTransferee)) this.leadTransferee = NONE;

@@ -1,4 +1,4 @@
-/** The public face of `raft`. */
+/** The public API of the Raft library. */
 
 export {
   type ChangeContext,

@@ -1,6 +1,9 @@
-/** Bounds of what a node queues for others. */
+/** The limits of a Raft node's queues and log scans. */
 
-/** Read index requests waiting for a quorum or for the term's first commit; one more is dropped, its sender retries. */
+/**
+ * The maximum number of read index requests waiting for a quorum or for the term's first commit. Further ones are
+ * dropped, and their senders retry.
+ */
 export const MAX_PENDING_READS = 65_536;
 
 /** Bytes of log scanned at a time when looking for conf changes. */

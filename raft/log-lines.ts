@@ -1,6 +1,6 @@
 /**
- * The longer log lines of the protocol, worded as etcd-io/raft words them: golden files and people who know one know the
- * other. Pure functions, so that no text is built when nobody listens.
+ * Builds Raft's longer log messages, with the same wording as etcd-io/raft so that its golden files apply. They are
+ * separate functions, so that no text is built without a logger.
  */
 import type { EntryId } from './log/raft-log.ts';
 import type { Message, Snapshot } from './message.ts';
@@ -53,7 +53,7 @@ export function rejectionLine(me: string, { rejectHint, logTerm, from, index }: 
   return `${me} received MsgAppResp(rejected, hint: ${hint}) from ${hex(from)} for index ${index}`;
 }
 
-/** `state` is what of our own log the line shows, `commit: 7` for instance. */
+/** `state` describes this node's log, for example `commit: 7`. */
 export function snapshotLine(me: string, state: string, verb: string, { index, term }: Snapshot): string {
   return `${me} [${state}] ${verb} snapshot [index: ${index}, term: ${term}]`;
 }

@@ -1,9 +1,9 @@
 /**
- * What Raft nodes keep and say to each other: entries, hard state, configuration, snapshots, messages.
+ * Raft's data types: entries, hard state, configuration, snapshots and messages.
  *
- * The records are immutable once made and of one fixed shape each (every field always present), so that they may be
- * shared between the log, the wire and the state machine without copies. Field and type names follow eraftpb and
- * raftpb; indexes, terms and node ids are safe integers, 0 means "none".
+ * The records are immutable and always have all fields, so the log, the transport and the state machine can share them
+ * without copying. Field and type names follow eraftpb and raftpb. Indexes, terms and node ids are safe integers, and 0
+ * means "none".
  */
 
 export const NONE = 0;
@@ -25,14 +25,14 @@ export interface Entry {
   readonly data: Uint8Array;
 }
 
-/** What a node must never forget. `vote` is the candidate voted for in `term`, 0 for none. */
+/** The state that a node must persist. `vote` is the candidate that it voted for in `term`, or 0. */
 export interface HardState {
   readonly term: number;
   readonly vote: number;
   readonly commit: number;
 }
 
-/** A configuration at rest, as snapshots carry it. `votersOutgoing` is non-empty in a joint configuration. */
+/** A configuration as stored in snapshots. `votersOutgoing` is non-empty in a joint configuration. */
 export interface ConfState {
   readonly voters: readonly number[];
   readonly votersOutgoing: readonly number[];
@@ -49,7 +49,7 @@ export interface Snapshot {
   readonly data: Uint8Array;
 }
 
-/** What the host may want to show or act on; not persisted. */
+/** The volatile state that the host may want to display or act on. It is not persisted. */
 export interface SoftState {
   readonly lead: number;
   readonly raftState: StateType;
@@ -57,13 +57,13 @@ export interface SoftState {
 
 export type StateType = 'StateFollower' | 'StatePreCandidate' | 'StateCandidate' | 'StateLeader';
 
-/** The answer to `readIndex(requestContext)`: read once `index` is applied. */
+/** The result of `readIndex(requestContext)`. The read may be served once `index` is applied. */
 export interface ReadState {
   readonly index: number;
   readonly requestContext: Uint8Array;
 }
 
-/** Raft's messages. What never leaves a node (hup, beat, quorum check, unreachable, snapshot status) is a method. */
+/** Raft's message types. Local events (hup, beat, check quorum, unreachable, snapshot status) are methods instead. */
 export type MessageType =
   | 'MsgProp'
   | 'MsgApp'
@@ -125,10 +125,10 @@ export const EMPTY_SNAPSHOT: Snapshot = Object.freeze({
   data: EMPTY_BYTES,
 });
 
-/** A message while its sender still writes it. */
+/** A message that its sender is still filling in. */
 export type MessageDraft = { -readonly [Field in keyof Message]: Message[Field] };
 
-/** A message with nothing but an address. All messages start here, so that they share one hidden class. */
+/** Returns a message with only its header set. All messages are created here, so that they share one object shape. */
 export function blankMessage(type: MessageType, to: number, from: number, term: number): MessageDraft {
   return {
     type,
@@ -148,12 +148,12 @@ export function blankMessage(type: MessageType, to: number, from: number, term: 
   };
 }
 
-/** A message of the given type; absent fields get their zero value. For hosts that decode and for tests. */
+/** Returns a message whose absent fields have their zero value. It is meant for decoders and tests. */
 export function newMessage(type: MessageType, to: number, fields: Partial<Message>): Message {
   return Object.assign(blankMessage(type, to, NONE, 0), fields);
 }
 
-/** An entry to propose: the leader gives it term and index. */
+/** Returns an entry to propose. The leader assigns its term and index. */
 export function newEntry(type: EntryType, data: Uint8Array): Entry {
   return { type, term: 0, index: 0, data };
 }
@@ -162,7 +162,10 @@ export function isLocalTarget(id: number): boolean {
   return id === LOCAL_APPEND_THREAD || id === LOCAL_APPLY_THREAD;
 }
 
-/** Message types between a node and its own storage threads; refused when they come from elsewhere. */
+/**
+ * Returns whether the type is used between a node and its own storage threads. Such messages are rejected from other
+ * senders.
+ */
 export function isLocalMessage(type: MessageType): boolean {
   switch (type) {
     case 'MsgStorageAppend':
@@ -175,7 +178,7 @@ export function isLocalMessage(type: MessageType): boolean {
   }
 }
 
-/** Message types that answer an earlier one; they are refused from nodes outside the configuration. */
+/** Returns whether the type is a response. Responses from nodes outside the configuration are rejected. */
 export function isResponseMessage(type: MessageType): boolean {
   switch (type) {
     case 'MsgAppResp':
@@ -201,7 +204,10 @@ function varintSize(value: number): number {
   return size;
 }
 
-/** The size of an entry in the protobuf encoding, in bytes: the unit of maxSizePerMsg and its sisters. */
+/**
+ * Returns the protobuf-encoded size of an entry in bytes, which is the unit of maxSizePerMsg and
+ * maxCommittedSizePerReady.
+ */
 export function entrySize(entry: Entry): number {
   const length = entry.data.length;
   const payload = length === 0 ? 0 : 1 + varintSize(length) + length;
@@ -214,14 +220,14 @@ export function entriesSize(entries: readonly Entry[]): number {
   return size;
 }
 
-/** Bytes of data alone: the unit of maxInflightBytes and maxUncommittedEntriesSize; empty entries cost nothing. */
+/** Returns the total size of the entries' data, which is the unit of maxInflightBytes and maxUncommittedEntriesSize. */
 export function payloadsSize(entries: readonly Entry[]): number {
   let size = 0;
   for (const entry of entries) size += entry.data.length;
   return size;
 }
 
-/** The longest prefix of `entries` whose size is at most `maxSize`, but at least one entry. */
+/** Returns the longest prefix of `entries` whose size is at most `maxSize`, but at least one entry. */
 export function limitSize(entries: readonly Entry[], maxSize: number): readonly Entry[] {
   if (entries.length <= 1 || maxSize === Number.POSITIVE_INFINITY) return entries;
   let size = 0;
@@ -233,10 +239,11 @@ export function limitSize(entries: readonly Entry[], maxSize: number): readonly 
 }
 
 /**
- * What became of a step or proposal.
- * - `ok`: taken in (a forwarded proposal may still be lost on the way).
- * - `proposalDropped`: no leader, a transfer is running, this node is not a member, or too much is uncommitted: retry.
- * - `readDropped`: no leader, or too many reads are waiting: retry.
+ * The result of a step or a proposal.
+ * - `ok`: accepted. A forwarded proposal may still be lost.
+ * - `proposalDropped`: there is no leader, a transfer is running, this node is not a member, or too much is
+ *   uncommitted. Retry.
+ * - `readDropped`: there is no leader, or too many reads are waiting. Retry.
  * - `localMessage`: a storage message that did not come from this node's own threads.
  * - `unknownPeer`: a response from a node outside the configuration.
  */
@@ -245,7 +252,7 @@ export type StepOutcome = 'ok' | 'proposalDropped' | 'readDropped' | 'localMessa
 /** The context of vote requests that come from a leader transfer: they disregard the lease of the old leader. */
 export const CAMPAIGN_TRANSFER = Uint8Array.from('CampaignTransfer', (letter) => letter.charCodeAt(0));
 
-/** Whether a vote request comes from a leader transfer. */
+/** Returns whether a vote request comes from a leader transfer. */
 export function isTransferContext(context: Uint8Array | undefined): boolean {
   return (
     context !== undefined &&

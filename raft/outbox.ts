@@ -1,6 +1,7 @@
 /**
- * The messages a node wants sent, in two queues: `messages` may leave at once; `messagesAfterAppend` promise something
- * about this node's durable state and wait until that is written. What a node acknowledges to itself waits there too.
+ * The outgoing messages of a Raft node, in two queues. `messages` may be sent immediately. `messagesAfterAppend` make a
+ * claim about this node's durable state, so they wait until it is written. A node's acknowledgements to itself wait
+ * there too.
  */
 import { assert } from '../base/index.ts';
 import { blankMessage, type Message, type MessageDraft, type MessageType } from './message.ts';
@@ -18,24 +19,24 @@ export class Outbox {
     return this.messages.length === 0 && this.messagesAfterAppend.length === 0;
   }
 
-  /** A message from this node, to be filled in and posted. */
+  /** Returns a message from this node, which the caller fills in and posts. */
   draft(type: MessageType, to: number, term: number): MessageDraft {
     return blankMessage(type, to, this.#id, term);
   }
 
   post(message: Message): void {
-    assert(message.to !== this.#id, 'a node sends itself nothing but acknowledgements');
+    assert(message.to !== this.#id, 'a node may send only acknowledgements to itself');
     this.messages.push(message);
   }
 
-  /** The log matches the leader's up to `index`. */
+  /** Acknowledges that the log matches the leader's up to `index`. */
   acknowledge(to: number, term: number, index: number): void {
     const draft = this.draft('MsgAppResp', to, term);
     draft.index = index;
     this.messagesAfterAppend.push(draft);
   }
 
-  /** The append after `index` was refused; the logs may match at `hintIndex`, where ours has `hintTerm`. */
+  /** Rejects the append after `index`. `hint` is the index at which the logs may match, with this node's term there. */
   rejectAppend(to: number, term: number, index: number, hint: { readonly index: number; readonly term: number }): void {
     const draft = this.draft('MsgAppResp', to, term);
     draft.index = index;
@@ -51,7 +52,7 @@ export class Outbox {
     this.messagesAfterAppend.push(draft);
   }
 
-  /** Passes a request on to the leader, in the name of who made it. */
+  /** Forwards a request to the leader, keeping its original sender. */
   forward(message: Message, lead: number, term: number): void {
     const draft = this.draft(message.type, lead, term);
     if (message.from !== 0) draft.from = message.from;

@@ -1,18 +1,16 @@
 /**
- * The Raft protocol: what one node does with each message, and its terms, roles, log and membership.
+ * The core of the Raft protocol: message handling, terms, roles, the log and membership of one node.
  *
- * Papers: Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and Ongaro's dissertation
- * for pre-vote (9.6), leader transfer (3.10), membership (4), read index (6.4). Behaviour and log texts are those of
- * etcd-io/raft, so that its data-driven suite describes this file too.
+ * See Ongaro and Ousterhout, "In Search of an Understandable Consensus Algorithm" (2014), and Ongaro's dissertation for
+ * pre-vote (9.6), leader transfer (3.10), membership (4) and read index (6.4). Behaviour and log messages match
+ * etcd-io/raft, so its data-driven test suite applies to this code too. Elections are in elections.ts, log replication
+ * in replication.ts, and linearizable reads in reads.ts.
  *
- * How leaders are elected and replaced is in elections.ts, how one replicates its log in replication.ts, how reads are
- * confirmed in reads.ts.
+ * This is a pure state machine. It reacts to `tick`, `step` and a few local calls by changing its fields and queueing
+ * messages in its outbox, which RawNode passes to the host.
  *
- * A pure state machine: it reacts to `tick`, `step` and a few local calls by changing its fields and by queueing
- * messages in its outbox, which RawNode hands to the host.
- *
- * Invariants: at most one leader per term; a leader never rewrites its log; only entries of the leader's own term are
- * committed by counting; at most one conf change is in the log and not applied (pendingConfIndex).
+ * Invariants: there is at most one leader per term. A leader never rewrites its log. Only entries of the leader's own
+ * term are committed by counting replicas. At most one unapplied conf change is in the log (pendingConfIndex).
  */
 import { assert } from '../base/index.ts';
 import {
@@ -55,17 +53,19 @@ import { Replication } from './replication.ts';
 import { Progress } from './tracker/progress.ts';
 import { confStateOf, describeTrackerConfig, ProgressTracker } from './tracker/tracker.ts';
 
-/** The fields without # are for RawNode and the parts of this class to read, and this class's to write; elections cast the vote. */
+/**
+ * RawNode and the components read the public fields. Only this class writes them, except that `Elections` sets `vote`.
+ */
 export class Raft {
   readonly id: number;
   readonly log: RaftLog;
   readonly tracker: ProgressTracker;
   term = 0;
-  /** Whom this node voted for in its term. */
+  /** The candidate that this node voted for in its term. */
   vote = NONE;
   lead = NONE;
   state: StateType = 'StateFollower';
-  /** The last conf change in the log may be there; none may be proposed before it is applied. */
+  /** An upper bound on the index of the last conf change. No other may be proposed until this index is applied. */
   pendingConfIndex = 0;
   readonly outbox: Outbox;
   readonly elections: Elections;
@@ -74,7 +74,7 @@ export class Raft {
 
   readonly #config: FullConfig;
   readonly #logger: Logger | undefined;
-  /** Our id as log lines show it. */
+  /** This node's id, formatted for logging. */
   readonly #me: string;
   /** Payload bytes of the leader's entries that are not known to be applied. */
   #uncommittedSize = 0;
@@ -95,7 +95,7 @@ export class Raft {
     this.#switchToMembership(restoreMembership(confState, this.#changeContext()));
     if (!isEmptyHardState(hardState)) this.#loadState(hardState);
     if (config.applied > 0) {
-      // What was applied was committed, even if the commit index that said so was never written.
+      // Applied entries are committed, even if that commit index was never persisted.
       this.log.commitTo(config.applied);
       this.log.appliedTo(config.applied, 0);
     }
@@ -151,7 +151,10 @@ export class Raft {
     }
   }
 
-  /** Unsafe with lease based reads: the lease would outlive the memory of it. */
+  /**
+   * Forgets the current leader. This is ignored with lease-based reads, because the node could then vote while the
+   * lease is valid.
+   */
   forgetLeader(): void {
     if (this.state !== 'StateFollower') return;
     if (this.#config.readOnlyOption === 'leaseBased') {
@@ -172,7 +175,7 @@ export class Raft {
     if (progress !== undefined) this.replication.snapshotEnded(id, progress, outcome);
   }
 
-  /** Puts a committed conf change in force. */
+  /** Applies a committed conf change. */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     const { config, progress } = this.tracker;
     return this.#switchToMembership(accepted(changeMembership({ config, progress }, this.#changeContext(), change)));
@@ -180,7 +183,7 @@ export class Raft {
 
   // Terms
 
-  /** False when the message is to be ignored: a vote request inside the leader's lease. */
+  /** Handles a higher term. Returns false if the message must be ignored: a vote request during the leader's lease. */
   #enterHigherTerm(message: Message): boolean {
     const isVoteRequest = message.type === 'MsgVote' || message.type === 'MsgPreVote';
     if (isVoteRequest && this.elections.ignores(message)) return false;
@@ -194,8 +197,9 @@ export class Raft {
   }
 
   /**
-   * With checkQuorum or preVote a node whose term ran ahead would be stuck: nobody leaves the lease for it, and it
-   * takes no appends of the older term. Answering makes the leader see the higher term and step down.
+   * Handles a message with a lower term. With checkQuorum or preVote, a node whose term ran ahead would be stuck:
+   * others ignore its vote requests, and it ignores their appends. Responding makes the leader see the higher term and
+   * step down.
    */
   #answerLowerTerm(message: Message): void {
     const { type } = message;
@@ -204,11 +208,11 @@ export class Raft {
     } else if (type === 'MsgPreVote') {
       this.elections.reject(message);
     } else if (type === 'MsgStorageAppendResp') {
-      // Its entries may have been overwritten by a later term and then again by equal ones (ABA): not durable for sure.
+      // The entries may have been overwritten in a later term and then written again (ABA), so they may not be durable.
       if (message.index !== 0) {
         this.#logger?.info(staleAppendLine(this.#me, this.term, message));
       }
-      // A snapshot holds committed state, whatever the term.
+      // A snapshot holds committed state, regardless of the term.
       if (message.snapshot !== undefined) this.#appliedSnapshot(message.snapshot);
     } else {
       this.#logger?.info(lowerTermLine(this.#me, this.term, message));
@@ -216,7 +220,7 @@ export class Raft {
   }
 
   #loadState(state: HardState): void {
-    // It may be behind the compacted part of the log: commit indexes are written lazily.
+    // The commit index may be below the compacted part of the log, because it is persisted lazily.
     assert(
       state.commit <= this.log.lastIndex,
       `${this.#me} state.commit ${state.commit} is out of range [${this.log.committed}, ${this.log.lastIndex}]`,
@@ -278,10 +282,10 @@ export class Raft {
     this.lead = this.id;
     this.state = 'StateLeader';
     const self = this.tracker.get(this.id);
-    assert(self !== undefined, 'a leader is a member');
+    assert(self !== undefined, 'a leader must be a member');
     self.becomeReplicate();
     self.recentActive = true;
-    // There may be a conf change in the tail inherited from earlier terms; finding out costs more than waiting for it.
+    // The entries from earlier terms may contain a conf change. Waiting for them is cheaper than scanning them.
     this.pendingConfIndex = this.log.lastIndex;
     assert(this.#appendEntries([newEntry('EntryNormal', EMPTY_BYTES)]), 'empty entry was dropped');
     this.#logger?.info(`${this.#me} became leader at term ${this.term}`);
@@ -344,7 +348,7 @@ export class Raft {
         this.#logger?.info(
           `${this.#me} [term ${this.term}] received MsgTimeoutNow from ${hex(message.from)} and starts an election to get leadership.`,
         );
-        // Without pre-vote: the leader asked for it, so this node is not coming back from a partition.
+        // Skip pre-vote. The leader requested the election, so this node is not returning from a partition.
         this.elections.campaign('transfer');
         return 'ok';
       case 'MsgReadIndex':
@@ -402,7 +406,7 @@ export class Raft {
       return;
     }
     this.#logger?.debug(rejectedAppendLine(this.#me, this.log.termOrZero(message.index), message));
-    // Entries above the hint have a larger term than the leader has there, so they cannot match: skip them at once.
+    // Entries above the hint have a higher term than the leader's entry there, so they cannot match and are skipped.
     const hint = this.log.findConflictByTerm(Math.min(message.index, this.log.lastIndex), message.logTerm);
     this.outbox.rejectAppend(message.from, this.term, message.index, hint);
   }
@@ -416,7 +420,7 @@ export class Raft {
     this.outbox.acknowledge(message.from, this.term, restored ? this.log.lastIndex : this.log.committed);
   }
 
-  /** False when the snapshot brings nothing new. */
+  /** Restores a snapshot. Returns false if it was not needed or does not include this node. */
   #restore(snapshot: Snapshot): boolean {
     if (snapshot.index <= this.log.committed) return false;
     const { confState } = snapshot;
@@ -492,7 +496,7 @@ export class Raft {
     return 'ok';
   }
 
-  /** Lets the conf change at `position` through, or puts an empty entry in its place. */
+  /** Accepts the conf change at `position`, or replaces it with an empty entry. */
   #admitConfChange(entries: readonly Entry[], position: number): readonly Entry[] {
     const change = decodeConfChange(entries[position]!);
     assert(change !== undefined, 'a conf change entry carries a conf change');
@@ -515,11 +519,11 @@ export class Raft {
     return entries.with(position, newEntry('EntryNormal', EMPTY_BYTES));
   }
 
-  /** Appends entries of our own term; false when too much is uncommitted already. */
+  /** Appends entries with the current term. Returns false if too much is already uncommitted. */
   #appendEntries(proposed: readonly Entry[]): boolean {
     const size = payloadsSize(proposed);
     const total = this.#uncommittedSize + size;
-    // The first proposal is always taken, however large; empty entries are free, so that they cannot be refused.
+    // The first proposal is always accepted, regardless of its size, and so are empty entries.
     if (this.#uncommittedSize > 0 && size > 0 && total > this.#config.maxUncommittedEntriesSize) {
       this.#logger?.warning(
         `${this.#me} appending new entries to log would exceed uncommitted entry size limit; dropping proposal`,
@@ -530,19 +534,19 @@ export class Raft {
     const before = this.log.lastIndex;
     const entries = proposed.map(({ type, data }, i) => ({ type, term: this.term, index: before + 1 + i, data }));
     const index = this.log.append(entries);
-    // Our own acknowledgement counts once the entries are durable.
+    // The leader's own acknowledgement counts only once the entries are durable.
     this.outbox.acknowledge(this.id, this.term, index);
     return true;
   }
 
-  /** Commits what a quorum has; true when that is news. */
+  /** Commits the entries that a quorum has. Returns whether the commit index advanced. */
   maybeCommit(): boolean {
     if (!this.log.maybeCommit({ term: this.term, index: this.tracker.committedIndex() })) return false;
     this.reads.committed();
     return true;
   }
 
-  /** A leader of several takes a read that goes with the next heartbeat. */
+  /** Queues a read index request that the next heartbeat confirms. It is for the leader of several voters. */
   readWithHeartbeat(message: Message): StepOutcome {
     return this.state === 'StateLeader' ? this.reads.requestedWithHeartbeat(message) : 'readDropped';
   }
@@ -566,8 +570,8 @@ export class Raft {
     this.log.appliedTo(applied, size);
     const leaves = this.tracker.config.autoLeave && applied >= this.pendingConfIndex && this.state === 'StateLeader';
     if (!leaves) return;
-    // Empty data decodes to the change that leaves, and is never refused for its size. If a transfer is running it is
-    // dropped; the next applied entry tries again, here or at the new leader.
+    // Empty data decodes to the change that leaves the joint state, and is never dropped for its size. It is dropped
+    // during a leader transfer, and the next applied entry then retries, here or on the new leader.
     const description = describeTrackerConfig(this.tracker.config);
     if (this.#handleProposal([newEntry('EntryConfChangeV2', EMPTY_BYTES)]) === 'ok') {
       this.#logger?.info(`initiating automatic transition out of joint configuration ${description}`);

@@ -1,9 +1,10 @@
 /**
- * A Raft node as its host drives it: `tick`, `step`, `propose` in, `ready` out, `advance` when that is done. No timers,
- * no promises, no I/O; one host thread at a time.
+ * RawNode, the interface through which a host drives a Raft node. The host calls `tick`, `step` and `propose`, fetches
+ * the resulting work with `ready`, and calls `advance` when it is done. There are no timers, promises or I/O, and calls
+ * must not be concurrent.
  *
- * Without async storage writes the acknowledgements a node owes itself (its own append, vote and apply) are kept from
- * `ready` and stepped in `advance`; with them they travel as the responses of the storage messages.
+ * Without async storage writes, a node's acknowledgements to itself (its own append, vote and apply) are held back from
+ * `ready` and stepped in `advance`. With them, they are the responses of the storage messages.
  */
 import { assert } from '../base/index.ts';
 import { type ConfChange, type ConfChangeV2, encodeConfChange } from './confchange/conf-change.ts';
@@ -41,7 +42,7 @@ function newReadRequest(context: Uint8Array): Message {
 
 const NO_READS: readonly ReadState[] = Object.freeze([]);
 
-/** A look at a node from outside. */
+/** A summary of a node's state. */
 export interface Status {
   readonly id: number;
   readonly hardState: HardState;
@@ -63,7 +64,7 @@ export class RawNode {
   #previousHardState: HardState;
   #stepsOnAdvance: Message[] = [];
 
-  /** Throws AssertionError on contradictory settings or a storage whose state cannot be. */
+  /** Throws AssertionError if the configuration or the stored state is inconsistent. */
   constructor(config: Config) {
     const full = completeConfig(config);
     this.id = full.id;
@@ -74,17 +75,17 @@ export class RawNode {
     this.#previousHardState = this.#hardState();
   }
 
-  /** Call at even intervals: the unit of electionTick and heartbeatTick. */
+  /** Advances the logical clock. Call it at regular intervals, which are the unit of electionTick and heartbeatTick. */
   tick(): void {
     this.#raft.tick();
   }
 
-  /** Lets time pass for a group that sleeps, without election or heartbeat. */
+  /** Advances the clock of a hibernating group, without triggering an election or a heartbeat. */
   tickQuiesced(): void {
     this.#raft.elections.tickQuiesced();
   }
 
-  /** Takes in a message from another node, or the answer of a local storage thread. */
+  /** Handles a message from another node, or the response of a local storage thread. */
   step(message: Message): StepOutcome {
     if (isLocalMessage(message.type) && !isLocalTarget(message.from)) return 'localMessage';
     if (
@@ -102,14 +103,18 @@ export class RawNode {
     this.#raft.elections.campaign();
   }
 
-  /** The same without a pre-election: for who knows that nobody leads, and that the others will vote for it. */
+  /**
+   * Campaigns without pre-vote. Use it when it is known that there is no leader and that the others will vote for this
+   * node.
+   */
   stand(): void {
     this.#raft.elections.campaign('election');
   }
 
   /**
-   * The voters in `gone` are lost for good, and with them the majority: the others elect and commit without them, as long as
-   * these are members. Entries that only the lost ones had are lost. The hosts of several survivors choose one that leads.
+   * Unsafe recovery: declares the voters in `gone` permanently lost. The others then elect and commit without them,
+   * although they remain members. Entries that only they had are lost. If several nodes survive, their hosts must
+   * choose one to lead.
    */
   goOnWithout(gone: ReadonlySet<number>): void {
     const raft = this.#raft;
@@ -117,33 +122,33 @@ export class RawNode {
     if (raft.state === 'StateLeader' && raft.maybeCommit()) raft.replication.broadcastAppend();
   }
 
-  /** Proposes that `data` be appended; a follower forwards it. `ok` is no promise that it will ever commit. */
+  /** Proposes to append `data`. A follower forwards the proposal. `ok` does not guarantee that it will be committed. */
   propose(data: Uint8Array): StepOutcome {
     return this.#propose(newEntry('EntryNormal', data));
   }
 
-  /** A leader takes it unless another one is pending; in that case an empty entry is appended instead. */
+  /** Proposes a conf change. If another one is pending, the leader appends an empty entry instead. */
   proposeConfChange(change: ConfChange | ConfChangeV2): StepOutcome {
     const { type, data } = encodeConfChange(change);
     return this.#propose(newEntry(type, data));
   }
 
-  /** Puts a committed conf change in force, when its entry is applied. Returns what snapshots from here on carry. */
+  /** Applies a committed conf change. Call it when its entry is applied. Returns the ConfState for later snapshots. */
   applyConfChange(change: ConfChange | ConfChangeV2): ConfState {
     return this.#raft.applyConfChange(change);
   }
 
   /**
-   * Asks for an index at which a linearizable read may be served; the answer is a ReadState with this context, which
-   * must be unique among the reads under way. It may never come: ask again after a while.
+   * Requests an index at which a linearizable read may be served. The result is a ReadState with this context, which
+   * must be unique among the pending reads. The request may be lost, so the caller must retry after a timeout.
    */
   readIndex(requestContext: Uint8Array): StepOutcome {
     return this.#raft.step(newReadRequest(requestContext));
   }
 
   /**
-   * As `readIndex`, for the leader of a group of several voters: nothing is sent for it, the next heartbeat asks for the
-   * confirmation. 'readDropped' where `readIndex` would have it wait for the first commit of the term.
+   * Like `readIndex`, for the leader of several voters, but sends no message: the next heartbeat confirms the read.
+   * Returns 'readDropped' before the first commit of the term.
    */
   readIndexWithHeartbeat(requestContext: Uint8Array): StepOutcome {
     return this.#raft.readWithHeartbeat(newReadRequest(requestContext));
@@ -154,19 +159,22 @@ export class RawNode {
     return this.#raft.beatsNext;
   }
 
-  /** Hands leadership to `transferee`; given up after an election timeout. Proposals are dropped meanwhile. */
+  /**
+   * Transfers the leadership to `transferee`. The transfer is aborted after an election timeout, and proposals are
+   * dropped in the meantime.
+   */
   transferLeader(transferee: number): void {
     this.#raft.step(newMessage('MsgTransferLeader', NONE, { from: transferee }));
   }
 
-  /** To whom a transfer of leadership is under way; 0 for nobody. */
+  /** The target of the running leader transfer, or 0. */
   get leadTransferee(): number {
     return this.#raft.elections.leadTransferee;
   }
 
   /**
-   * A leader gives up its term and stands for the next one at once, leases or not: after a transfer that came to nothing, so
-   * that a late MsgTimeoutNow of the old term moves nobody any more.
+   * Makes a leader step down and immediately campaign in a new term, ignoring leases. Use it after a failed transfer,
+   * so that a delayed MsgTimeoutNow of the old term has no effect.
    */
   standAgain(): void {
     const other = [...this.#raft.tracker.ids].find((id) => id !== this.id);
@@ -176,37 +184,40 @@ export class RawNode {
     this.#raft.step(newMessage('MsgTimeoutNow', this.id, { from: other, term }));
   }
 
-  /** A follower that knows its leader is gone may vote for another one before the lease is over. */
+  /** Lets a follower that knows that its leader is gone vote for another node before the lease expires. */
   forgetLeader(): void {
     this.#raft.forgetLeader();
   }
 
-  /** The last message to `id` could not be delivered: entries are no longer streamed to it, but it is probed. */
+  /** Reports that a message to `id` could not be delivered. The leader stops streaming to it and probes it instead. */
   reportUnreachable(id: number): void {
     this.#raft.reportUnreachable(id);
   }
 
-  /** Must be called for every MsgSnap that was sent and failed; until then the follower gets nothing. */
+  /**
+   * Reports the outcome of a MsgSnap. It must be called for every failed one, because the follower receives no entries
+   * until then.
+   */
   reportSnapshot(id: number, outcome: 'finished' | 'failed'): void {
     this.#raft.reportSnapshot(id, outcome);
   }
 
-  /** Replaces the random election timeout until it is next drawn. */
+  /** Overrides the randomized election timeout until it is next reset. */
   setRandomizedElectionTimeout(ticks: number): void {
     this.#raft.elections.setRandomizedTimeout(ticks);
   }
 
-  /** Sends a heartbeat now: wakes a sleeping group, renews a lease. */
+  /** Sends a heartbeat immediately, to wake a hibernating group or renew a lease. */
   ping(): void {
     if (this.#raft.state === 'StateLeader') this.#raft.replication.broadcastHeartbeat();
   }
 
-  /** Tells followers the commit index at the next `ready`, with or without entries. */
+  /** Sends the commit index to the followers with the next `ready`, with or without entries. */
   announceCommit(): void {
     this.#raft.replication.announceCommit();
   }
 
-  /** Whether a follower could commit more if it were told. */
+  /** True if sending the commit index would let a follower commit more. */
   get hasUnsentCommit(): boolean {
     return this.#raft.replication.hasUnsentCommit;
   }
@@ -216,14 +227,14 @@ export class RawNode {
   }
 
   /**
-   * Somebody who has applied the entry says that it is committed; answers whether that is news. By log matching that goes
-   * for everything in front of it, too, if the entry is in this log.
+   * Marks an entry as committed because another node has applied it. Returns whether the commit index advanced. If the
+   * entry is in this log, log matching implies that all earlier entries are committed too.
    */
   learnCommitted(id: EntryId): boolean {
     return this.#raft.state !== 'StateLeader' && this.#raft.log.maybeCommit(id);
   }
 
-  /** Asks the others whether they would vote for it. */
+  /** True while this node is in the pre-vote phase. */
   get isPreCandidate(): boolean {
     return this.#raft.state === 'StatePreCandidate';
   }
@@ -248,12 +259,12 @@ export class RawNode {
     return this.#raft.log.lastIndex;
   }
 
-  /** Whether the leader has committed in its own term: before that its commit index may be behind. */
+  /** True once the leader has committed an entry in its own term. Before that, its commit index may be stale. */
   get committedInCurrentTerm(): boolean {
     return this.#raft.committedInCurrentTerm;
   }
 
-  /** Whether a snapshot came in that no Ready has shown yet, or whose Ready was not answered by `advance` yet. */
+  /** True if a snapshot was received and the `Ready` that contains it has not been advanced yet. */
   get hasPendingSnapshot(): boolean {
     return this.#raft.log.hasPendingSnapshot;
   }
@@ -293,7 +304,7 @@ export class RawNode {
     );
   }
 
-  /** Everything there is to do. It counts as taken over by the host: see Ready. */
+  /** Returns all pending work. The host is then responsible for it; see `Ready`. */
   ready(): Ready {
     assert(this.#stepsOnAdvance.length === 0, 'two Readys without a call to advance');
     const raft = this.#raft;
@@ -327,7 +338,7 @@ export class RawNode {
     };
   }
 
-  /** The host has done everything the last Ready asked for. Never with asyncStorageWrites. */
+  /** Reports that the host has completed the last `Ready`. Do not call it with asyncStorageWrites. */
   advance(): void {
     assert(!this.#asyncStorageWrites, 'advance must not be called when using asyncStorageWrites');
     const steps = this.#stepsOnAdvance;
@@ -370,7 +381,7 @@ export class RawNode {
     if (last !== undefined) raft.log.acceptApplying(last.index, entriesSize(committed), !this.#asyncStorageWrites);
   }
 
-  /** Splits off what this node owes itself, for `advance`; the rest waits for durability only. */
+  /** Keeps this node's messages to itself for `advance`, and returns the others, which only wait for durability. */
   #keepOwnMessages(committed: readonly Entry[], snapshot: Snapshot | undefined): readonly Message[] {
     const others: Message[] = [];
     for (const message of this.#raft.outbox.messagesAfterAppend) {
@@ -391,7 +402,7 @@ export class RawNode {
   ): void {
     const promised = this.#raft.outbox.messagesAfterAppend;
     if (entries.length > 0 || hardState !== undefined || snapshot !== undefined || promised.length > 0) {
-      // Our acknowledgement of durability comes after the append responses, so that the leader commits only once.
+      // The durability acknowledgement follows the append responses, so that the leader commits only once.
       const durable = this.#storageAppendResponse(snapshot);
       const responses = durable === undefined ? promised : [...promised, durable];
       messages.push(
@@ -413,11 +424,12 @@ export class RawNode {
   }
 
   /**
-   * Tells the node that its log is durable up to the last entry (that the snapshot is applied). It names the last entry
-   * even when this round wrote none, as long as some are on their way: writes complete in order, so by then they have.
-   * It carries the current term and is ignored in a later one, because the same index and term may since have been
-   * overwritten and written again with the second write still under way (ABA): a new leader's term forces a new append,
-   * whose own acknowledgement follows.
+   * Returns the message that marks the log as durable up to its last entry, and any snapshot as applied. It names the
+   * last unstable entry even if this `Ready` wrote none, because writes complete in order.
+   *
+   * It carries the current term and is ignored in a later one. The same index and term may by then have been
+   * overwritten and written again, with the second write still in flight (ABA). A new term forces a new append with its
+   * own acknowledgement.
    */
   #storageAppendResponse(snapshot: Snapshot | undefined): Message | undefined {
     const { log, term } = this.#raft;

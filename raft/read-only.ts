@@ -1,7 +1,7 @@
 /**
- * Reads that wait for the leader to confirm it still leads (Ongaro's dissertation, section 6.4): each request is bound
- * to the commit index of its arrival and released, with all before it, once a quorum has answered a heartbeat that
- * carried its context. Contexts name requests: the host makes them unique.
+ * The queue of read index requests that wait for the leader to confirm its leadership (Ongaro's dissertation, section
+ * 6.4). Each request records the commit index at its arrival. It is released, with all earlier ones, once a quorum has
+ * acknowledged a heartbeat with its context. The host must make contexts unique.
  */
 import { MAX_PENDING_READS } from './limits.ts';
 import type { Message } from './message.ts';
@@ -19,13 +19,13 @@ function keyOf(context: Uint8Array): string {
   return Buffer.from(context.buffer, context.byteOffset, context.byteLength).toString('latin1');
 }
 
-/** The context of a MsgReadIndex or MsgReadIndexResp: the data of its only entry. */
+/** Returns the context of a MsgReadIndex or MsgReadIndexResp, which is the data of its only entry. */
 export function requestContextOf(message: Message): Uint8Array | undefined {
   return message.entries.length === 1 ? message.entries[0]!.data : undefined;
 }
 
 export class ReadOnly {
-  /** In order of arrival; Map keeps it. */
+  /** The requests in order of arrival, which a Map preserves. */
   readonly #pending = new Map<string, PendingRead>();
   #last: Uint8Array | undefined;
 
@@ -33,7 +33,7 @@ export class ReadOnly {
     return this.#pending.size >= MAX_PENDING_READS;
   }
 
-  /** A request whose context is pending already is left alone. */
+  /** Adds a request, unless one with the same context is already pending. */
   add(request: Message, context: Uint8Array, index: number): void {
     const key = keyOf(context);
     if (this.#pending.has(key)) return;
@@ -41,14 +41,17 @@ export class ReadOnly {
     this.#last = context;
   }
 
-  /** Records that `id` answered the heartbeat with `context`; returns who has, nobody when it is not pending. */
+  /**
+   * Records that `id` acknowledged the heartbeat with `context`. Returns all acknowledgements, which are none if the
+   * request is not pending.
+   */
   acknowledge(id: number, context: Uint8Array): ReadonlyMap<number, boolean> {
     const acks = this.#pending.get(keyOf(context))?.acks;
     acks?.set(id, true);
     return acks ?? NOBODY;
   }
 
-  /** Takes out the requests up to and including the one with `context`. */
+  /** Removes and returns the requests up to and including the one with `context`. */
   release(context: Uint8Array): readonly PendingRead[] {
     const key = keyOf(context);
     if (!this.#pending.has(key)) return [];

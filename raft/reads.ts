@@ -1,6 +1,7 @@
 /**
- * Linearizable reads of one node: requests that wait for the leader's first commit of its term, those that wait for a
- * quorum to confirm that it still leads, and answers on their way to the host. Part of Raft, which owns what it looks at.
+ * Linearizable reads with Raft's read index. A request waits for the leader's first commit of its term, and then for a
+ * quorum to confirm the leadership. The result goes to the host or to the follower that asked. This is a component of
+ * `Raft`, which owns the state.
  */
 import type { FullConfig } from './config.ts';
 import { MAX_PENDING_READS } from './limits.ts';
@@ -12,7 +13,7 @@ import { ReadOnly, requestContextOf } from './read-only.ts';
 import type { Replication } from './replication.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
 
-/** What reads depend on. */
+/** The parts of `Raft` that reads use. */
 export interface ReadingNode {
   readonly id: number;
   readonly term: number;
@@ -30,7 +31,7 @@ export class Reads {
   readonly #readOnly = new ReadOnly();
   /** Reads that came before the leader committed in its term. */
   #early: Message[] = [];
-  /** Answers for the host, which takes them away. */
+  /** The results that the host has not fetched yet. */
   states: ReadState[] = [];
 
   constructor(node: ReadingNode, config: Pick<FullConfig, 'readOnlyOption' | 'logger'>) {
@@ -38,18 +39,21 @@ export class Reads {
     this.#config = config;
   }
 
-  /** What heartbeats carry: the newest waiting read, so that a lost confirmation is asked for again. */
+  /**
+   * The context that heartbeats carry. It is that of the newest pending read, so that a lost confirmation is requested
+   * again.
+   */
   get lastContext(): Uint8Array | undefined {
     return this.#readOnly.lastContext;
   }
 
-  /** Another term: nobody waits any more. */
+  /** Drops all pending reads when the term or the role changes. */
   clear(): void {
     this.#readOnly.clear();
     this.#early = [];
   }
 
-  /** The leader got a MsgReadIndex, of its own host or of a follower's. */
+  /** Handles a MsgReadIndex on the leader, from its own host or from a follower. */
   requested(message: Message): StepOutcome {
     const context = requestContextOf(message);
     const { id, log, tracker } = this.#node;
@@ -69,7 +73,7 @@ export class Reads {
     return 'ok';
   }
 
-  /** The leader of several voters takes a read that the next heartbeat asks to be confirmed. */
+  /** Queues a read that the next heartbeat confirms. It is for the leader of several voters. */
   requestedWithHeartbeat(message: Message): StepOutcome {
     const context = requestContextOf(message);
     if (context === undefined || !this.#node.committedInCurrentTerm) return 'readDropped';
@@ -83,7 +87,7 @@ export class Reads {
     return true;
   }
 
-  /** The leader's commit index has reached its own term, or gone further. */
+  /** Resumes the reads that waited for the leader's first commit of its term. */
   committed(): void {
     if (this.#early.length === 0) return;
     const reads = this.#early;
@@ -91,14 +95,14 @@ export class Reads {
     for (const read of reads) this.requested(read);
   }
 
-  /** `from` answered a heartbeat. */
+  /** Handles a heartbeat response, and releases the reads that a quorum has now confirmed. */
   confirmed({ from, context }: Message): void {
     if (this.#config.readOnlyOption !== 'safe' || context === undefined || context.length === 0) return;
     if (!this.#node.tracker.hasQuorum(this.#readOnly.acknowledge(from, context))) return;
     for (const read of this.#readOnly.release(context)) this.#answer(read.request, read.index);
   }
 
-  /** The leader answered a read of this node. */
+  /** Handles the leader's MsgReadIndexResp on a follower. */
   answered(message: Message): void {
     const requestContext = requestContextOf(message);
     if (requestContext !== undefined) {

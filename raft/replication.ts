@@ -1,9 +1,9 @@
 /**
- * How a leader brings its followers' logs up to its own: appends and snapshots as each of them needs, heartbeats, and what
- * their answers tell. Part of Raft, which owns what it looks at; what is known of a follower is in its Progress.
+ * Raft log replication on the leader: sends appends, snapshots and heartbeats to the followers and handles their
+ * responses. This is a component of `Raft`, which owns the state. Each follower's state is in its `Progress`.
  *
- * With batchAppends new entries and commit indexes wait until the host asks for its next round; what a follower lacks after
- * a rejection or a heartbeat goes out at once.
+ * With batchAppends, new entries and commit indexes are sent with the next `Ready`. Entries that a follower lacks after
+ * a rejection or a heartbeat are sent immediately.
  */
 import { assert } from '../base/index.ts';
 import type { FullConfig } from './config.ts';
@@ -14,7 +14,7 @@ import type { Outbox } from './outbox.ts';
 import type { Progress } from './tracker/progress.ts';
 import type { ProgressTracker } from './tracker/tracker.ts';
 
-/** What replication depends on. */
+/** The parts of `Raft` that replication uses. */
 export interface ReplicatingNode {
   readonly id: number;
   readonly term: number;
@@ -23,7 +23,7 @@ export interface ReplicatingNode {
   readonly tracker: ProgressTracker;
   readonly outbox: Outbox;
   readonly reads: { readonly lastContext: Uint8Array | undefined };
-  /** Commits what a quorum has; true when that is news. */
+  /** Commits the entries that a quorum has. Returns whether the commit index advanced. */
   maybeCommit(): boolean;
 }
 
@@ -32,11 +32,11 @@ type ReplicationConfig = Pick<FullConfig, 'maxSizePerMsg' | 'batchAppends' | 'la
 export class Replication {
   readonly #node: ReplicatingNode;
   readonly #config: ReplicationConfig;
-  /** The leader's id as log lines show it. */
+  /** The leader's id, formatted for logging. */
   readonly #me: string;
-  /** With batchAppends: followers may have to be sent entries or a commit index. */
+  /** With batchAppends, true if followers may need entries or a commit index. */
   #appendsAreDue = false;
-  /** With lazyCommits: a commit index goes out even without entries. */
+  /** With lazyCommits, true if the commit index must be sent even without entries. */
   #commitIsDue = false;
 
   constructor(node: ReplicatingNode, config: ReplicationConfig) {
@@ -45,7 +45,7 @@ export class Replication {
     this.#me = hex(node.id);
   }
 
-  /** There are new entries. */
+  /** Sends newly appended entries, or schedules them with batchAppends. */
   replicate(): void {
     if (this.#config.batchAppends) this.#appendsAreDue = true;
     else this.broadcastAppend();
@@ -61,7 +61,7 @@ export class Replication {
     return false;
   }
 
-  /** Whether there is a follower that could commit more if it were told. */
+  /** True if sending the commit index would let a follower commit more. */
   get hasUnsentCommit(): boolean {
     const { id: own, state, tracker, log } = this.#node;
     if (state !== 'StateLeader') return false;
@@ -71,7 +71,7 @@ export class Replication {
     return false;
   }
 
-  /** Followers are told the commit index as soon as possible. */
+  /** Schedules sending the commit index with the next `Ready`. */
   announceCommit(): void {
     this.#appendsAreDue = true;
     this.#commitIsDue = true;
@@ -102,7 +102,7 @@ export class Replication {
     }
   }
 
-  /** New members need not wait for the next heartbeat. */
+  /** Probes new members immediately instead of at the next heartbeat. */
   welcomeMembers(): void {
     const { id: own, tracker } = this.#node;
     for (const id of tracker.ids) {
@@ -110,7 +110,7 @@ export class Replication {
     }
   }
 
-  /** Sends what `id` needs next, if it may be sent now. True when something was sent. */
+  /** Sends the next append or snapshot to `id`, unless flow control forbids it. Returns whether it sent anything. */
   sendAppend(id: number, evenIfEmpty: boolean): boolean {
     const { log, outbox, tracker, term } = this.#node;
     const progress = tracker.get(id);
@@ -118,7 +118,7 @@ export class Replication {
     const previousIndex = progress.next - 1;
     const previousTerm = log.term(previousIndex);
     if (typeof previousTerm === 'string') return this.#sendSnapshot(id, progress);
-    // A full window still lets empty appends through: their answers tell which of the earlier ones were lost.
+    // A full window still allows empty appends, whose responses reveal which earlier ones were lost.
     const mayCarry = progress.state !== 'StateReplicate' || !progress.inflights.full;
     const entries = mayCarry ? log.entriesFrom(progress.next, this.#config.maxSizePerMsg) : NO_ENTRIES;
     if (typeof entries === 'string') return this.#sendSnapshot(id, progress);
@@ -158,7 +158,7 @@ export class Replication {
     return true;
   }
 
-  /** Also carries a waiting read, by default the newest. */
+  /** Broadcasts a heartbeat with the context of a pending read, by default the newest. */
   broadcastHeartbeat(context = this.#node.reads.lastContext): void {
     const { id: own, tracker } = this.#node;
     for (const id of tracker.ids) {
@@ -178,7 +178,7 @@ export class Replication {
     progress.sentCommit = commit;
   }
 
-  /** A MsgAppResp, of a follower or of the leader to itself; true when a follower got further. */
+  /** Handles a MsgAppResp from a follower or from the leader itself. Returns whether a follower made progress. */
   answered(message: Message, progress: Progress): boolean {
     const { id: own, log } = this.#node;
     const { from } = message;
@@ -194,7 +194,7 @@ export class Replication {
     } else if (progress.state === 'StateReplicate') {
       progress.inflights.freeUpTo(message.index);
     } else if (progress.match + 1 >= log.firstIndex) {
-      // Whichever snapshot it restored, the log can take over from there.
+      // Whichever snapshot the follower restored, replication can continue from the log.
       this.#config.logger?.debug(resumedLine(this.#me, 'recovered from needing snapshot', from, progress));
       progress.becomeProbe();
       progress.becomeReplicate();
@@ -221,15 +221,15 @@ export class Replication {
     this.sendAppend(from, true);
   }
 
-  /** A MsgHeartbeatResp. */
+  /** Handles a MsgHeartbeatResp. */
   answeredHeartbeat({ from }: Message, progress: Progress): void {
     progress.recentActive = true;
     progress.msgAppFlowPaused = false;
-    // A probing follower is asked even when it seems complete, so that its answer takes it back to replication.
+    // Send to a probed follower even if it seems up to date, so that its response returns it to StateReplicate.
     if (progress.match < this.#node.log.lastIndex || progress.state === 'StateProbe') this.sendAppend(from, true);
   }
 
-  /** The last message to `id` could not be delivered: stop streaming, probe. */
+  /** Switches from streaming to probing after a message to `id` could not be delivered. */
   unreachable(id: number, progress: Progress): void {
     if (progress.state === 'StateReplicate') progress.becomeProbe();
     this.#config.logger?.debug(
@@ -237,7 +237,7 @@ export class Replication {
     );
   }
 
-  /** The snapshot sent to `id` was delivered, or failed and may be tried again after the next heartbeat. */
+  /** Handles the outcome of a snapshot sent to `id`. A failed one may be retried after the next heartbeat. */
   snapshotEnded(id: number, progress: Progress, outcome: 'finished' | 'failed'): void {
     if (progress.state !== 'StateSnapshot') return;
     if (outcome === 'failed') progress.pendingSnapshot = 0;

@@ -1,9 +1,10 @@
 /**
- * Computes the next configuration from the one in force: a function of its arguments, nothing is edited in place.
+ * Raft membership changes: pure functions that compute the next configuration from the current one.
  *
- * simple:     at most one voter differs between old and new, so every two majorities overlap
- * enterJoint: incoming = changed voters, outgoing = the voters of before; decisions need both majorities
- * leaveJoint: outgoing voters go, those marked in learnersNext become learners
+ * - simpleChange: at most one voter differs, so any old and new majority overlap.
+ * - enterJoint: `incoming` is the changed set of voters and `outgoing` the previous one. Decisions need a majority of
+ *   both.
+ * - leaveJoint: removes the outgoing voters, except that those in `learnersNext` become learners.
  */
 import { assert } from '../../base/index.ts';
 import type { ConfState } from '../message.ts';
@@ -23,7 +24,7 @@ export interface Membership {
   readonly progress: ProgressMap;
 }
 
-/** What new members start from: the flow control limits, and the leader's last index as the first guess. */
+/** The initial progress of new members: the flow control limits, and the leader's last index as the first guess. */
 export interface ChangeContext {
   readonly limits: ProgressLimits;
   readonly lastIndex: number;
@@ -60,7 +61,7 @@ class Draft {
     return this.outgoing.size > 0;
   }
 
-  /** Node id 0 stands for a change that was given up on the way and is skipped. */
+  /** Applies the changes. A change with node id 0 was cancelled and is skipped. */
   apply(changes: readonly ConfChangeSingle[]): Refusal | undefined {
     for (const { type, nodeId } of changes) {
       if (nodeId === 0) continue;
@@ -113,7 +114,7 @@ class Draft {
 
   #admit(id: number, isLearner: boolean): void {
     const progress = Progress.create(Math.max(this.#context.lastIndex, 1), isLearner, this.#context.limits);
-    // Without this a check of the quorum could come before the new member had a chance to speak.
+    // Otherwise, the quorum check could run before the new member has had a chance to respond.
     progress.recentActive = true;
     this.progress.set(id, progress);
     (isLearner ? this.learners : this.incoming).add(id);
@@ -185,7 +186,7 @@ export function simpleChange(
   return draft.finish();
 }
 
-/** What a committed conf change makes of the membership, by the protocol its transition asks for. */
+/** Returns the membership after a committed conf change, using the protocol that its transition selects. */
 export function changeMembership(
   from: Membership,
   context: ChangeContext,
@@ -198,7 +199,7 @@ export function changeMembership(
   return enterJoint(from, context, protocol === 'jointAutoLeave', v2.changes);
 }
 
-/** The membership that a snapshot's ConfState describes, every member with a fresh progress. */
+/** Returns the membership that a snapshot's ConfState describes, with a fresh progress for every member. */
 export function restoreMembership(state: ConfState, context: ChangeContext): Membership {
   const of = (type: ConfChangeSingle['type'], ids: readonly number[]): ConfChangeSingle[] =>
     ids.map((nodeId) => ({ type, nodeId }));
@@ -216,7 +217,7 @@ export function restoreMembership(state: ConfState, context: ChangeContext): Mem
     : accepted(enterJoint(membership, context, state.autoLeave, incoming));
 }
 
-/** For changes that are committed or restored: a refusal there is a broken invariant. */
+/** Asserts that a change was accepted. A committed or restored change must never be refused. */
 export function accepted(outcome: Membership | Refusal): Membership {
   if ('refused' in outcome) assert(false, outcome.refused);
   return outcome;

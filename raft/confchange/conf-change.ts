@@ -1,6 +1,6 @@
 /**
- * Proposed changes of the configuration and their encoding inside entries: protobuf with eraftpb's field numbers.
- * UpdateNode, which eraftpb lacks, is 3.
+ * Raft configuration changes and their encoding in log entries, which is protobuf with eraftpb's field numbers.
+ * UpdateNode, which eraftpb lacks, has the value 3.
  */
 import { assert, defined } from '../../base/index.ts';
 import { EMPTY_BYTES, type Entry, type EntryType } from '../message.ts';
@@ -19,13 +19,13 @@ export interface ConfChangeSingle {
   readonly nodeId: number;
 }
 
-/** The older form: one change, simple protocol. */
+/** The older form, with one change and the simple protocol. */
 export interface ConfChange extends ConfChangeSingle {
   readonly kind: 'ConfChange';
   readonly context: Uint8Array;
 }
 
-/** Without changes it leaves the joint configuration. `context` is the host's own. */
+/** A ConfChangeV2 without changes leaves the joint configuration. `context` is opaque data of the host. */
 export interface ConfChangeV2 {
   readonly kind: 'ConfChangeV2';
   readonly transition: ConfChangeTransition;
@@ -52,18 +52,18 @@ export function leavesJoint(change: ConfChangeV2): boolean {
   return change.transition === 'Auto' && change.changes.length === 0;
 }
 
-/** Whether the change needs joint consensus, and if so whether it is left automatically. */
+/** Returns whether the change needs joint consensus and, if so, whether the joint state is left automatically. */
 export function entersJoint(change: ConfChangeV2): 'simple' | 'jointAutoLeave' | 'jointExplicit' {
   if (change.transition === 'JointExplicit') return 'jointExplicit';
   return change.transition === 'JointImplicit' || change.changes.length > 1 ? 'jointAutoLeave' : 'simple';
 }
 
-/** `v1 l2 r3 u4`: add voter 1, add learner 2, remove 3, update 4. */
+/** Formats changes like `v1 l2 r3 u4`: add voter 1, add learner 2, remove 3, update 4. */
 export function describeConfChanges(changes: readonly ConfChangeSingle[]): string {
   return changes.map(({ type, nodeId }) => `${LETTERS[type]}${nodeId}`).join(' ');
 }
 
-/** The text form of the protobuf message, for the log. */
+/** Returns the protobuf text form of a change, for logging. */
 export function confChangeText(change: ConfChange | ConfChangeV2): string {
   const single = ({ type, nodeId }: ConfChangeSingle): string => `type:ConfChange${type} node_id:${nodeId}`;
   if (change.kind === 'ConfChange') return single(change);
@@ -71,7 +71,7 @@ export function confChangeText(change: ConfChange | ConfChangeV2): string {
   return `transition:ConfChangeTransition${change.transition}${changes}`;
 }
 
-/** The inverse of describeConfChanges; the offending word when the text is not of that form. */
+/** The inverse of `describeConfChanges`. Returns the offending word if the text is malformed. */
 export function parseConfChanges(text: string): readonly ConfChangeSingle[] | { readonly unknown: string } {
   const changes: ConfChangeSingle[] = [];
   for (const word of text.split(/\s+/).filter((part) => part !== '')) {
@@ -100,7 +100,7 @@ function putBytes(out: number[], field: number, value: ArrayLike<number>): void 
   for (let i = 0; i < value.length; i++) out.push(value[i]!);
 }
 
-/** The entry type and data under which a change is proposed. Leaving a joint configuration takes no data at all. */
+/** Returns the entry type and data for proposing a change. Leaving a joint configuration has empty data. */
 export function encodeConfChange(change: ConfChange | ConfChangeV2): {
   readonly type: EntryType;
   readonly data: Uint8Array;
@@ -186,7 +186,7 @@ function decodeV2(data: Uint8Array): ConfChangeV2 {
   return { kind: 'ConfChangeV2', transition, changes, context };
 }
 
-/** The change an entry carries, undefined for EntryNormal. Throws AssertionError on data that is not a conf change. */
+/** Returns the change in an entry, or undefined for EntryNormal. Throws AssertionError if the data is malformed. */
 export function decodeConfChange(entry: Pick<Entry, 'type' | 'data'>): ConfChange | ConfChangeV2 | undefined {
   if (entry.type === 'EntryNormal') return undefined;
   return entry.type === 'EntryConfChange' ? decodeV1(entry.data) : decodeV2(entry.data);

@@ -1,6 +1,6 @@
 /**
- * A Storage in memory, for tests, simulations and hosts that keep their log cached.
- * Invariant: `#entries[0]` is a stand-in for the last compacted entry; its index and term are those of the snapshot.
+ * An in-memory Raft log `Storage`, for tests, simulations and hosts that cache their log. `#entries[0]` is a dummy
+ * entry with the index and term of the last compacted entry or snapshot.
  */
 import { assert } from '../../base/index.ts';
 import {
@@ -58,7 +58,7 @@ export class MemoryStorage implements Storage {
     this.#hardState = hardState;
   }
 
-  /** Replaces the whole log by a received snapshot; false when it is older than the one already here. */
+  /** Replaces the whole log with a received snapshot. Returns false if it is not newer than the current one. */
   applySnapshot(snapshot: Snapshot): boolean {
     if (this.#snapshot.index >= snapshot.index && this.#snapshot.index > 0) return false;
     this.#snapshot = snapshot;
@@ -66,7 +66,10 @@ export class MemoryStorage implements Storage {
     return true;
   }
 
-  /** Makes a snapshot of the applied state at `index`, which must be in the log; false when there is a newer one. */
+  /**
+   * Records a snapshot of the applied state at `index`, which must be in the log. Returns false if it is not newer than
+   * the current one.
+   */
   createSnapshot(index: number, data: Uint8Array, confState: ConfState = this.#snapshot.confState): boolean {
     if (index <= this.#snapshot.index) return false;
     const term = this.term(index);
@@ -75,7 +78,7 @@ export class MemoryStorage implements Storage {
     return true;
   }
 
-  /** Forgets the entries up to and including `index`; false when they are gone already. */
+  /** Discards the entries up to and including `index`. Returns false if they are already gone. */
   compact(index: number): boolean {
     const offset = this.#offset();
     if (index <= offset) return false;
@@ -85,7 +88,7 @@ export class MemoryStorage implements Storage {
     return true;
   }
 
-  /** Writes entries without a gap, replacing what follows the first of them. */
+  /** Appends entries without a gap, replacing any existing entries from the first one's index on. */
   append(entries: readonly Entry[]): void {
     const first = this.firstIndex();
     const fresh =

@@ -1,8 +1,9 @@
 /**
- * A node's log as the protocol sees it: storage below, unstable entries above, and how far it is committed and applied.
+ * The Raft log of a node: the durable entries in `Storage`, the unstable entries after them, and the commit and applied
+ * indexes.
  *
- * Invariants: applied ≤ applying ≤ committed ≤ lastIndex; a committed entry is never truncated. Committed entries are
- * handed out in order, once, with at most `maxApplyingSize` bytes (and one entry) handed out and not yet applied.
+ * Invariants: applied ≤ applying ≤ committed ≤ lastIndex, and a committed entry is never truncated. Committed entries
+ * are delivered once and in order. At most `maxApplyingSize` bytes, plus one entry, are delivered but not yet applied.
  */
 import { assert } from '../../base/index.ts';
 import type { Logger } from '../config.ts';
@@ -10,7 +11,7 @@ import { type Entry, entriesSize, limitSize, NO_ENTRIES, type Snapshot } from '.
 import type { LogGap, Storage } from './storage.ts';
 import { Unstable } from './unstable.ts';
 
-/** The position of an entry: index and term name it uniquely. */
+/** The index and term of an entry, which identify it uniquely. */
 export interface EntryId {
   readonly term: number;
   readonly index: number;
@@ -69,7 +70,7 @@ export class RaftLog {
     return index > this.lastIndex ? 'unavailable' : this.#storage.term(index);
   }
 
-  /** The term at `index`, 0 when it is out of reach. */
+  /** Returns the term at `index`, or 0 if the entry is not available. */
   termOrZero(index: number): number {
     const term = this.term(index);
     return typeof term === 'number' ? term : 0;
@@ -85,13 +86,13 @@ export class RaftLog {
     return their.term > our.term || (their.term === our.term && their.index >= our.index);
   }
 
-  /** The entries from `lo` on, as many as fit `maxSize` but at least one if there is any. */
+  /** Returns the entries from `lo` on that fit in `maxSize`, but at least one if there is any. */
   entriesFrom(lo: number, maxSize: number): readonly Entry[] | LogGap {
     const last = this.lastIndex;
     return lo > last ? NO_ENTRIES : this.slice(lo, last + 1, maxSize);
   }
 
-  /** The entries lo ≤ index < hi, as many as fit `maxSize` but at least one. */
+  /** Returns the entries lo ≤ index < hi that fit in `maxSize`, but at least one. */
   slice(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap {
     assert(lo <= hi, () => `invalid slice ${lo} > ${hi}`);
     if (lo < this.firstIndex) return 'compacted';
@@ -111,7 +112,7 @@ export class RaftLog {
     return rest.length === 1 && entriesSize(rest) > room ? stored : [...stored, ...rest];
   }
 
-  /** Calls `visit` with the entries lo ≤ index < hi, page by page, until it returns true; true when it did. */
+  /** Returns whether `visit` is true for any entry lo ≤ index < hi. The entries are read page by page. */
   some(lo: number, hi: number, pageSize: number, visit: (entry: Entry) => boolean): boolean {
     for (let at = lo; at < hi; ) {
       const page = this.slice(at, hi, pageSize);
@@ -123,8 +124,8 @@ export class RaftLog {
   }
 
   /**
-   * Appends what a leader sent after the entry `previous`, and commits up to `leaderCommit` as far as known to match.
-   * Returns the last index now known to match, undefined when `previous` is not in the log.
+   * Appends the entries that a leader sent after `previous`, and commits up to `leaderCommit` as far as the logs are
+   * known to match. Returns the last matching index, or undefined if `previous` is not in the log.
    */
   maybeAppend(previous: EntryId, entries: readonly Entry[], leaderCommit: number): number | undefined {
     if (!this.matchesTerm(previous)) return undefined;
@@ -154,8 +155,8 @@ export class RaftLog {
   }
 
   /**
-   * The largest index ≤ `index` whose term is at most `term`: above it the logs of two nodes cannot match if the
-   * other has `term` at `index`. The term found is 0 when the search left the log.
+   * Returns the largest index ≤ `index` whose term is at most `term`. If another node has `term` at `index`, the logs
+   * cannot match after that. The returned term is 0 if the search left the available log.
    */
   findConflictByTerm(index: number, term: number): EntryId {
     for (let at = index; at > 0; at--) {
@@ -176,14 +177,14 @@ export class RaftLog {
     this.#committed = index;
   }
 
-  /** Commits up to `id` if that is news and the entry there is of that term. */
+  /** Advances the commit index to `id` if it is higher and the entry has that term. Returns whether it did. */
   maybeCommit(id: EntryId): boolean {
     if (id.term === 0 || id.index <= this.#committed || !this.matchesTerm(id)) return false;
     this.commitTo(id.index);
     return true;
   }
 
-  /** A snapshot takes the place of the whole log. */
+  /** Replaces the whole log with a snapshot. */
   restore(snapshot: Snapshot): void {
     this.#logger?.info(`log [${this}] starts to restore snapshot [index: ${snapshot.index}, term: ${snapshot.term}]`);
     this.#committed = snapshot.index;
@@ -206,7 +207,7 @@ export class RaftLog {
     return this.#unstable.nextEntries();
   }
 
-  /** Whether entries are waiting to become durable, handed out or not. */
+  /** True if any entries are not durable yet, whether or not the host has received them. */
   get hasUnstableEntries(): boolean {
     return this.#unstable.length > 0;
   }
@@ -237,7 +238,7 @@ export class RaftLog {
     return entries;
   }
 
-  /** The host was given the committed entries up to `index`, `size` bytes of them. */
+  /** Records that the host received the committed entries up to `index`, which total `size` bytes. */
   acceptApplying(index: number, size: number, allowUnstable: boolean): void {
     assert(index <= this.#committed, () => `applying(${index}) is out of range [committed(${this.#committed})]`);
     this.#applying = index;
@@ -246,7 +247,7 @@ export class RaftLog {
       this.#applyingSize >= this.#maxApplyingSize || index < this.#maxAppliableIndex(allowUnstable);
   }
 
-  /** The host has applied up to `index`; `size` is that of the entries it was given for it. */
+  /** Records that the host has applied up to `index`. `size` is the total size of those entries. */
   appliedTo(index: number, size: number): void {
     assert(
       index <= this.#committed && index >= this.#applied,
@@ -274,7 +275,7 @@ export class RaftLog {
     return allowUnstable ? this.#committed : Math.min(this.#committed, this.#unstable.offset - 1);
   }
 
-  /** The first of `entries` that is not in the log; undefined when all are. */
+  /** Returns the index of the first entry that is not in the log, or undefined if all are. */
   #findConflict(entries: readonly Entry[]): number | undefined {
     for (const entry of entries) {
       if (this.matchesTerm(entry)) continue;

@@ -1,6 +1,6 @@
 /**
- * The stable part of a node's log, owned by the host. Raft only reads it, synchronously, and expects to find there
- * what the host was told to write by earlier `Ready`s.
+ * The interface to the durable part of a node's Raft log, which the host owns. Raft only reads it, synchronously, and
+ * expects it to contain what earlier `Ready` batches asked the host to write.
  */
 import type { ConfState, Entry, HardState, Snapshot } from '../message.ts';
 
@@ -11,27 +11,30 @@ import type { ConfState, Entry, HardState, Snapshot } from '../message.ts';
 export type LogGap = 'compacted' | 'unavailable';
 
 export interface Storage {
-  /** The state to start from: what was persisted last, `EMPTY_HARD_STATE` and `EMPTY_CONF_STATE` when nothing was. */
+  /** Returns the last persisted state, or `EMPTY_HARD_STATE` and `EMPTY_CONF_STATE` if there is none. */
   initialState(): { readonly hardState: HardState; readonly confState: ConfState };
 
   /**
-   * The entries lo ≤ index < hi, as many as fit `maxSize` bytes (`entrySize`) but at least one. Raft asks only for
-   * ranges inside [firstIndex, lastIndex + 1] as it knows them; `compacted` when the log was cut in the meantime.
+   * Returns the entries lo ≤ index < hi that fit in `maxSize` bytes (`entrySize`), but at least one. Raft requests only
+   * ranges within [firstIndex, lastIndex + 1]. Returns `compacted` if the log was compacted in the meantime.
    */
   entries(lo: number, hi: number, maxSize: number): readonly Entry[] | LogGap;
 
-  /** The term of an index in [firstIndex − 1, lastIndex]: that of the entry before the first is kept for matching. */
+  /**
+   * Returns the term of an index in [firstIndex − 1, lastIndex]. The term before the first entry is kept for log
+   * matching.
+   */
   term(index: number): number | LogGap;
 
-  /** Index of the last entry, or of the snapshot when there is none. */
+  /** Returns the index of the last entry, or of the snapshot if there are no entries. */
   lastIndex(): number;
 
-  /** Index of the first entry that is still there (last snapshot or compaction + 1). */
+  /** Returns the index of the first available entry, which follows the last snapshot or compaction. */
   firstIndex(): number;
 
   /**
-   * The most recent snapshot, for a follower that is too far behind. `snapshotTemporarilyUnavailable` while it is being
-   * made: raft asks again at the next occasion.
+   * Returns the most recent snapshot, for a follower that lags too far. While it is being built, returns
+   * `snapshotTemporarilyUnavailable`, and Raft asks again later.
    */
   snapshot(): Snapshot | 'snapshotTemporarilyUnavailable';
 }

@@ -1,9 +1,10 @@
 /**
- * The part of the log that is not yet known to be durable: entries from `offset` on, possibly below them a snapshot
- * that replaces everything. What was handed to the host and not yet acknowledged is "in progress".
+ * The unstable part of the Raft log, which is not yet known to be durable: the entries from `offset` on, and possibly a
+ * snapshot before them that replaces the whole log. Whatever the host has received but not yet acknowledged is "in
+ * progress".
  *
- * Invariants: entries[i].index = offset + i; offset ≤ offsetInProgress ≤ offset + entries.length; arrays handed out
- * are copies, so that later truncation does not reach into the host's hands.
+ * Invariants: entries[i].index = offset + i, and offset ≤ offsetInProgress ≤ offset + entries.length. Returned arrays
+ * are copies, so that a later truncation does not affect the host.
  */
 import { assert } from '../../base/index.ts';
 import type { Logger } from '../config.ts';
@@ -35,12 +36,12 @@ export class Unstable {
     return this.#entries.length;
   }
 
-  /** A snapshot that is not durable yet, whether handed out or not. */
+  /** The snapshot that is not durable yet, whether or not the host has received it. */
   get snapshot(): Snapshot | undefined {
     return this.#snapshot;
   }
 
-  /** The snapshot the host must still be given. */
+  /** The snapshot that the host has not received yet. */
   get nextSnapshot(): Snapshot | undefined {
     return this.#snapshotInProgress ? undefined : this.#snapshot;
   }
@@ -49,18 +50,18 @@ export class Unstable {
     return this.#offset + this.#entries.length > this.#offsetInProgress;
   }
 
-  /** The entries the host must still be given. */
+  /** Returns the entries that the host has not received yet. */
   nextEntries(): readonly Entry[] {
     return this.hasNextEntries ? this.#entries.slice(this.#offsetInProgress - this.#offset) : NO_ENTRIES;
   }
 
-  /** undefined when the last index is the storage's business. */
+  /** Returns undefined if there is nothing unstable, in which case the storage has the last index. */
   lastIndex(): number | undefined {
     if (this.#entries.length > 0) return this.#offset + this.#entries.length - 1;
     return this.#snapshot?.index;
   }
 
-  /** undefined when the index is not here. */
+  /** Returns undefined if the index is not in the unstable part. */
   term(index: number): number | undefined {
     if (index < this.#offset) return this.#snapshot?.index === index ? this.#snapshot.term : undefined;
     return this.#entries[index - this.#offset]?.term;
@@ -74,15 +75,15 @@ export class Unstable {
     return this.#entries.slice(lo - this.#offset, hi - this.#offset);
   }
 
-  /** Everything present counts as handed out to the host. */
+  /** Marks all current entries and the snapshot as in progress. */
   acceptInProgress(): void {
     this.#offsetInProgress = this.#offset + this.#entries.length;
     if (this.#snapshot !== undefined) this.#snapshotInProgress = true;
   }
 
   /**
-   * The host made the entries up to (index, term) durable: drop them. Ignored when the log has been rewritten since:
-   * then the durable entry is not the one held here.
+   * Drops the entries up to (index, term), which the host has made durable. The call is ignored if that entry has since
+   * been overwritten.
    */
   stableTo(index: number, term: number): void {
     const held = this.term(index);
@@ -116,7 +117,7 @@ export class Unstable {
     this.#snapshotInProgress = false;
   }
 
-  /** Appends entries, replacing whatever stands from the first of them on. */
+  /** Appends entries, replacing any existing entries from the first one's index on. */
   truncateAndAppend(entries: readonly Entry[]): void {
     const from = entries[0]!.index;
     if (from === this.#offset + this.#entries.length) {

@@ -1,4 +1,4 @@
-/** Pictures of quorums for people: `(1 2)&&(3)` and a bar per voter that shows how far its log reaches. */
+/** Formats quorums as text: `(1 2)&&(3)`, and a bar chart of each voter's log index. */
 import { type AckedIndex, type JointConfig, jointIds, type VoterSet } from './quorum.ts';
 
 export function describeVoters(voters: VoterSet): string {
@@ -10,7 +10,7 @@ export function describeJoint(config: JointConfig): string {
   return config.outgoing.size === 0 ? incoming : `${incoming}&&${describeVoters(config.outgoing)}`;
 }
 
-/** A line per voter: the longer its bar the larger its index among the voters, `?` when nothing is known. */
+/** Returns one line per voter. A longer bar means a higher index, and `?` an unknown one. */
 export function describeProgressBars(config: JointConfig, acked: AckedIndex): string {
   const ids = jointIds(config);
   if (ids.length === 0) return '<empty majority quorum>';

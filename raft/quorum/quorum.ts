@@ -1,6 +1,6 @@
 /**
- * The arithmetic of majorities and of joint pairs of them (Ongaro's dissertation, section 4.3). An empty majority
- * agrees to everything, which makes a configuration that is not joint the special case of an empty outgoing half.
+ * Quorum arithmetic for simple and joint majorities (Ongaro's dissertation, section 4.3). An empty majority agrees to
+ * everything, so a non-joint configuration is just one with an empty outgoing half.
  */
 export type VoterSet = ReadonlySet<number>;
 
@@ -12,13 +12,13 @@ export interface JointConfig {
 
 export type VoteResult = 'VotePending' | 'VoteLost' | 'VoteWon';
 
-/** The commit index of an empty majority: no bound at all. */
+/** The commit index of an empty majority, which imposes no limit. */
 const COMMITS_EVERYTHING = Number.POSITIVE_INFINITY;
 
-/** The highest index a voter is known to have, undefined when nothing is known. */
+/** Returns the highest index that a voter is known to have, or undefined if it is unknown. */
 export type AckedIndex = (id: number) => number | undefined;
 
-/** The largest index that a majority of `voters` has acknowledged. */
+/** Returns the largest index that a majority of `voters` has acknowledged. */
 export function majorityCommittedIndex(voters: VoterSet, acked: AckedIndex): number {
   if (voters.size === 0) return COMMITS_EVERYTHING;
   if (voters.size === 1) {
@@ -36,7 +36,7 @@ export function jointCommittedIndex(config: JointConfig, acked: AckedIndex): num
   return Math.min(incoming, majorityCommittedIndex(config.outgoing, acked));
 }
 
-/** Whether the votes (true for yes) decide the election already. */
+/** Returns whether the votes (true for yes) have won or lost the election, or it is still pending. */
 export function majorityVoteResult(voters: VoterSet, votes: ReadonlyMap<number, boolean>): VoteResult {
   if (voters.size === 0) return 'VoteWon';
   let granted = 0;
@@ -58,7 +58,7 @@ export function jointVoteResult(config: JointConfig, votes: ReadonlyMap<number, 
   return incoming === 'VoteLost' || outgoing === 'VoteLost' ? 'VoteLost' : 'VotePending';
 }
 
-/** All voters of both halves, ascending. */
+/** Returns the voters of both halves in ascending order. */
 export function jointIds(config: JointConfig): readonly number[] {
   return [...new Set([...config.incoming, ...config.outgoing])].sort((a, b) => a - b);
 }
@@ -68,8 +68,8 @@ export function isVoter(config: JointConfig, id: number): boolean {
 }
 
 /**
- * Who decides once the voters in `gone` are given up: the others. A half without any of them has no say; where nobody that votes
- * is left, `last` decides alone.
+ * Returns the effective voters after unsafe recovery has abandoned those in `gone`. A half that becomes empty imposes
+ * no condition. If no voter remains, `last` decides alone.
  */
 export function votersWithout({ incoming, outgoing }: JointConfig, gone: VoterSet, last: number): JointConfig {
   const left = (voters: VoterSet): VoterSet => new Set([...voters].filter((id) => !gone.has(id)));

@@ -1,7 +1,7 @@
 /**
- * The MsgApps on their way to one follower: a sliding window limited by count and bytes. A ring that starts small and
- * doubles up to the limit, since most groups never fill it.
- * Invariant: `#count` ≤ limit; the last indexes in the ring ascend.
+ * Flow control for Raft replication: a sliding window of the MsgApps in flight to one follower, limited by count and
+ * bytes. It is a ring buffer that starts small and doubles up to the limit, because most groups never fill it.
+ * Invariants: `#count` ≤ limit, and the indexes in the ring ascend.
  */
 import { assert } from '../../base/index.ts';
 

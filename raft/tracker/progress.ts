@@ -1,11 +1,12 @@
 /**
- * What a leader knows of one follower's log, and how it sends to it.
+ * The leader's view of one follower's log, and its replication state.
  *
- * - StateProbe: the follower's last index is a guess; one MsgApp at a time, paced by heartbeats.
- * - StateReplicate: the guess was confirmed; entries are streamed within the window of `inflights`.
- * - StateSnapshot: the entries it needs are gone; nothing is sent until the snapshot has arrived or failed.
+ * - StateProbe: the follower's last index is a guess. One MsgApp is sent at a time, paced by heartbeats.
+ * - StateReplicate: the guess was confirmed. Entries are streamed within the window of `inflights`.
+ * - StateSnapshot: the entries that the follower needs are compacted. No entries are sent until the snapshot has
+ *   arrived or failed.
  *
- * Invariants: match < next; sentCommit is the largest commit index the follower can know of.
+ * Invariants: match < next, and sentCommit is the largest commit index that the follower can know of.
  */
 import { Inflights } from './inflights.ts';
 
@@ -17,18 +18,18 @@ export interface ProgressLimits {
 }
 
 export class Progress {
-  /** The follower's log equals ours up to here. */
+  /** The follower's log matches the leader's up to this index. */
   match = 0;
   /** The next entry to send. */
   next: number;
-  /** The largest commit index sent; sending it again would tell the follower nothing. */
+  /** The largest commit index sent, which need not be sent again. */
   sentCommit = 0;
   state: ProgressState = 'StateProbe';
-  /** StateSnapshot: the index of the snapshot on its way. */
+  /** In StateSnapshot, the index of the snapshot in flight. */
   pendingSnapshot = 0;
-  /** Whether anything was heard from it since the last quorum check. */
+  /** True if the follower has responded since the last quorum check. */
   recentActive = false;
-  /** Sending is paused until something is heard from the follower. */
+  /** True while sending is paused until the follower responds. */
   msgAppFlowPaused = false;
   isLearner: boolean;
   readonly inflights: Inflights;
@@ -43,7 +44,7 @@ export class Progress {
     return new Progress(next, isLearner, new Inflights(limits.maxInflightMsgs, limits.maxInflightBytes));
   }
 
-  /** A copy that shares the window: a changed configuration may be discarded or adopted as a whole. */
+  /** Returns a copy that shares the in-flight window. A changed configuration is adopted or discarded as a whole. */
   clone(): Progress {
     const copy = new Progress(this.next, this.isLearner, this.inflights);
     copy.match = this.match;
@@ -78,7 +79,7 @@ export class Progress {
     this.sentCommit = snapshotIndex;
   }
 
-  /** A MsgApp with `count` entries of `bytes` payload was sent, the first of them at `next`. */
+  /** Records that a MsgApp was sent with `count` entries from `next` on and `bytes` of payload. */
   sentEntries(count: number, bytes: number): void {
     if (this.state === 'StateReplicate') {
       if (count > 0) {
@@ -91,12 +92,12 @@ export class Progress {
     }
   }
 
-  /** Whether telling the follower of commit index `commit` could let it commit more. */
+  /** Returns whether sending the commit index `commit` could let the follower commit more. */
   canBumpCommit(commit: number): boolean {
     return commit > this.sentCommit && this.sentCommit < this.next - 1;
   }
 
-  /** The follower acknowledged `index`; false when that is old news. */
+  /** Records that the follower acknowledged `index`. Returns false if the acknowledgement is stale. */
   maybeUpdate(index: number): boolean {
     if (index <= this.match) return false;
     this.match = index;
@@ -106,8 +107,8 @@ export class Progress {
   }
 
   /**
-   * The follower refused the append after `rejected` and says its log may match at `matchHint`. Moves `next` back;
-   * false when the rejection is stale (out of order or duplicated).
+   * Moves `next` back after the follower rejected the append after `rejected`, with `matchHint` as the index at which
+   * the logs may match. Returns false if the rejection is stale (reordered or duplicated).
    */
   maybeDecreaseTo(rejected: number, matchHint: number): boolean {
     if (this.state === 'StateReplicate') {
@@ -115,7 +116,7 @@ export class Progress {
       this.next = this.match + 1;
     } else {
       if (this.next - 1 !== rejected) return false;
-      // It has lost what it had acknowledged. The next heartbeat asks again: at once, the two would do nothing else.
+      // The follower has lost entries that it acknowledged. Retry only after the next heartbeat, to avoid a busy loop.
       if (rejected > 0 && rejected === this.match) return false;
       this.next = Math.max(Math.min(rejected, matchHint + 1), this.match + 1);
       this.msgAppFlowPaused = false;
@@ -142,7 +143,7 @@ export class Progress {
   }
 }
 
-/** One line per follower, ascending by id. */
+/** Formats one follower per line, in order of id. */
 export function describeProgressMap(progress: ReadonlyMap<number, Progress>): string {
   return [...progress]
     .sort(([a], [b]) => a - b)

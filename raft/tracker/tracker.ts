@@ -1,6 +1,6 @@
 /**
- * The configuration in force and what is known of each of its members: progress and votes. Configuration and progress
- * map are replaced together, never edited in place (see confchange/).
+ * The progress tracker: the current Raft configuration, with each member's replication progress and vote. The
+ * configuration and the progress map are replaced together and never edited in place (see confchange/).
  */
 import type { ConfState } from '../message.ts';
 import { describeJoint, describeVoters } from '../quorum/describe.ts';
@@ -62,7 +62,7 @@ export class ProgressTracker {
   #config: TrackerConfig = EMPTY_TRACKER_CONFIG;
   #progress: ProgressMap = new Map();
   #ids: readonly number[] = [];
-  /** Those whose majorities count: the voters, but for members that were given up. */
+  /** The voters that count for a quorum: all except those that unsafe recovery has abandoned. */
   #deciding: JointConfig = EMPTY_TRACKER_CONFIG.voters;
   #givenUp: { readonly gone: VoterSet; readonly last: number } | undefined;
   readonly #votes = new Map<number, boolean>();
@@ -85,7 +85,7 @@ export class ProgressTracker {
     return this.#ids;
   }
 
-  /** Puts a configuration in force, with the progress of exactly its members. */
+  /** Switches to a configuration. `progress` must contain exactly its members. */
   switchTo(config: TrackerConfig, progress: ProgressMap): void {
     this.#config = config;
     this.#progress = progress;
@@ -93,7 +93,7 @@ export class ProgressTracker {
     this.#decide();
   }
 
-  /** The voters in `gone` are lost for good: from now on the others decide without them, and `last` if none is left. */
+  /** Excludes the permanently lost voters in `gone` from quorums. If no voter remains, `last` decides alone. */
   giveUp(gone: VoterSet, last: number): void {
     this.#givenUp = gone.size === 0 ? undefined : { gone, last };
     this.#decide();
@@ -104,7 +104,7 @@ export class ProgressTracker {
     this.#deciding = this.#givenUp ? votersWithout(voters, this.#givenUp.gone, this.#givenUp.last) : voters;
   }
 
-  /** Whose votes decide. */
+  /** The voters that count for a quorum. */
   get deciding(): JointConfig {
     return this.#deciding;
   }
@@ -113,7 +113,10 @@ export class ProgressTracker {
     return this.#progress.get(id);
   }
 
-  /** Whether `id` is a quorum by itself. A leader that was removed from a group of two is not: the other one may lead. */
+  /**
+   * Returns whether `id` is a quorum by itself. A leader that was removed from a group of two is not, because the other
+   * node may lead.
+   */
   isOnlyVoter(id: number): boolean {
     const { incoming, outgoing } = this.#config.voters;
     return incoming.size === 1 && outgoing.size === 0 && incoming.has(id);
@@ -123,12 +126,12 @@ export class ProgressTracker {
     return this.#config.voters.outgoing.size > 0;
   }
 
-  /** The largest index that the voting members have acknowledged. */
+  /** Returns the largest index that a quorum has acknowledged. */
   committedIndex(): number {
     return jointCommittedIndex(this.#deciding, this.#acked);
   }
 
-  /** Whether a quorum was heard from since `recentActive` was last cleared. */
+  /** Returns whether a quorum has responded since `recentActive` was last cleared. */
   quorumActive(): boolean {
     const active = new Map<number, boolean>();
     for (const [id, { recentActive }] of this.#progress) active.set(id, recentActive);
@@ -139,7 +142,7 @@ export class ProgressTracker {
     this.#votes.clear();
   }
 
-  /** The first answer of a voter counts. */
+  /** Records a vote. Only the first response of each voter counts. */
   recordVote(id: number, granted: boolean): void {
     if (!this.#votes.has(id)) this.#votes.set(id, granted);
   }
@@ -156,7 +159,7 @@ export class ProgressTracker {
     return { granted, rejected, result: jointVoteResult(this.#deciding, this.#votes) };
   }
 
-  /** Whether the members in `acks` include a quorum. */
+  /** Returns whether the members in `acks` include a quorum. */
   hasQuorum(acks: ReadonlyMap<number, boolean>): boolean {
     return (
       majorityVoteResult(this.#deciding.incoming, acks) === 'VoteWon' &&
