@@ -1,47 +1,59 @@
-/** What users of the library see, beside the classes. Imports nothing of the rest, so that its types stand alone. */
+/**
+ * The public types of the embedded API. This file imports nothing from the rest of Shoal, so that its declarations
+ * stand alone.
+ */
 
 import type { Duplex } from 'node:stream';
 
 export interface ShoalOptions {
-  /** A directory that keeps the data, the same as of `shoal start`; made when absent. Default: in memory. */
+  /**
+   * The data directory, in the same format as that of `shoal start`. It is created if needed. By default, data is kept
+   * in memory.
+   */
   readonly dataDir?: string;
-  /** Created and selected; default 'test'. */
+  /** The database that is created and selected. The default is 'test'. */
   readonly database?: string;
-  /** An IANA name or an offset such as '+02:00'; default 'UTC'. */
+  /** An IANA name or an offset such as '+02:00'. The default is 'UTC'. */
   readonly timeZone?: string;
-  /** What NOW() goes by, in milliseconds; default Date.now, also when a test has replaced it. */
+  /** The clock of NOW(), in milliseconds. The default is Date.now, even if a test has replaced it. */
   readonly now?: () => number;
-  /** Makes RAND(), UUID() and the like the same in every run. */
+  /** Seeds RAND(), UUID() and similar functions, so that they return the same values in every run. */
   readonly seed?: number;
 }
 
 export interface Result<Row = Record<string, unknown>> {
-  /** Empty for statements that answer none. */
+  /** The result rows. It is empty for statements without a result set. */
   readonly rows: Row[];
-  /** Rows inserted, deleted or matched by an UPDATE. */
+  /** The number of rows inserted, deleted, or matched by an UPDATE. */
   readonly affectedRows: number;
-  /** The first AUTO_INCREMENT value of an INSERT; 0 otherwise. */
+  /** The first AUTO_INCREMENT value that an INSERT generated, or 0. */
   readonly insertId: number | bigint;
 }
 
-/** Text, numbers, booleans, bigint, null, Date and bytes as they are; an array as a list for IN (?); other objects as JSON. */
+/**
+ * A statement parameter. Strings, numbers, booleans, bigints, null, Dates and bytes map to SQL values. An array expands
+ * to a list, as for `IN (?)`. Other objects become JSON.
+ */
 export type Parameter = unknown;
 
-/** What runs statements. */
+/** An object that runs SQL statements. */
 export interface Queryable {
-  /** One statement, with a value for each `?`. Rejects with an SqlError. */
+  /** Runs one statement, with one value for each `?` placeholder. Rejects with a SqlError. */
   query<Row = Record<string, unknown>>(sql: string, parameters?: readonly Parameter[]): Promise<Result<Row>>;
-  /** Many statements, as in migrations and dumps, DELIMITER included. Ends with the first that fails. */
+  /**
+   * Runs a script of statements, such as a migration or a dump. DELIMITER is supported. It stops at the first statement
+   * that fails.
+   */
   run(script: string): Promise<void>;
 }
 
-/** A connection of its own, with its transaction, variables and temporary tables. */
+/** A separate connection, with its own transaction, variables and temporary tables. */
 export interface Session extends Queryable, AsyncDisposable {
-  /** Rolls back what is open. */
+  /** Closes the connection and rolls back any open transaction. */
   close(): Promise<void>;
 }
 
-/** What `mysql2.createPool` and `createConnection` take; everything that is built on mysql2 works with it. */
+/** The options to pass to `mysql2.createPool` or `createConnection`, or to any library that is built on mysql2. */
 export interface Mysql2Options {
   readonly stream: () => Duplex;
   readonly user: string;

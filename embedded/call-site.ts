@@ -1,4 +1,4 @@
-/** Finds the places in the user's code that have led to a call. */
+/** Finds the call sites in the user's code that led to a call. */
 
 import { fileURLToPath } from 'node:url';
 

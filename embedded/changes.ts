@@ -1,6 +1,6 @@
 /**
- * Every committed change as it happens, for outboxes, caches and search indexes: through the binary log's merge, so whole
- * transactions in their order, rows in the order of their statements.
+ * Change data capture (CDC) for an embedded database, for outboxes, caches and search indexes. It uses the binlog's
+ * transaction merge, so transactions arrive in commit order and their rows in statement order.
  */
 
 import { join } from 'node:path';
@@ -27,24 +27,24 @@ import { genuineTimers } from './environment.ts';
 import type { Instance } from './instance.ts';
 import { type ToValue, valueFunction } from './values.ts';
 
-/** Where a follower has got to. Text, to be stored with what it has done. */
+/** A position in the change stream. A consumer stores it together with its own results, to resume from there. */
 export type ChangeToken = string;
 
 export interface Change<Row = Record<string, unknown>> {
   readonly kind: 'insert' | 'update' | 'delete';
   readonly database: string;
   readonly table: string;
-  /** The row as it was; undefined for an insert. */
+  /** The row before the change. It is undefined for an insert. */
   readonly before: Row | undefined;
-  /** The row as it is now; undefined for a delete. */
+  /** The row after the change. It is undefined for a delete. */
   readonly after: Row | undefined;
-  /** The same for all changes of a transaction. */
+  /** An identifier that all changes of one transaction share. */
   readonly transaction: string;
   readonly token: ChangeToken;
 }
 
 export interface ChangesOptions {
-  /** The token of the last change that was dealt with. Default: what is committed from now on. */
+  /** The token of the last processed change. By default, the stream starts with the next commit. */
   readonly from?: ChangeToken;
 }
 
@@ -54,17 +54,17 @@ const TOKEN = /^(\d+)-(\d+)-(\d+)$/;
 interface Place {
   readonly commitTs: Ts;
   readonly startTs: Ts;
-  /** Changes of the transaction that are behind it. */
+  /** The number of the transaction's changes that were already delivered. */
   readonly count: number;
 }
 
 function placeOf(token: ChangeToken): Place {
   const [, commitTs, startTs, count] = TOKEN.exec(token) ?? [];
-  if (commitTs === undefined) throw new TypeError(`${token} is no token of a change`);
+  if (commitTs === undefined) throw new TypeError(`${token} is not a valid change token`);
   return { commitTs: BigInt(commitTs) as Ts, startTs: BigInt(startTs ?? 0) as Ts, count: Number(count) };
 }
 
-/** Wakes who waits, or lets the next one pass. */
+/** A signal that wakes the waiter. If there is none, the next wait returns immediately. */
 class Bell {
   #ring: () => void = () => undefined;
   #rung = new Promise<void>((resolve) => (this.#ring = resolve));
@@ -80,15 +80,14 @@ class Bell {
 }
 
 /**
- * Ends with `closed`. Throws ChangesGone when garbage collection has taken what lies between the token and today: ten minutes
- * at least are kept.
- * @internal
+ * Yields the changes after `from` until `closed` resolves. Throws if GC has removed changes since the token; at least
+ * ten minutes are kept. @internal
  */
 export async function* changesOf(
   { storage, feed }: Pick<Instance, 'storage' | 'feed'>,
   { zone, from, closed }: { readonly zone: TimeZone; readonly from: Place; readonly closed: Promise<void> },
 ): AsyncGenerator<Change> {
-  // What has the token's own timestamp comes again and is passed over.
+  // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
   const after = (from.commitTs - 1n) as Ts;
   const databases = await databasesAt(storage, genuineTimers, after);
   if (databases === undefined) throw new Error('the changes after this token are not kept any more');
@@ -110,7 +109,7 @@ export async function* changesOf(
     listener: {
       changes: (changes) => {
         const newest = changes.reduce((most, { commitTs }) => (commitTs > most ? commitTs : most), after);
-        // The feed tells at once that nothing is missing, instead of when it next would.
+        // Ask the feed to advance the resolved ts now instead of at its next interval.
         void Promise.resolve().then(() => subscription.reach(newest).catch(() => undefined));
         return merge.add(changes);
       },
@@ -168,7 +167,7 @@ async function* changesIn(
   if (definitions.length > 0) schema.apply(definitions);
 }
 
-/** Undefined for what is no row of a table, or as it was. */
+/** Returns undefined if the key is not a table row or its value did not change. */
 function changeOf(
   { key, before, after }: KeyChange,
   schema: FollowedSchema,
@@ -188,7 +187,7 @@ function changeOf(
   };
 }
 
-/** A definition is an object of its own after every change of it. */
+/** Caches readers by TableInfo, which is a new object after every schema change. */
 const readers = new WeakMap<TableInfo, RowReader>();
 
 function readerOf(table: TableInfo, zone: TimeZone): RowReader {

@@ -1,4 +1,7 @@
-/** A session of the SQL layer without a wire: statements one after the other, as on any connection. */
+/**
+ * An in-process connection: a session of the SQL layer without the wire protocol. It runs statements one at a time,
+ * like any connection.
+ */
 
 import { createReadStream } from 'node:fs';
 import { defined } from '../base/index.ts';
@@ -10,10 +13,13 @@ import type { Instance } from './instance.ts';
 import { RowsWriter } from './rows-writer.ts';
 import { parameterOf } from './values.ts';
 
-/** Those of mysql2: an UPDATE counts the rows it found, LOAD DATA LOCAL reads files of this machine. */
+/**
+ * The client capabilities that mysql2 sets: FOUND_ROWS (an UPDATE counts matched rows) and LOCAL_FILES (LOAD DATA
+ * LOCAL).
+ */
 const CAPABILITIES = 0x02 | 0x80;
 const UTF8MB4 = 255;
-/** Prepared statements that are kept for the next time. */
+/** The capacity of the LRU cache of prepared statements. */
 const MAX_PREPARED = 100;
 
 interface Prepared {
@@ -60,13 +66,13 @@ export class Connection implements Session {
     return connection;
   }
 
-  /** Also when something else has ended it: KILL, a planned failure. */
+  /** True after `close`, KILL or an injected fault. */
   get isClosed(): boolean {
     return this.#isClosed;
   }
 
   query<Row = Record<string, unknown>>(sql: string, parameters: readonly Parameter[] = []): Promise<Result<Row>> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       const writer = new RowsWriter(this.#zone);
       if (parameters.length === 0) await this.#session.query(Buffer.from(sql), writer, { multiStatements: false });
       else await this.#execute(sql, parameters, writer);
@@ -75,7 +81,7 @@ export class Connection implements Session {
   }
 
   run(script: string): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       for (const { sql } of splitScript(script)) {
         const text = Buffer.from(sql.buffer, sql.byteOffset, sql.byteLength);
         await this.#session.query(text, new RowsWriter(this.#zone), { multiStatements: false });
@@ -83,9 +89,9 @@ export class Connection implements Session {
     });
   }
 
-  /** Takes back what a user of the connection has changed of it. */
+  /** Resets the session state, so that the connection can be reused. */
   reset(): Promise<void> {
-    return this.#inTurn(async () => {
+    return this.#enqueue(async () => {
       this.#prepared.clear();
       await this.#session.reset();
     });
@@ -103,7 +109,7 @@ export class Connection implements Session {
     return this.close();
   }
 
-  #inTurn<T>(work: () => Promise<T>): Promise<T> {
+  #enqueue<T>(work: () => Promise<T>): Promise<T> {
     const done = this.#last.then(() => {
       if (this.#isClosed) throw new Error('the connection is closed');
       return work();
@@ -127,7 +133,7 @@ export class Connection implements Session {
     await this.#session.execute(id, values, writer);
   }
 
-  /** The one used last stands last. */
+  /** Looks up a cached statement and marks it as the most recently used. */
   #known(text: string): Prepared | undefined {
     const known = this.#prepared.get(text);
     if (known === undefined || text === this.#lastText) return known;
@@ -144,7 +150,7 @@ export class Connection implements Session {
     this.#lastText = text;
     if (this.#prepared.size > MAX_PREPARED) {
       const [oldest] = this.#prepared;
-      const [oldText, { id }] = defined(oldest, 'one was just added');
+      const [oldText, { id }] = defined(oldest, 'the statement cache cannot be empty');
       this.#prepared.delete(oldText);
       this.#session.closeStatement(id);
     }
@@ -152,7 +158,7 @@ export class Connection implements Session {
   }
 }
 
-/** `IN (?)` with [[1, 2]] becomes `IN (?,?)`. */
+/** Expands array parameters: `IN (?)` with [[1, 2]] becomes `IN (?,?)`. */
 function withLists(sql: string, parameters: readonly Parameter[]): string {
   const bytes = Buffer.from(sql);
   const parts: string[] = [];

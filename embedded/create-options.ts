@@ -5,12 +5,12 @@ import type { ShoalOptions } from './api.ts';
 import { Snapshot } from './snapshot.ts';
 
 export interface CreateOptions extends ShoalOptions {
-  /** What a new database begins with; one that a `dataDir` has already stays as it is. */
+  /** The initial contents of a new database. It is ignored if `dataDir` already holds a database. */
   readonly from?: Snapshot;
 }
 
 const KNOWN = ['dataDir', 'database', 'timeZone', 'now', 'seed', 'from'];
-/** What other libraries call the place of the data, in lower case and without separators. */
+/** Matches the names that other libraries use for the data directory, in lower case and without separators. */
 const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
 const MAX_TYPOS = 2;
 

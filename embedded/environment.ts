@@ -1,9 +1,9 @@
 /**
- * Node's environment for a database that is a guest in somebody else's process: tests fake the timers and the time, and a
- * process ends when its own work is done, not when its databases do.
+ * The clock and timers of an embedded database, which runs in the application's process. Tests may fake timers and the
+ * time there, and an idle database must not keep the process alive.
  *
- * So the timers are Node's own, kept from the moment this file is loaded, and hold nothing up. Only the time of day that SQL
- * sees is asked for anew each time.
+ * The timers are therefore Node's real ones, captured when this module loads, and are unref'd. Only the time of day
+ * that SQL sees follows a replaced Date.now.
  */
 
 import { performance } from 'node:perf_hooks';
@@ -32,14 +32,17 @@ export const genuineTimers: Timers = {
   nextTurn: (callback) => void setImmediate(callback),
 };
 
-/** What is stored is ordered by a time that never jumps. */
+/** Storage orders its data by a clock that never jumps. */
 const storageClock: Clock = {
   nowMs: () => Math.floor(startedMs + monotonicMs()),
   nowMicros: () => Math.floor((startedMs + monotonicMs()) * 1000),
   monotonicMs,
 };
 
-/** A clock that was stopped or set shows whole milliseconds, as whoever set it expects; the genuine one has microseconds. */
+/**
+ * Returns the SQL clock in microseconds. A faked clock has whole milliseconds, as the test expects, and the real one
+ * has microseconds.
+ */
 function microsOf(now: (() => number) | undefined): () => number {
   const genuine = wallClock(genuineNow, monotonicMs);
   return () => {
@@ -64,13 +67,13 @@ export function guestEnv({ disk, now, random = realEnv.random }: GuestOptions): 
   return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsOf(now) } } };
 }
 
-/** So long others wait at most for a program whose statements are all answered from memory. */
+/** The longest time for which statements that complete without I/O may block the event loop. */
 const MAX_TURN_MS = 10;
 let turnBeganMs = monotonicMs();
 
 /**
- * A loop of such statements never ends its turn of the event loop, and what it may be waiting for never happens. Undefined while
- * there is time left.
+ * Returns a promise that yields to the event loop once the time slice is used up, or undefined before that. Otherwise,
+ * a loop of statements without I/O would starve timers and I/O that it may be waiting for.
  */
 export function turnForOthers(): Promise<void> | undefined {
   if (monotonicMs() - turnBeganMs < MAX_TURN_MS) return undefined;
@@ -85,8 +88,8 @@ export function turnForOthers(): Promise<void> | undefined {
 const FOREVER_MS = 2 ** 31 - 1;
 
 /**
- * Keeps the process alive while somebody waits for an answer, and until the end of that turn of the event loop: a program that
- * asks one thing after the other has its process held once for all of them.
+ * Keeps the process alive while a call is pending, and until the end of that event-loop iteration. A sequence of calls
+ * therefore refs the timer only once.
  */
 class Patience {
   readonly #timer = setInterval(() => undefined, FOREVER_MS).unref();

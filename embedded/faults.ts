@@ -1,25 +1,25 @@
 /**
- * Failures on demand, so that programs can test how they cope: each happens to one statement, of whatever connection, and
- * leaves the database as the real one would.
+ * Fault injection, for testing an application's error handling. Each fault hits one statement on any connection, and
+ * leaves the database in the same state as the real failure would.
  */
 
 import { type SqlError, sqlErrors } from '../engine/index.ts';
 
-/** What can happen to a statement. */
+/** The faults that can be injected into a statement. */
 export type Fault =
-  /** Error 1213; the transaction is rolled back. */
+  /** Error 1213. The transaction is rolled back. */
   | 'deadlock'
-  /** Error 1205; the statement did nothing, the transaction goes on. */
+  /** Error 1205. The statement has no effect, and the transaction stays open. */
   | 'lock-wait-timeout'
-  /** The connection is cut before the statement runs; its transaction is rolled back. */
+  /** The connection is closed before the statement runs, and its transaction is rolled back. */
   | 'connection-lost'
-  /** The connection is cut after the statement has run: nobody knows whether a COMMIT came through, and it did. */
+  /** The connection is closed after the statement has run. The client cannot know that a COMMIT succeeded. */
   | 'answer-lost';
 
 export interface FaultOptions {
-  /** Only a statement whose text fits; default: the next one. */
+  /** Injects the fault only into a statement whose text matches. By default, it hits the next statement. */
   readonly on?: RegExp;
-  /** So many times; default 1. */
+  /** The number of statements to fail. The default is 1. */
   readonly times?: number;
 }
 
@@ -33,17 +33,17 @@ export class Faults {
   #planned: Planned[] = [];
   #commitDelayMs = 0;
 
-  /** Plans a failure. */
+  /** Schedules a fault. */
   next(fault: Fault, { on, times = 1 }: FaultOptions = {}): void {
     this.#planned.push({ fault, on, times });
   }
 
-  /** Every write to the disk takes so long from now on; 0 ends that. */
+  /** Delays every durable disk write by `delayMs` from now on. 0 removes the delay. */
   slowDisk(delayMs: number): void {
     this.#commitDelayMs = delayMs;
   }
 
-  /** Takes back what has not happened yet. */
+  /** Cancels all scheduled faults and the disk delay. */
   clear(): void {
     this.#planned = [];
     this.#commitDelayMs = 0;
@@ -59,9 +59,9 @@ export class Faults {
     return this.#planned.length > 0;
   }
 
-  /** What happens to this statement; it is counted. @internal */
+  /** Returns and consumes the fault for this statement, if any. @internal */
   take(statement: string): Fault | undefined {
-    // A pattern with the flags g or y would remember where it was.
+    // Use `search` rather than `test`, which is stateful for patterns with the flag g or y.
     const planned = this.#planned.find(({ on }) => on === undefined || statement.search(on) >= 0);
     if (planned === undefined) return undefined;
     if (--planned.times <= 0) this.#planned = this.#planned.filter((other) => other !== planned);

@@ -1,6 +1,6 @@
 /**
- * What all sessions of an embedded database do beside their work, whichever way a client came: while somebody waits for an
- * answer the process stays alive, others get their turns, and planned failures happen.
+ * Wraps every session of an embedded database, however its client connected. The wrapper keeps the process alive while
+ * a statement runs, yields to the event loop regularly, and injects scheduled faults.
  */
 
 import { isPromise, type ValueOrPromise } from '../base/index.ts';
@@ -8,7 +8,7 @@ import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
 import { patience, turnForOthers } from './environment.ts';
 import { errorOf, type Faults } from './faults.ts';
 
-/** What mysql2 says when a server is gone, for sessions without a connection that could break. */
+/** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
 class ConnectionLost extends Error {
   override readonly name = 'ConnectionLost';
   readonly code = 'PROTOCOL_CONNECTION_LOST';
@@ -19,7 +19,7 @@ class ConnectionLost extends Error {
 
 const IGNORED: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
 
-/** `cut` ends a connection without an answer. */
+/** Wraps a session factory. `cut` closes a connection without a response. */
 export function guestSessions(
   sessions: SessionFactory,
   faults: Faults,
@@ -44,7 +44,7 @@ function asGuest(session: SqlSession, lose: () => void, faults: Faults): SqlSess
   const execute = session.execute.bind(session);
   const reset = session.reset.bind(session);
   const closeStatement = session.closeStatement.bind(session);
-  /** Only known where a failure may look for it. */
+  /** The SQL text of the prepared statements, for matching fault patterns. */
   const texts = new Map<number, string>();
 
   const run = (text: () => string, statement: () => ValueOrPromise<void>): ValueOrPromise<void> => {

@@ -1,4 +1,7 @@
-/** The program of the thread beside a database with columnar copies. In the package it is the same file as that of `shoal start`. */
+/**
+ * The entry point of the worker thread that holds the columnar replicas of an embedded database. In the package, `shoal
+ * start` uses the same file for its workers.
+ */
 
 import { runHelper } from '../sql/columnar/worker/index.ts';
 

@@ -1,4 +1,4 @@
-/** The public face of the library: `import { Shoal } from 'shoal'`. */
+/** The public API of the library: `import { Shoal } from 'shoal'`. */
 export type { Listening, Mysql2Options, Parameter, Queryable, Result, Session, ShoalOptions } from './api.ts';
 export type { Change, ChangesOptions, ChangeToken } from './changes.ts';
 export type { CreateOptions } from './create-options.ts';

@@ -1,6 +1,6 @@
 /**
- * A database that runs: a store, its placement driver and the SQL layer in this process, over whatever disk they are given.
- * `Shoal` is what users hold; it may go on with another instance.
+ * A running embedded database: storage, timestamp oracle and SQL layer in this process, in memory or in a data
+ * directory. Users hold a `Shoal`, which replaces its instance on a reset.
  */
 
 import { join } from 'node:path';
@@ -43,7 +43,7 @@ import { guestSessions } from './guest-sessions.ts';
 import { slowed } from './slow-disk.ts';
 
 export interface InstanceOptions {
-  /** A directory, or what is in memory instead; the instance changes it. */
+  /** A data directory or an in-memory engine. The instance modifies it. */
   readonly place: string | MemoryEngine;
   readonly timeZone: string;
   readonly now: (() => number) | undefined;
@@ -53,17 +53,17 @@ export interface InstanceOptions {
 
 export interface Instance {
   readonly sql: SqlLayer;
-  /** Of the SQL layer, so that all clients are counted and cut together. */
+  /** The factory of all sessions, so that all clients are counted and disconnected together. */
   readonly sessions: SessionFactory;
   readonly server: MySqlServer;
   readonly storage: LocalStorage;
   readonly feed: ChangeFeed;
-  /** What it holds at the call. */
+  /** Returns an in-memory copy of the current contents. */
   copy(): ValueOrPromise<MemoryEngine>;
   close(): Promise<void>;
 }
 
-/** What lies below the SQL layer. */
+/** The storage below the SQL layer. */
 interface Stored {
   readonly host: RegionHost;
   readonly oracle: TimestampOracle;
@@ -75,9 +75,9 @@ interface Stored {
 
 const CONNECT_TIMEOUT_MS = 10_000;
 const MAX_CONNECTIONS = 10_000;
-/** No port: nobody reaches it from outside. */
+/** A placeholder address. The store does not listen on a port. */
 const ADDRESS = '127.0.0.1:0';
-/** What `datadir` says where there is none. */
+/** The value of `datadir` for an in-memory database. */
 const NO_DIRECTORY = 'shoal-data';
 
 export async function openInstance(options: InstanceOptions): Promise<Instance> {
@@ -90,11 +90,11 @@ export async function openInstance(options: InstanceOptions): Promise<Instance> 
   }
 }
 
-/** What a thread with columnar copies runs; it stands beside the library. */
+/** The script of the worker thread for columnar replicas, which is located next to this module. */
 const COPIES_SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 const COPIES_HEAP_MEGABYTES = 2048;
 
-/** Statements that need much go on on a real disk, whatever the data lies on. */
+/** Large statements spill to the real disk, even if the data is in memory. */
 function temporaryFiles(directory: string): TemporaryFiles {
   return new TemporaryFiles(realEnv.disk, { directory, quotaBytes: Number.MAX_SAFE_INTEGER });
 }
@@ -134,7 +134,10 @@ async function storeInDirectory(env: Env, directory: string, opened: Opened): Pr
   };
 }
 
-/** The log is that of the directory: nobody writes it for a copy, and what a copy brings back is no part of it. */
+/**
+ * Returns a copy with the binlog marked as switched off. The binlog belongs to the data directory: a copy does not
+ * write it, and data restored from a copy is not in it.
+ */
 async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise<MemoryEngine> {
   const store = new MemoryStore({ engine, clock, timers });
   const { host, oracle } = store;
@@ -155,7 +158,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     : storeInMemory(env.storage, place, faults, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
-  // Until it is known whether there is one, nothing is collected that it may need.
+  // Hold GC back until it is known whether there is a binlog that needs the history.
   let mayHaveLog = isStored;
   const neededAfter = (): Ts | undefined =>
     mayHaveLog && binlog?.hasLostHistory !== true ? (binlog?.neededAfter ?? NO_TS) : undefined;
@@ -163,7 +166,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     await openStorage({ host, oracle, clock, timers, gc: { ...GARBAGE_COLLECTION, neededAfter, recordSafePoint } }),
     (it) => it.close(),
   );
-  // That of a server whose directory this is goes on: its readers miss nothing.
+  // Continue the binlog of a server that uses this directory, so that its consumers miss nothing.
   if (isStored && (await hasLog(storage))) {
     const logger = createLogger({ level: 'error' });
     binlog = await openBinlogNode({ env: env.storage, logger, directory: place, storage, feed }, opened);

@@ -1,6 +1,7 @@
 /**
- * Databases that begin alike: the work is done once for all test files, workers and runs, and everybody gets copies. What was
- * prepared is kept as a snapshot in node_modules/.cache, under a name made of everything it depends on.
+ * Cached database templates for tests. A setup function runs once for all test files, workers and runs, and each test
+ * gets a copy of its result. The result is stored as a snapshot in node_modules/.cache, under a hash of everything that
+ * it depends on.
  */
 
 import { createHash } from 'node:crypto';
@@ -16,20 +17,28 @@ import { Snapshot } from './snapshot.ts';
 import { filesOf } from './watched-files.ts';
 
 export interface PreparedOptions extends Omit<ShoalOptions, 'dataDir'> {
-  /** Paths, directories or patterns of what `setup` reads: migrations, seeds. When one changes it runs anew. */
+  /**
+   * The files, directories or glob patterns that `setup` reads, such as migrations and seed data. `setup` runs again
+   * when one changes.
+   */
   readonly files?: readonly string[];
-  /** Stands for the variables that `setup` uses, such as the schema passed to a factory. It replaces the call site in the cache key. */
+  /**
+   * Identifies the variables that `setup` uses, such as the schema passed to a factory. It replaces the call site in
+   * the cache key.
+   */
   readonly key?: string;
 }
 
 const LOOK_EVERY_MS = 20;
-/** Snapshots that are kept, of all projects' states lately: one goes when another is added. */
+/** The maximum number of cached snapshots. The oldest is removed when another is added. */
 const MAX_KEPT = 50;
 const ENDING = '.snapshot';
-/** Marks a name whose call site has made several setups. Such setups cannot be told apart, so they are never cached. */
+/**
+ * Marks a cache key whose call site has created several setups. They cannot be distinguished, so they are never cached.
+ */
 const AMBIGUOUS_ENDING = '.ambiguous';
 
-/** Everything that is known of a setup without reading files. */
+/** Everything that identifies a setup, apart from file contents. */
 interface Recipe {
   readonly setup: (db: Shoal) => Promise<unknown>;
   readonly files: readonly string[];
@@ -43,8 +52,9 @@ interface Recipe {
 const calls = new Map<string, number>();
 
 /**
- * Returns a function that opens a new database with what `setup` made. `setup` runs again when its own text, a source file that calls
- * `prepared`, one of `files` or the version of Shoal changes. Anything else that it depends on belongs into `files` or `key`.
+ * Returns a function that opens a new database with the result of `setup`. `setup` runs again when its source text, a
+ * source file that calls `prepared`, one of `files` or the version of Shoal changes. Declare any other dependency in
+ * `files` or `key`.
  */
 export function prepared(
   setup: (db: Shoal) => Promise<unknown>,
@@ -59,7 +69,7 @@ export function prepared(
     try {
       return await Shoal.create({ ...options, from: await template });
     } catch (error) {
-      // The next test tries again, and says the same if it is the setup's fault.
+      // Let the next test try again. If the setup is broken, it gets the same error.
       template = undefined;
       throw error;
     }
@@ -83,7 +93,7 @@ async function prepare(recipe: Recipe): Promise<Snapshot> {
       continue;
     }
     try {
-      // Another one may have finished in between.
+      // Another process may have finished the setup in the meantime.
       return (await load(path)) ?? (await make(recipe, path));
     } finally {
       await lock.release();
@@ -104,12 +114,12 @@ async function make(recipe: Recipe, path: string): Promise<Snapshot> {
   return snapshot;
 }
 
-/** Undefined where there is none that this version reads. */
+/** Returns undefined if there is no snapshot that this version can read. */
 async function load(path: string): Promise<Snapshot | undefined> {
   return existsSync(path) ? Snapshot.load(path).catch(() => undefined) : undefined;
 }
 
-/** Undefined while another process prepares the same. */
+/** Returns undefined while another process is running the same setup. */
 async function tryLock(path: string): Promise<{ release(): Promise<void> } | undefined> {
   try {
     return await realEnv.disk.lock(path);

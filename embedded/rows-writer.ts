@@ -1,4 +1,4 @@
-/** Takes a result as the session answers it, and makes the program's objects of its rows. */
+/** A ResultWriter that converts a statement's result rows to JavaScript objects. */
 
 import type { Batch, TimeZone } from '../engine/index.ts';
 import type { OkResult, ResultColumn, ResultWriter } from '../sql/index.ts';
@@ -46,7 +46,7 @@ export class RowsWriter implements ResultWriter {
   }
 }
 
-/** A column may be called anything, even what would change the object itself. */
+/** Sets a property, even if the column is named `__proto__`. */
 function set(object: Record<string, unknown>, name: string, value: unknown): void {
   if (name !== '__proto__') object[name] = value;
   else Object.defineProperty(object, name, { value, enumerable: true, writable: true, configurable: true });

@@ -1,4 +1,4 @@
-/** The database that a program holds. What it holds inside may change: `reset` goes on with another instance. */
+/** `Shoal`, the embedded database that an application holds. It wraps an instance, which `reset` replaces. */
 
 import { type AddressInfo, createServer, type Server, type Socket } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -32,15 +32,15 @@ export class Shoal implements Queryable, AsyncDisposable {
   readonly #settings: Settings;
   #instance: Instance;
   #main: Connection | Promise<Connection>;
-  /** What `reset` goes back to. */
+  /** The snapshot that `reset` restores by default. */
   readonly #origin: Snapshot | undefined;
-  /** Connections of ended transactions. */
+  /** The idle connections that `transaction` reuses. */
   #idle: Connection[] = [];
   readonly #listeners = new Set<Listening>();
   #closed: Promise<void> | undefined;
-  /** Resolves when the reset under way has ended, well or not. */
+  /** Resolves when the running reset has succeeded or failed. */
   #resetting: Promise<void> | undefined;
-  /** Tells who follows the changes that no more will come. */
+  /** Ends the open change streams. */
   #end: () => void = () => undefined;
   #ended = new Promise<void>((resolve) => (this.#end = resolve));
 
@@ -92,7 +92,9 @@ export class Shoal implements Queryable, AsyncDisposable {
     return this.#open(async () => (await this.#connected()).run(script));
   }
 
-  /** Commits when `work` resolves and rolls back when it rejects, on a connection of its own. */
+  /**
+   * Runs `work` in a transaction on a separate connection. Commits if `work` resolves, and rolls back if it rejects.
+   */
   async transaction<T>(work: (session: Queryable) => Promise<T>): Promise<T> {
     const { instance, connection } = await this.#open(async () => {
       const instance = this.#instance;
@@ -118,8 +120,8 @@ export class Shoal implements Queryable, AsyncDisposable {
   }
 
   /**
-   * Every committed change of a row, in the order of the commits; goes on until the loop is left or the database is closed.
-   * What is committed after the call comes, however long the first `next` takes.
+   * Streams every committed row change in commit order, until the loop is left or the database is closed. It includes
+   * everything committed after this call, even if iteration starts later.
    */
   changes(options: ChangesOptions = {}): AsyncIterable<Change> {
     const instance = this.#instance;
@@ -134,7 +136,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     };
   }
 
-  /** Failures on demand, for tests of retries. */
+  /** Fault injection, for testing retries. */
   get faults(): Faults {
     return this.#settings.faults;
   }
@@ -152,7 +154,10 @@ export class Shoal implements Queryable, AsyncDisposable {
     return { stream: () => this.#connect(), user: 'root', database, timezone };
   }
 
-  /** Serves other processes on 127.0.0.1, on a free port unless one is given. Alone it doesn't keep the process alive. */
+  /**
+   * Accepts connections from other processes on 127.0.0.1, on a free port unless one is given. The listener does not
+   * keep the process alive.
+   */
   async listen(port = 0): Promise<Listening> {
     const clients = new Set<Socket>();
     const server = createServer({ noDelay: true }, (socket: Socket) => {
@@ -181,28 +186,27 @@ export class Shoal implements Queryable, AsyncDisposable {
   }
 
   /**
-   * The contents of this instant, without what no transaction has committed. The database goes on. That of one with a
-   * `dataDir` takes time and memory as its contents do.
+   * Returns a snapshot of the committed data while the database keeps running. With a `dataDir`, it takes time and
+   * memory proportional to the data.
    */
   async snapshot(): Promise<Snapshot> {
     const { database } = this.#settings;
     return this.#open(async () => snapshotOf(await patience.during(this.#instance.copy()), { database }));
   }
 
-  /** Another database with the same contents, in memory. */
+  /** Opens an in-memory copy of the database. */
   async fork(): Promise<Shoal> {
     const { dataDir: _, ...settings } = this.#settings;
     return patience.during(Shoal.#create({ ...settings, from: await this.snapshot() }));
   }
 
   /**
-   * The contents of the snapshot, by default those at the beginning. Cuts all connections; pools make new ones by
-   * themselves. A directory holds the old contents or the new ones, whenever the process ends.
+   * Restores a snapshot, by default the initial contents. All connections are closed, and pools reconnect by
+   * themselves. If the process ends in the meantime, a data directory holds either the old or the new contents.
    */
   reset(to: Snapshot | undefined = this.#origin): Promise<void> {
     return this.#open(async () => {
-      if (to === undefined)
-        throw new TypeError('a database with a dataDir is reset to a snapshot that was taken of it');
+      if (to === undefined) throw new TypeError('resetting a database with a dataDir requires a snapshot');
       const reset = patience.during(this.#reset(to));
       const ended = (): void => {
         this.#resetting = undefined;
@@ -216,7 +220,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     const { data } = openedSnapshot(to);
     const { dataDir } = this.#settings;
     const before = this.#instance;
-    // In memory both are open for a moment; a directory has one database at a time.
+    // In memory, both instances are briefly open. A directory can be open only once, so the old instance closes first.
     if (dataDir !== undefined) {
       await replaceIn(dataDir, data);
       this.#endChanges();
@@ -236,7 +240,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     this.#ended = new Promise((resolve) => (this.#end = resolve));
   }
 
-  /** Ends what runs and lets go of the files. Not needed for the process to end. */
+  /** Stops running statements and releases the files. The process can exit without this call. */
   close(): Promise<void> {
     this.#closed ??= patience.during(this.#close());
     return this.#closed;
@@ -254,7 +258,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     await this.#instance.close();
   }
 
-  /** The connection of `query` and `run`; a new one where the last was cut. */
+  /** Returns the connection of `query` and `run`, and reopens it if it was closed. */
   async #connected(): Promise<Connection> {
     const main = await this.#main;
     if (!main.isClosed) return main;
@@ -285,7 +289,7 @@ function instanceOptions(settings: Settings, place: InstanceOptions['place']): I
   return { place, timeZone, now, random, faults };
 }
 
-/** The connection of `query` and `run`, in a database that is there. */
+/** Opens the connection of `query` and `run`, after creating the default database if necessary. */
 async function enter(instance: Instance, { database, zone }: Settings): Promise<Connection> {
   const { catalog } = instance.sql;
   if (!catalog.snapshot().hasDatabase(database)) {

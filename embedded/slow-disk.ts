@@ -1,4 +1,4 @@
-/** A disk whose writes take as long as somebody wants. */
+/** A Disk wrapper that delays durable writes and syncs, for `Faults.slowDisk`. */
 
 import { type Disk, type DiskFile, pause } from '../base/index.ts';
 import { genuineTimers } from './environment.ts';

@@ -1,4 +1,7 @@
-/** Snapshots of format 1: the files of a whole store in memory, whose log may hold what its keys and values lack. */
+/**
+ * Reads snapshot files of format 1. They contain the files of a whole store, whose Raft log may have writes that are
+ * not yet in its key-value pairs.
+ */
 
 import { type FileImage, type Key, type KvPair, MemoryDisk } from '../base/index.ts';
 import { copyInMemory, MemoryEngine, openLoneStore } from '../tikv-lite/index.ts';
@@ -11,7 +14,9 @@ export interface ContentsWithLog {
 
 const DIRECTORY = 'shoal-data';
 
-/** `next` answers the pages of the files, then keys and values. */
+/**
+ * Recovers the store and returns its contents. `next` returns the pages of the files, followed by the keys and values.
+ */
 export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: () => Buffer): Promise<MemoryEngine> {
   const images = new Map<string, FileImage>();
   for (const { path, size, pages } of files) {

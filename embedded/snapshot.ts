@@ -1,6 +1,7 @@
 /**
- * The contents of a database at one instant. Taking one of a database in memory costs next to nothing, and so does opening it:
- * what neither side changes is shared. In a file it is the store's keys and values, compressed.
+ * A snapshot of an embedded database at one point in time. For an in-memory database, taking and opening one is nearly
+ * free, because unchanged data is shared (copy-on-write). A snapshot file holds the store's keys and values,
+ * compressed.
  */
 
 import { readFile, rename, rm, writeFile } from 'node:fs/promises';
@@ -11,14 +12,14 @@ import { MemoryEngine } from '../tikv-lite/index.ts';
 import { readWithLog } from './snapshot-with-log.ts';
 
 const MAGIC = 'SHOALSNP';
-/** Of the file's own layout; 1 held a raft log, too. */
+/** The version of the file format. Format 1 also contained a Raft log. */
 const FORMAT = 2;
 const HEADER_BYTES = MAGIC.length + 4;
 const FULL_SCAN = { start: '' as Key };
-/** Much smaller already, and five times as fast as the default. */
+/** Level 1 already shrinks the data a lot and is five times as fast as the default. */
 const COMPRESSION = { level: 1 };
 
-/** The database a snapshot was taken of, as far as it isn't inside. @internal */
+/** The settings of the source database that are not part of its data. @internal */
 export interface SnapshotSettings {
   readonly database: string;
 }
@@ -28,18 +29,18 @@ interface Contents extends SnapshotSettings {
 }
 
 interface Opened {
-  /** Belongs to the snapshot: whoever changes it takes a copy. */
+  /** The snapshot owns this data. Copy it before modifying it. */
   readonly data: MemoryEngine;
   readonly settings: SnapshotSettings;
 }
 
-/** What only this folder may do with a snapshot. */
+/** The contents of each snapshot, which are kept out of the public class. */
 const contentsOf = new WeakMap<Snapshot, Opened>();
 
 export class Snapshot {
   private constructor() {}
 
-  /** Writes it to a file, which appears when it is whole. */
+  /** Writes the snapshot to a file atomically. */
   async save(path: string): Promise<void> {
     const temporary = `${path}.${process.pid}.tmp`;
     try {
@@ -51,7 +52,7 @@ export class Snapshot {
     }
   }
 
-  /** Rejects when the file is not there, damaged, or of a newer version. */
+  /** Reads a snapshot file. Rejects if it is missing, damaged, or from a newer version. */
   static async load(path: string): Promise<Snapshot> {
     const bytes = await readFile(path);
     if (bytes.toString('latin1', 0, MAGIC.length) !== MAGIC) throw new Error(`${path} is not a snapshot of Shoal`);
@@ -67,7 +68,7 @@ export class Snapshot {
   }
 }
 
-/** `data` is nobody else's. @internal */
+/** Creates a snapshot, which takes ownership of `data`. @internal */
 export function snapshotOf(data: MemoryEngine, settings: SnapshotSettings): Snapshot {
   const snapshot = Reflect.construct(Snapshot, []) as Snapshot;
   contentsOf.set(snapshot, { data, settings });
@@ -104,7 +105,7 @@ async function decode(compressed: Uint8Array, format: number): Promise<Snapshot>
   const next = (): Buffer => {
     const from = at + 4;
     at = from + bytes.readUInt32LE(at);
-    if (at > bytes.byteLength) throw new RangeError('it ends early');
+    if (at > bytes.byteLength) throw new RangeError('the snapshot is truncated');
     return bytes.subarray(from, at);
   };
   const contents = JSON.parse(next().toString()) as Contents;

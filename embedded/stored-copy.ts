@@ -1,4 +1,4 @@
-/** A directory that gets the contents of a snapshot. */
+/** Writes the contents of a snapshot into a data directory. */
 
 import { join } from 'node:path';
 import { realEnv } from '../base/index.ts';
@@ -7,12 +7,15 @@ import { guestEnv } from './environment.ts';
 
 const { disk } = realEnv;
 
-/** The database that is opened there next has this data, whatever the present one does. */
+/**
+ * Stages `data` to replace the directory's contents the next time that it is opened, regardless of what the open
+ * database does.
+ */
 export function replaceIn(dataDir: string, data: MemoryEngine): Promise<void> {
   return copyToDirectory(guestEnv({ disk, now: undefined, random: undefined }).storage, data, dataDir);
 }
 
-/** A directory without a database gets one with this data; one that has some stays as it is. */
+/** Initializes a directory with `data`, unless it already holds a database. */
 export async function beginIn(dataDir: string, data: MemoryEngine): Promise<void> {
   await refuseForeignDirectory(disk, dataDir);
   await disk.makeDirectory(dataDir);

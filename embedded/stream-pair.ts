@@ -1,13 +1,13 @@
 /**
- * Two ends of a connection within this process: what one writes the other reads, with back pressure. An end that is
- * destroyed closes the other, as with sockets; Node's own `duplexPair` keeps it open.
+ * A pair of connected in-process duplex streams with backpressure, which replaces a socket. Destroying one end closes
+ * the other, as with sockets. Node's own `duplexPair` would leave it open.
  */
 
 import { Duplex } from 'node:stream';
 
 class End extends Duplex {
   other: End | undefined;
-  /** Calls on whoever wrote what this end has not read yet. */
+  /** The callback of the pending write, which is called when this end reads again. */
   #goOn: (() => void) | undefined;
 
   constructor() {
@@ -22,7 +22,7 @@ class End extends Duplex {
 
   override _write(chunk: Uint8Array, _encoding: string, done: () => void): void {
     const { other } = this;
-    // Later, as from a socket: nobody expects an answer while they still write.
+    // Deliver asynchronously, like a socket, because a writer does not expect a response during its write call.
     void Promise.resolve().then(() => {
       if (other === undefined || other.destroyed) done();
       else other.#take(chunk, done);
@@ -42,7 +42,7 @@ class End extends Duplex {
     done(error);
   }
 
-  /** The writer may use its buffer again once it is told so: the bytes are this end's own. */
+  /** Copies the chunk, because the writer may reuse its buffer after `done`. */
   #take(chunk: Uint8Array, done: () => void): void {
     if (this.push(Buffer.from(chunk))) done();
     else this.#goOn = done;

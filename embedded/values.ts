@@ -1,6 +1,6 @@
 /**
- * Values as programs have them, the same as mysql2 gives and takes: DECIMAL as text, dates as Date, JSON as what it stands
- * for. Integers beyond what a number holds come as bigint, so that none is ever rounded.
+ * Converts between SQL and JavaScript values as mysql2 does: DECIMAL as a string, dates as Date, and JSON as the parsed
+ * value. Integers outside the safe range become bigint, so that they are never rounded.
  */
 
 import {
@@ -24,7 +24,7 @@ const MAX_SIGNED = 2n ** 63n - 1n;
 
 export type ToValue = (value: Exclude<Datum, null>) => unknown;
 
-/** How the values of a column become the program's. */
+/** Returns the function that converts a column's values to JavaScript values. */
 export function valueFunction(type: FieldType, zone: TimeZone): ToValue {
   const textOf = textFunction(type);
   switch (type.class) {
@@ -45,7 +45,7 @@ export function valueFunction(type: FieldType, zone: TimeZone): ToValue {
   }
 }
 
-/** An invalid Date for what is none: 0000-00-00, 2024-02-00. */
+/** Returns an invalid Date for a value with a zero part, such as 0000-00-00 or 2024-02-00. */
 function dateOf(value: DateTime, zone: TimeZone): Date {
   const { year, month, day } = value;
   if (month === 0 || day === 0) return new Date(Number.NaN);
@@ -53,13 +53,13 @@ function dateOf(value: DateTime, zone: TimeZone): Date {
   return new Date(Math.floor(zone.toUtcMicros(midnight * 1000 + value.micros) / 1000));
 }
 
-/** Throws TypeError for what no column can hold. */
+/** Converts a JavaScript value to a statement parameter. Throws TypeError if it has no SQL equivalent. */
 export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
   switch (typeof value) {
     case 'string':
       return boundText(value);
     case 'number':
-      if (!Number.isFinite(value)) throw new TypeError(`${value} is no value of SQL; pass null for NULL`);
+      if (!Number.isFinite(value)) throw new TypeError(`${value} is not a valid SQL value; pass null for NULL`);
       return { value, type: Number.isSafeInteger(value) ? BIGINT : DOUBLE };
     case 'bigint':
       return { value: canonicalInt(value), type: value > MAX_SIGNED ? UNSIGNED_BIGINT : BIGINT };
@@ -68,11 +68,14 @@ export function parameterOf(value: unknown, zone: TimeZone): BoundParameter {
     case 'object':
       return value === null ? NULL : objectParameter(value, zone);
     default:
-      throw new TypeError(`${typeof value} is no value of SQL; pass null for NULL`);
+      throw new TypeError(`${typeof value} is not a valid SQL value; pass null for NULL`);
   }
 }
 
-/** `instanceof` would not do: fake timers replace Date, and Jest runs tests in another realm. */
+/**
+ * Returns an object's built-in type. `instanceof` fails here, because fake timers replace Date and Jest runs tests in
+ * another realm.
+ */
 function kindOf(value: object): string {
   return Object.prototype.toString.call(value).slice('[object '.length, -1);
 }
@@ -83,7 +86,7 @@ function refuseOpaque(_name: string, value: unknown): unknown {
   const kind = kindOf(value);
   const isOpaque = /^(Map|Set|Promise|Error|Blob|File)$/.test(kind) || Object.keys(value).length === 0;
   if (!isOpaque || /^(Object|Array|String|Number|Boolean)$/.test(kind)) return value;
-  throw new TypeError(`${kind} is no value of SQL or JSON; convert it to a plain object, an array or bytes`);
+  throw new TypeError(`${kind} is not a valid SQL or JSON value; convert it to a plain object, an array or bytes`);
 }
 
 function objectParameter(value: object, zone: TimeZone): BoundParameter {
@@ -96,6 +99,6 @@ function objectParameter(value: object, zone: TimeZone): BoundParameter {
   const micros = (value as Date).getTime() * 1000;
   const local = Number.isNaN(micros) ? undefined : micros + zone.offsetSecondsAt(micros) * 1_000_000;
   const date = local === undefined ? undefined : DateTime.fromEpochMicros(local);
-  if (date === undefined) throw new TypeError('an invalid Date is no value of SQL; pass null for NULL');
+  if (date === undefined) throw new TypeError('an invalid Date is not a valid SQL value; pass null for NULL');
   return { value: date, type: DATETIME };
 }

@@ -1,11 +1,17 @@
-/** The files that a name stands for: itself, all that is below a directory, or what fits a pattern with * and **. */
+/**
+ * Expands the `files` option of `prepared`. Each entry is a file, a directory, or a glob pattern with `*`, `**` and
+ * `?`.
+ */
 
 import { existsSync, readdirSync, statSync } from 'node:fs';
 import { join, sep } from 'node:path';
 
 const WILD = /[*?]/;
 
-/** Sorted, with forward slashes. Throws when a name stands for nothing: a typing error would go unnoticed for ever. */
+/**
+ * Returns the sorted paths, with forward slashes. Throws if an entry matches nothing, because a typo would otherwise go
+ * unnoticed.
+ */
 export function filesOf(names: readonly string[]): readonly string[] {
   return [...new Set(names.flatMap(filesOfOne))].sort();
 }

@@ -84,5 +84,5 @@ test('binary parameters are bytes, and objects that JSON cannot hold are refused
   const { rows } = await db.query('SELECT HEX(?) AS a, HEX(?) AS b, HEX(?) AS c, ? AS d', values);
   deepEqual(rows, [{ a: '0102FF', b: '02FF', c: '07', d: '{}' }]);
   for (const value of [new Map([[1, 2]]), new Set([1]), Promise.resolve(1), /x/, new Blob(['x']), { inner: new Map() }])
-    await rejects(db.query('SELECT ?', [value]), { name: 'TypeError', message: /is no value of SQL/ });
+    await rejects(db.query('SELECT ?', [value]), { name: 'TypeError', message: /is not a valid SQL/ });
 });

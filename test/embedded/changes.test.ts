@@ -46,7 +46,7 @@ test('a token goes on exactly behind its change, in the middle of a transaction 
     rest.map(({ after }) => after?.['id']),
     [3, 4],
   );
-  await rejects(take(db.changes({ from: 'yesterday' }), 1), /no token/);
+  await rejects(take(db.changes({ from: 'yesterday' }), 1), /not a valid change token/);
 });
 
 test('partitions do not show', async () => {

@@ -38,7 +38,7 @@ test('a copy of it lives in memory, and it goes back to a snapshot for good', as
   await db.run(
     'CREATE TABLE item (id INT PRIMARY KEY AUTO_INCREMENT, note TEXT); INSERT INTO item (id) VALUES (1), (2)',
   );
-  await rejects(db.reset(), /a snapshot that was taken of it/);
+  await rejects(db.reset(), /requires a snapshot/);
   const filled = await db.snapshot();
   const fork = await db.fork();
   await fork.query('DELETE FROM item WHERE id = 1');
