@@ -1,4 +1,4 @@
-/** The layer of accounts: users, roles, privileges. */
+/** Parses account management statements: users, roles and privileges. */
 
 import type { AccountName } from './ast-ddl.ts';
 import type {
@@ -31,7 +31,7 @@ const RESOURCES = [
   'MAX_USER_CONNECTIONS',
 ] as const;
 
-/** Privileges that are words of the grammar, longer ones first; any other name is a dynamic privilege. */
+/** The privileges that are keywords, longer ones first. Any other name is a dynamic privilege. */
 const STATIC_PRIVILEGES: readonly (readonly Keyword[])[] = [
   ['CREATE', 'TEMPORARY', 'TABLES'],
   ['CREATE', 'TABLESPACE'],
@@ -63,7 +63,7 @@ const STATIC_PRIVILEGES: readonly (readonly Keyword[])[] = [
 export abstract class AccountParser extends DdlParser {
   /* ------------------------------------------------------------------ names */
 
-  /** 'user'@'host', user@host, user, CURRENT_USER. */
+  /** Parses an account name: 'user'@'host', user@host, user or CURRENT_USER. */
   protected accountName(): AccountName {
     const from = this.index;
     if (this.accept('CURRENT_USER')) {
@@ -88,7 +88,7 @@ export abstract class AccountParser extends DdlParser {
 
   /* ------------------------------------------------------------------ users */
 
-  /** CREATE USER, the cursor behind USER. */
+  /** Parses the rest of CREATE USER. */
   protected createUser(start: number): CreateUser {
     const ifNotExists = this.ifNotExists();
     const users = this.#userSpecifications();
@@ -104,7 +104,7 @@ export abstract class AccountParser extends DdlParser {
     };
   }
 
-  /** ALTER USER, the cursor behind USER. */
+  /** Parses the rest of ALTER USER. */
   protected alterUser(start: number): AlterUser {
     const ifExists = this.ifExists();
     let users: UserSpecification[];
@@ -121,7 +121,7 @@ export abstract class AccountParser extends DdlParser {
     return this.commaList(() => this.#authentication(this.accountName()));
   }
 
-  /** IDENTIFIED …, REPLACE, RETAIN, DISCARD behind an account. */
+  /** Parses the IDENTIFIED, REPLACE, RETAIN and DISCARD clauses after an account name. */
   #authentication(account: AccountName): UserSpecification {
     const user: Mutable<UserSpecification> = {
       account,
@@ -135,7 +135,7 @@ export abstract class AccountParser extends DdlParser {
       hasMoreFactors: false,
     };
     for (;;) {
-      // What identifies a further factor must not take the place of the first one.
+      // The credentials of an additional factor must not overwrite those of the first.
       if (this.accept('IDENTIFIED')) this.#identified(user.hasMoreFactors ? { ...user } : user);
       else if (this.accept('REPLACE')) user.replace = this.stringText();
       else if (this.acceptAll('RETAIN', 'CURRENT', 'PASSWORD')) user.retainCurrent = true;
@@ -166,7 +166,9 @@ export abstract class AccountParser extends DdlParser {
     throw this.unexpected();
   }
 
-  /** Second and third factors (AND IDENTIFIED …, ADD 2 FACTOR …) are read and left out of the tree. */
+  /**
+   * Skips the keywords of a second or third factor (AND IDENTIFIED …, ADD 2 FACTOR …), which is not kept in the AST.
+   */
   #additionalFactor(): boolean {
     if (this.is('AND') && this.peekIs(1, 'IDENTIFIED')) {
       this.index++;
@@ -249,7 +251,7 @@ export abstract class AccountParser extends DdlParser {
     } else this.accept('NEVER');
   }
 
-  /** RENAME USER, the cursor behind USER. */
+  /** Parses the rest of RENAME USER. */
   protected renameUser(start: number): UtilityStatement {
     const renames = this.commaList(() => {
       const from = this.accountName();
@@ -259,7 +261,7 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'rename-user', renames, start, end: this.end };
   }
 
-  /** CREATE ROLE and DROP ROLE, the cursor behind ROLE. */
+  /** Parses the rest of CREATE ROLE or DROP ROLE. */
   protected role(start: number, kind: RoleStatement['kind']): RoleStatement {
     const conditional = kind === 'create-role' ? this.ifNotExists() : this.ifExists();
     return { kind, conditional, roles: this.accountNames(), start, end: this.end };
@@ -267,7 +269,7 @@ export abstract class AccountParser extends DdlParser {
 
   /* ------------------------------------------------------------------ SET PASSWORD and roles */
 
-  /** SET PASSWORD, the cursor behind PASSWORD. */
+  /** Parses the rest of SET PASSWORD. */
   protected setPassword(start: number): SetPassword {
     const account = this.accept('FOR') ? this.accountName() : undefined;
     let password: string | undefined;
@@ -285,12 +287,12 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'set-password', account, password, replace, retainCurrent, start, end: this.end };
   }
 
-  /** SET ROLE, the cursor behind ROLE. */
+  /** Parses the rest of SET ROLE. */
   protected setRole(start: number): SetRole {
     return { kind: 'set-role', roles: this.roleSelection(), start, end: this.end };
   }
 
-  /** SET DEFAULT ROLE, the cursor behind ROLE. */
+  /** Parses the rest of SET DEFAULT ROLE. */
   protected setDefaultRole(start: number): SetDefaultRole {
     const roles = this.roleSelection();
     this.expect('TO');
@@ -319,7 +321,7 @@ export abstract class AccountParser extends DdlParser {
     return { kind: 'grant', privileges, on, to, ...this.#grantTail(), start, end: this.end };
   }
 
-  /** ON at the statement's top level tells privileges from roles. */
+  /** Returns whether the statement has an ON clause, which distinguishes privileges from roles. */
   #hasOn(): boolean {
     return this.tokens.symbols.includes('ON', this.index);
   }

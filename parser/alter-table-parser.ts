@@ -1,4 +1,4 @@
-/** The layer of ALTER TABLE. */
+/** Parses ALTER TABLE. */
 
 import { assert } from '../base/index.ts';
 import type { Identifier, TableName } from './ast.ts';
@@ -34,7 +34,10 @@ export class AlterTableParser extends DefinitionParser {
     return { kind: 'alter-table', table, actions, algorithm: this.#algorithm, lock: this.#lock, start, end: this.end };
   }
 
-  /** Such statements change nothing, and answer rows. */
+  /**
+   * Converts ANALYZE, CHECK, OPTIMIZE or REPAIR PARTITION to a maintenance statement, which returns rows and changes no
+   * schema.
+   */
   #maintenance(
     table: TableName,
     { operation, partitions }: Extract<AlterTableAction, { readonly kind: 'maintain-partition' }>,
@@ -65,7 +68,7 @@ export class AlterTableParser extends DefinitionParser {
     if (actions.length === count + 1) this.clause(from, actions[count]);
   }
 
-  /** One action, or several for ADD with parentheses. */
+  /** Parses one action, or several for ADD with a parenthesised list. */
   #actions(actions: AlterTableAction[]): void {
     switch (this.symbol) {
       case 'ADD':
@@ -91,7 +94,7 @@ export class AlterTableParser extends DefinitionParser {
     }
   }
 
-  /** ALGORITHM=, LOCK=. */
+  /** Parses ALGORITHM= and LOCK=. Returns whether there was one. */
   #modifier(): boolean {
     const { algorithm, lock } = this.algorithmAndLock();
     if (algorithm !== undefined) this.#algorithm = algorithm;
@@ -117,7 +120,7 @@ export class AlterTableParser extends DefinitionParser {
     }
   }
 
-  /** A word that need not be a keyword, out of a table of choices. */
+  /** Parses one of `choices`. The word need not be a keyword. */
   #choice<T extends string>(choices: { readonly [word: string]: T }): T {
     const word = this.source.slice(this.start, this.tokens.ends[this.index]!).toUpperCase();
     const choice = choices[word];
@@ -293,7 +296,7 @@ export class AlterTableParser extends DefinitionParser {
     return this.expectOneOf('VISIBLE', 'INVISIBLE') === 'VISIBLE';
   }
 
-  /** SET TIFLASH REPLICA n [LOCATION LABELS 'a', 'b']. */
+  /** Parses SET TIFLASH REPLICA n [LOCATION LABELS 'a', 'b']. */
   #tiflashReplica(): AlterTableAction {
     this.expect('SET', 'TIFLASH', 'REPLICA');
     const count = this.integer();
@@ -399,7 +402,7 @@ export class AlterTableParser extends DefinitionParser {
     return { kind: 'exchange-partition', partition, table, validation: word !== 'WITHOUT' };
   }
 
-  /** USING BTREE before the key parts. */
+  /** Parses an optional index type, such as USING BTREE, before the key parts. */
   protected indexUsing(): IndexOptions['using'] {
     if (this.acceptOneOf('USING', 'TYPE') === undefined) return undefined;
     return ({ BTREE: 'btree', HASH: 'hash', RTREE: 'rtree' } as const)[this.expectOneOf('BTREE', 'HASH', 'RTREE')];

@@ -1,4 +1,4 @@
-/** The syntax tree of definition statements. Invariants as in `ast.ts`. */
+/** The abstract syntax tree (AST) of DDL statements. The invariants in `ast.ts` apply. */
 
 import type { DataType, Expression, Identifier, OrderItem, QueryExpression, Span, TableName } from './ast.ts';
 import type { EventDefinition, ProgramDefinition, RoutineCharacteristics } from './ast-program.ts';
@@ -23,7 +23,7 @@ export interface CreateDatabase extends Span {
 
 export interface AlterDatabase extends Span {
   readonly kind: 'alter-database';
-  /** Undefined: the current database. */
+  /** Undefined means the current database. */
   readonly name: Identifier | undefined;
   readonly options: DatabaseOptions;
 }
@@ -39,7 +39,7 @@ export interface DropDatabase extends Span {
 export interface ColumnDefinition {
   readonly name: Identifier;
   readonly type: DataType;
-  /** In source order; the last of a kind wins. */
+  /** The options in source order. If a kind occurs more than once, the last one wins. */
   readonly options: readonly ColumnOption[];
 }
 
@@ -51,7 +51,7 @@ export type ColumnOption =
   /** ON UPDATE CURRENT_TIMESTAMP(n). */
   | { readonly kind: 'on-update-now'; readonly fractionDigits: number }
   | { readonly kind: 'auto-increment' }
-  /** SERIAL adds auto-increment and not-null itself. */
+  /** SERIAL DEFAULT VALUE, which implies AUTO_INCREMENT and NOT NULL. */
   | { readonly kind: 'serial-default' }
   | { readonly kind: 'primary-key'; readonly clustered: boolean | undefined }
   | { readonly kind: 'unique' }
@@ -152,9 +152,9 @@ export type TableOption =
 
 /** PLACEMENT POLICY = name (TiDB). */
 export interface PolicyReference {
-  /** Undefined: DEFAULT, which takes the policy away. */
+  /** Undefined means DEFAULT, which removes the policy. */
   readonly name: string | undefined;
-  /** It stands in a comment that only TiDB reads: there need not be such a policy. */
+  /** True if the clause is in a TiDB-specific comment, in which case the policy need not exist. */
   readonly isInComment: boolean;
 }
 
@@ -341,7 +341,7 @@ export type AlterTableAction =
       readonly policy: PolicyReference;
     }
   | { readonly kind: 'remove-ttl' }
-  /** Forms that are recognised but carry no meaning here (CACHE, NOCACHE, ADD STATS_EXTENDED …), as written. */
+  /** An action that is recognised but has no effect in Shoal (CACHE, NOCACHE, ADD STATS_EXTENDED …), as written. */
   | { readonly kind: 'other'; readonly text: string };
 
 export type PartitionNames = 'all' | readonly Identifier[];
@@ -371,7 +371,7 @@ export interface DropIndex extends Span {
 
 export interface CreateView extends Span {
   readonly kind: 'create-view';
-  /** ALTER VIEW is a replacement that demands the view to exist. */
+  /** ALTER VIEW replaces a view and requires it to exist. */
   readonly mode: 'create' | 'create or replace' | 'alter';
   readonly algorithm: 'undefined' | 'merge' | 'temptable' | undefined;
   readonly definer: AccountName | undefined;
@@ -412,7 +412,7 @@ export interface CreateProgram extends Span {
 export interface AlterProgram extends Span {
   readonly kind: 'alter-program';
   readonly type: 'procedure' | 'function' | 'event';
-  /** Of an event. */
+  /** Set only for an event. */
   readonly definer: AccountName | undefined;
   readonly name: TableName;
   readonly changes: RoutineCharacteristics | EventDefinition;

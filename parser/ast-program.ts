@@ -1,6 +1,7 @@
 /**
- * The syntax tree of stored programs: what their heads declare, and the statements of their bodies. Names of variables are
- * not resolved here: in SQL statements they are columns, as far as the grammar can tell. Invariants as in `ast.ts`.
+ * The AST of stored programs (routines, triggers and events): their headers and the statements of their bodies.
+ * Variable names are not resolved here, so in SQL statements they appear as column references. The invariants in
+ * `ast.ts` apply.
  */
 
 import type { DataType, Expression, Identifier, IntervalUnit, QueryExpression, Span, TableName } from './ast.ts';
@@ -22,9 +23,9 @@ export interface RoutineCharacteristics {
 export interface RoutineDefinition {
   readonly kind: 'routine';
   readonly parameters: readonly RoutineParameter[];
-  /** As written between the parentheses. */
+  /** The parameter list as written between the parentheses. */
   readonly parameterText: string;
-  /** Of a function. */
+  /** The return type, which only a function has. */
   readonly returns: DataType | undefined;
   readonly characteristics: RoutineCharacteristics;
   readonly body: BodyStatement;
@@ -51,7 +52,7 @@ export type EventSchedule =
       readonly ends: Expression | undefined;
     };
 
-/** ALTER EVENT gives some of the parts only. */
+/** The definition of an event. In ALTER EVENT, only the changed parts are set. */
 export interface EventDefinition {
   readonly kind: 'event';
   readonly schedule: EventSchedule | undefined;
@@ -63,7 +64,7 @@ export interface EventDefinition {
   readonly bodyText: string | undefined;
 }
 
-/** CREATE FUNCTION … SONAME: a function of a shared library. */
+/** CREATE FUNCTION … SONAME, which defines a loadable function in a shared library. */
 export interface LoadableDefinition {
   readonly kind: 'loadable';
 }
@@ -128,7 +129,7 @@ export interface IfStatement extends Span {
   readonly otherwise: readonly BodyStatement[] | undefined;
 }
 
-/** `operand` undefined: each WHEN is a condition of its own. */
+/** A CASE statement. Without `operand`, each WHEN has its own condition. */
 export interface CaseStatement extends Span {
   readonly kind: 'case-statement';
   readonly operand: Expression | undefined;
@@ -144,7 +145,7 @@ export interface BodyBranch {
 export interface LoopStatement extends Span {
   readonly kind: 'loop' | 'while' | 'repeat';
   readonly label: Identifier | undefined;
-  /** WHILE condition, UNTIL condition; none for LOOP. */
+  /** The condition of WHILE or UNTIL. LOOP has none. */
   readonly condition: Expression | undefined;
   readonly statements: readonly BodyStatement[];
 }

@@ -1,4 +1,4 @@
-/** The syntax tree of session, transaction, account and administration statements. Invariants as in `ast.ts`. */
+/** The AST of session, transaction, account and administration statements. The invariants in `ast.ts` apply. */
 
 import type { Expression, Identifier, Span, TableName, UserVariable, VariableScope } from './ast.ts';
 import type { AccountName, PartitionNames } from './ast-ddl.ts';
@@ -16,7 +16,7 @@ export interface StartTransaction extends Span {
   readonly asOf: Expression | undefined;
 }
 
-/** COMMIT and ROLLBACK; undefined chain and release follow @@completion_type. */
+/** COMMIT and ROLLBACK. If `chain` or `release` is undefined, @@completion_type decides. */
 export interface EndTransaction extends Span {
   readonly kind: 'commit' | 'rollback';
   readonly chain: boolean | undefined;
@@ -30,7 +30,7 @@ export interface SavepointStatement extends Span {
 
 export interface SetTransaction extends Span {
   readonly kind: 'set-transaction';
-  /** Undefined: the next transaction only. */
+  /** Undefined means only the next transaction. */
   readonly scope: 'global' | 'session' | undefined;
   readonly isolation: 'read uncommitted' | 'read committed' | 'repeatable read' | 'serializable' | undefined;
   readonly access: 'read only' | 'read write' | undefined;
@@ -54,7 +54,7 @@ export interface LockControl extends Span {
 export interface XaStatement extends Span {
   readonly kind: 'xa';
   readonly action: 'start' | 'end' | 'prepare' | 'commit' | 'rollback' | 'recover';
-  /** gtrid, bqual, format id as bytes in a latin1 string; undefined for RECOVER. */
+  /** The XID, with `gtrid` and `bqual` as latin1 strings of their bytes. It is undefined for RECOVER. */
   readonly xid: { readonly gtrid: string; readonly bqual: string; readonly formatId: number } | undefined;
   readonly option: 'join' | 'resume' | 'suspend' | 'suspend for migrate' | 'one phase' | 'convert xid' | undefined;
 }
@@ -68,16 +68,19 @@ export interface SetStatement extends Span {
 
 export type SetAssignment =
   | { readonly kind: 'user-variable'; readonly name: string; readonly value: Expression }
-  /** Bare names of stored programs arrive here too, with scope undefined. A bare word value (`ON`, `utf8mb4`) is a string literal. */
+  /**
+   * The variables of stored programs are parsed as this kind too, with an undefined scope. A bare word as the value
+   * (`ON`, `utf8mb4`) becomes a string literal.
+   */
   | {
       readonly kind: 'system-variable';
       readonly scope: VariableScope | undefined;
-      /** Lower case. */
+      /** The name in lower case. */
       readonly name: string;
-      /** 'default': SET x = DEFAULT. */
+      /** The value is 'default' for SET x = DEFAULT. */
       readonly value: Expression | 'default';
     }
-  /** SET NAMES; undefined charset: DEFAULT. */
+  /** SET NAMES. An undefined charset means DEFAULT. */
   | { readonly kind: 'names'; readonly charset: string | undefined; readonly collation: string | undefined }
   /** SET CHARACTER SET. */
   | { readonly kind: 'charset'; readonly charset: string | undefined }
@@ -91,9 +94,9 @@ export type SetAssignment =
 
 export interface SetPassword extends Span {
   readonly kind: 'set-password';
-  /** Undefined: the current user. */
+  /** Undefined means the current user. */
   readonly account: AccountName | undefined;
-  /** Undefined: TO RANDOM. */
+  /** Undefined means TO RANDOM. */
   readonly password: string | undefined;
   readonly replace: string | undefined;
   readonly retainCurrent: boolean;
@@ -119,12 +122,12 @@ export type RoleSelection =
 export interface SetResourceGroup extends Span {
   readonly kind: 'set-resource-group';
   readonly name: Identifier;
-  /** Connections; none: the session's own. */
+  /** The connection ids. An empty list means the current session. */
   readonly threads: readonly number[];
 }
 
 export interface ResourceGroupOption {
-  /** In upper case. */
+  /** The name in upper case. */
   readonly name: string;
   readonly value: string | number | true | null | readonly ResourceGroupOption[];
 }
@@ -156,7 +159,7 @@ export type ShowFilter =
   | { readonly kind: 'like'; readonly pattern: string }
   | { readonly kind: 'where'; readonly condition: Expression };
 
-/** Targets that are only words. */
+/** The SHOW statements that consist only of keywords. */
 export type BareShowKind =
   | 'databases'
   | 'character set'
@@ -229,7 +232,7 @@ export type ShowTarget =
   | { readonly kind: 'create user'; readonly account: AccountName | undefined }
   | {
       readonly kind: 'grants';
-      /** Undefined: the current user. */
+      /** Undefined means the current user. */
       readonly account: AccountName | undefined;
       readonly using: readonly AccountName[];
     }
@@ -255,7 +258,7 @@ export type ShowTarget =
       readonly index: Identifier | undefined;
     }
   | { readonly kind: 'table next_row_id'; readonly table: TableName }
-  /** Anything else, upper-cased words as written: the session answers an empty set or an error. */
+  /** Any other SHOW statement, with its words in upper case. The session returns an empty result or an error. */
   | { readonly kind: 'other'; readonly text: string };
 
 export interface ShowLimit {
@@ -336,14 +339,16 @@ export interface HandlerStatement extends Span {
   readonly read: HandlerRead | undefined;
 }
 
-/** Texts are as written. */
+/** The clauses of HANDLER … READ. Expressions are kept as SQL text. */
 export interface HandlerRead {
-  /** Undefined: rows come as they lie. */
+  /** Undefined means that rows are read in storage order. */
   readonly index: Identifier | undefined;
-  /** To a place relative to the last row, or to the first row that compares like this to values of the index. */
+  /**
+   * Either a step relative to the previous row, or a comparison with index values that selects the first matching row.
+   */
   readonly to: HandlerStep | { readonly operator: HandlerOperator; readonly values: readonly string[] };
   readonly where: string | undefined;
-  /** What stands behind LIMIT. */
+  /** The SQL text after LIMIT. */
   readonly limit: string | undefined;
 }
 
@@ -362,10 +367,10 @@ export interface TableMaintenance extends Span {
   /** NO_WRITE_TO_BINLOG, or LOCAL. */
   readonly isLocal: boolean;
   readonly operation: 'check' | 'optimize' | 'repair' | 'checksum' | 'assign_to_keycache' | 'preload_keys';
-  /** CACHE INDEX … IN; none for DEFAULT. */
+  /** The key cache of CACHE INDEX … IN, or undefined for DEFAULT. */
   readonly keyCache?: string | undefined;
   readonly tables: readonly TableName[];
-  /** ALTER TABLE … CHECK PARTITION and its like: of the one table. */
+  /** The partitions of ALTER TABLE … CHECK PARTITION and similar statements, which have a single table. */
   readonly partitions?: PartitionNames | undefined;
   /** QUICK, FAST, EXTENDED, FOR UPGRADE, USE_FRM … in lower case. */
   readonly options: readonly string[];
@@ -410,15 +415,15 @@ export interface PurgeBinaryLogs extends Span {
   readonly before: Expression | undefined;
 }
 
-/** BACKUP DATABASE * TO, RESTORE DATABASE * FROM, BACKUP LOGS TO and STOP BACKUP LOGS, in TiDB's words. */
+/** TiDB's BACKUP DATABASE * TO, RESTORE DATABASE * FROM, BACKUP LOGS TO and STOP BACKUP LOGS. */
 export interface BackupStatement extends Span {
   readonly kind: 'backup';
   readonly action: 'backup' | 'restore' | 'ship-log' | 'stop-log';
-  /** Names of single databases; none for all of them. */
+  /** The named databases. An empty list means all. */
   readonly databases: readonly Identifier[];
   /** Empty for 'stop-log'. */
   readonly target: string;
-  /** By their names in lower case; what stands behind a number (MB/SECOND) is left out. */
+  /** The options, with names in lower case. A unit after a number (MB/SECOND) is dropped. */
   readonly options: readonly { readonly name: string; readonly value: number | string }[];
 }
 
@@ -428,7 +433,10 @@ export interface BinlogStatement extends Span {
   readonly text: string;
 }
 
-/** CHANGE REPLICATION SOURCE TO, START/STOP REPLICA …: recognised by their words, kept as text. */
+/**
+ * CHANGE REPLICATION SOURCE TO, START/STOP REPLICA and similar statements. They are recognised by their keywords and
+ * kept as text.
+ */
 export interface ReplicationStatement extends Span {
   readonly kind: 'replication';
   readonly action: 'change-source' | 'change-filter' | 'start' | 'stop';
@@ -440,7 +448,7 @@ export interface ReplicationStatement extends Span {
 export interface UserSpecification {
   readonly account: AccountName;
   readonly plugin: string | undefined;
-  /** BY 'password' in clear. */
+  /** The plaintext of BY 'password'. */
   readonly password: string | undefined;
   readonly randomPassword: boolean;
   /** AS 'hash'. */
@@ -448,7 +456,7 @@ export interface UserSpecification {
   readonly replace: string | undefined;
   readonly retainCurrent: boolean;
   readonly discardOld: boolean;
-  /** It names a second or third authentication factor, which is not in the tree. */
+  /** True if the statement names a second or third authentication factor, which is not in the AST. */
   readonly hasMoreFactors: boolean;
 }
 
@@ -506,7 +514,7 @@ export interface Privilege {
 
 export interface PrivilegeLevel {
   readonly object: 'table' | 'function' | 'procedure' | 'library' | undefined;
-  /** '*' as name. Both '*' for *.*. Undefined schema: the current database. */
+  /** The database, or undefined for the current one. A wildcard is '*', so `*.*` has '*' in both fields. */
   readonly schema: string | undefined;
   readonly name: string;
 }
@@ -524,7 +532,7 @@ export interface GrantPrivileges extends Span {
 export interface RevokePrivileges extends Span {
   readonly kind: 'revoke';
   readonly ifExists: boolean;
-  /** Empty with `on` undefined: REVOKE ALL PRIVILEGES, GRANT OPTION. */
+  /** For REVOKE ALL PRIVILEGES, GRANT OPTION, this is empty and `on` is undefined. */
   readonly privileges: readonly Privilege[];
   readonly on: PrivilegeLevel | undefined;
   readonly from: readonly AccountName[];
@@ -554,7 +562,7 @@ export interface ProxyStatement extends Span {
   readonly grantOption: boolean;
 }
 
-/* ------------------------------------------------------------------ TiDB's own */
+/* ------------------------------------------------------------------ TiDB extensions */
 
 export type AdminAction =
   | { readonly kind: 'show-ddl' }
@@ -566,7 +574,7 @@ export type AdminAction =
       readonly table: TableName;
       readonly index: Identifier;
     }
-  /** ADMIN WHY REGION 42: our own. */
+  /** ADMIN WHY REGION 42, which is a Shoal extension. */
   | { readonly kind: 'why'; readonly subject: 'region' | 'store'; readonly id: number }
   | { readonly kind: 'other'; readonly text: string };
 
@@ -584,7 +592,7 @@ export interface PlacementPolicyStatement extends Span {
   readonly kind: 'placement-policy';
   readonly action: 'create' | 'alter' | 'drop';
   readonly orReplace: boolean;
-  /** IF NOT EXISTS of CREATE, IF EXISTS of the others. */
+  /** IF NOT EXISTS for CREATE, and IF EXISTS for ALTER and DROP. */
   readonly isConditional: boolean;
   readonly policy: Identifier;
   readonly options: readonly PlacementOption[];
@@ -595,7 +603,7 @@ export interface SetConfig extends Span {
   readonly kind: 'set-config';
   /** `pd`, `tikv` …, or host:port. */
   readonly target: string;
-  /** `schedule.leader-schedule-limit` */
+  /** The setting's name, such as `schedule.leader-schedule-limit`. */
   readonly name: string;
   readonly value: Expression | 'default';
 }
@@ -616,7 +624,10 @@ export interface SplitStatement extends Span {
     | { readonly kind: 'values'; readonly rows: readonly (readonly Expression[])[] };
 }
 
-/** Statements that are recognised and answered with "not supported": CREATE SERVER, TABLESPACE, INSTALL PLUGIN … */
+/**
+ * A statement that is recognised but rejected as not supported, such as CREATE SERVER, CREATE TABLESPACE or INSTALL
+ * PLUGIN.
+ */
 export interface OtherStatement extends Span {
   readonly kind: 'other';
   /** The leading words in upper case, e.g. 'CREATE TABLESPACE'. */

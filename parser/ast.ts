@@ -1,10 +1,10 @@
 /**
- * The syntax tree of expressions, queries and data manipulation. Definition statements are in `ast-ddl.ts`, everything
- * else in `ast-utility.ts`, the union of all statements in `statement.ts`.
+ * The abstract syntax tree (AST) of expressions, queries and DML. DDL is in `ast-ddl.ts`, stored programs in
+ * `ast-program.ts`, all other statements in `ast-utility.ts`, and the union of all statements in `statement.ts`.
  *
- * Invariants: every property is always present (absent parts are `undefined` or an empty array); nodes are never changed
- * after they are made; `start` and `end` are byte offsets into the statement's UTF-8 text, `end` exclusive. Chains of AND
- * and of OR are flat, so tree depth is bounded by `MAX_NESTING` (`limits.ts`).
+ * Invariants: every property is always present, and absent parts are `undefined` or an empty array. Nodes are
+ * immutable. `start` and `end` are byte offsets into the statement's UTF-8 text, with `end` exclusive. Chains of AND
+ * and of OR are flat, and `limits.ts` bounds the depth of the tree.
  */
 
 import type { TypeName } from '../engine/index.ts';
@@ -70,8 +70,8 @@ export type Expression =
   | VariableAssignment;
 
 /**
- * Literals. `slot` is the literal's number among the values that `normalize` took out of the same text (0, 1, 2 … in
- * source order), or −1 when the text was not normalised or the literal belongs to the statement's shape.
+ * A literal. `slot` is its index among the values that `normalize` extracted from the same text (0, 1, 2 … in source
+ * order). It is −1 if the text was not normalised or the literal is part of the plan cache key.
  */
 export type Literal =
   | StringLiteral
@@ -85,7 +85,7 @@ export type Literal =
 
 export interface StringLiteral extends Span {
   readonly kind: 'string';
-  /** Escapes undone, adjacent literals joined. `\%` and `\_` keep their backslash, as MySQL keeps it. */
+  /** The value with escapes resolved and adjacent literals joined. As in MySQL, `\%` and `\_` keep their backslash. */
   readonly value: string;
   /** N'…'. */
   readonly national: boolean;
@@ -146,7 +146,7 @@ export interface TemporalLiteral extends Span {
   readonly value: string;
 }
 
-/** `?`; `index` counts from 0 in source order. */
+/** A `?` placeholder. `index` counts from 0 in source order. */
 export interface ParameterMarker extends Span {
   readonly kind: 'parameter';
   readonly index: number;
@@ -178,7 +178,7 @@ export interface LogicalExpression extends Span {
   readonly operands: readonly Expression[];
 }
 
-/** `!` is 'not'; a unary plus leaves no node, as in MySQL. */
+/** `!` is parsed as 'not'. As in MySQL, a unary plus creates no node. */
 export interface UnaryExpression extends Span {
   readonly kind: 'unary';
   readonly operator: '-' | '~' | 'not';
@@ -187,7 +187,7 @@ export interface UnaryExpression extends Span {
 
 export type ComparisonOperator = '=' | '<=>' | '<>' | '<' | '<=' | '>' | '>=';
 
-/** `||` is here only as concatenation (PIPES_AS_CONCAT). */
+/** `||` appears here only as concatenation (PIPES_AS_CONCAT). */
 export type BinaryOperator =
   | ComparisonOperator
   | 'xor'
@@ -327,7 +327,7 @@ export interface CastType {
   readonly length: number | undefined;
   /** Scale of DECIMAL. */
   readonly scale: number | undefined;
-  /** CHAR only; 'binary' for CHAR … BINARY's charset is left to the session (`binaryCollation`). */
+  /** The character set, which only CHAR has. For CHAR … BINARY it is left to the session (see `binaryCollation`). */
   readonly charset: string | undefined;
   /** CHAR(n) BINARY: the binary collation of the character set. */
   readonly binaryCollation: boolean;
@@ -347,21 +347,22 @@ export interface CastExpression extends Span {
 export interface ConvertUsing extends Span {
   readonly kind: 'convert-using';
   readonly operand: Expression;
-  /** Lower case. */
+  /** The name in lower case. */
   readonly charset: string;
 }
 
 export interface CollateExpression extends Span {
   readonly kind: 'collate';
   readonly operand: Expression;
-  /** Lower case. */
+  /** The name in lower case. */
   readonly collation: string;
 }
 
 /**
- * A function by name. `name` is in lower case. Keyword forms arrive under the function's name: CURRENT_TIMESTAMP,
- * LOCALTIME, LOCALTIMESTAMP and NOW as 'now'; CURRENT_DATE as 'curdate'; CURRENT_TIME as 'curtime'; POSITION(a IN b) as
- * 'locate'(a, b); SUBSTR, SUBSTRING, MID with FROM … FOR as 'substring'(a, from, for); `a MOD b` is the operator '%'.
+ * A call of a named function. `name` is in lower case. Keyword forms use the function's name: CURRENT_TIMESTAMP,
+ * LOCALTIME, LOCALTIMESTAMP and NOW become 'now', CURRENT_DATE 'curdate', and CURRENT_TIME 'curtime'. POSITION(a IN b)
+ * becomes 'locate'(a, b), and SUBSTR, SUBSTRING and MID with FROM … FOR become 'substring'(a, from, for). `a MOD b` is
+ * the operator '%'.
  */
 export interface FunctionCall extends Span {
   readonly kind: 'call';
@@ -374,7 +375,7 @@ export interface FunctionCall extends Span {
 export interface TrimFunction extends Span {
   readonly kind: 'trim';
   readonly side: 'both' | 'leading' | 'trailing';
-  /** Undefined: spaces. */
+  /** Undefined means spaces. */
   readonly remove: Expression | undefined;
   readonly operand: Expression;
 }
@@ -416,7 +417,7 @@ export interface TimestampFunction extends Span {
   readonly right: Expression;
 }
 
-/** `d + INTERVAL n unit`, DATE_ADD, ADDDATE with INTERVAL, and their subtracting twins. */
+/** `d + INTERVAL n unit`, DATE_ADD and ADDDATE, and the corresponding subtractions. */
 export interface DateArithmetic extends Span {
   readonly kind: 'date-arithmetic';
   readonly operator: '+' | '-';
@@ -497,9 +498,9 @@ export interface AggregateFunction extends Span {
   readonly args: readonly Expression[];
   /** GROUP_CONCAT only. */
   readonly orderBy: readonly OrderItem[];
-  /** GROUP_CONCAT's separator; undefined: a comma. */
+  /** GROUP_CONCAT's separator. Undefined means a comma. */
   readonly separator: string | undefined;
-  /** Present: the aggregate is computed over a window. */
+  /** Set if the aggregate is computed over a window. */
   readonly over: Window | undefined;
 }
 
@@ -535,7 +536,7 @@ export type VariableScope = 'global' | 'session' | 'persist' | 'persist_only';
 /** @@name, @@session.name; `name` in lower case, with a dot for structured variables (`hot.key_buffer_size`). */
 export interface SystemVariable extends Span {
   readonly kind: 'system-variable';
-  /** LOCAL is session. */
+  /** LOCAL is parsed as 'session'. */
   readonly scope: VariableScope | undefined;
   readonly name: string;
 }
@@ -564,7 +565,7 @@ export interface WindowSpecification {
 export interface WindowFrame {
   readonly unit: 'rows' | 'range' | 'groups';
   readonly start: FrameBound;
-  /** Undefined: the short form `ROWS start`, which ends at the current row. */
+  /** Undefined for the short form `ROWS start`, which ends at the current row. */
   readonly end: FrameBound | undefined;
   readonly exclusion: 'current row' | 'group' | 'ties' | 'no others' | undefined;
 }
@@ -588,8 +589,8 @@ export interface NamedWindow {
 /* ------------------------------------------------------------------ queries */
 
 /**
- * A query with what belongs to its own level. Redundant parentheses are gone: a nested QueryExpression appears as `body`
- * or as an operand only where it has clauses of its own.
+ * A query body with its WITH, ORDER BY, LIMIT, locking and INTO clauses. Redundant parentheses are removed, so a nested
+ * QueryExpression appears as `body` or as an operand only if it has clauses of its own.
  */
 export interface QueryExpression extends Span {
   readonly kind: 'query';
@@ -603,7 +604,7 @@ export interface QueryExpression extends Span {
 
 export type QueryBody = Select | SetOperation | ValuesRows | TableQuery | QueryExpression;
 
-/** INTERSECT binds tighter than UNION and EXCEPT; the tree shows the result. */
+/** UNION, EXCEPT or INTERSECT. The tree reflects that INTERSECT binds tighter than the other two. */
 export interface SetOperation extends Span {
   readonly kind: 'set-operation';
   readonly operator: 'union' | 'except' | 'intersect';
@@ -631,7 +632,7 @@ export interface WithClause {
 
 export interface CommonTableExpression {
   readonly name: Identifier;
-  /** Empty: the query's own names. */
+  /** If this is empty, the query's own column names are used. */
   readonly columns: readonly Identifier[];
   readonly query: QueryExpression;
 }
@@ -686,7 +687,7 @@ export interface OrderItem {
   readonly descending: boolean;
 }
 
-/** Integer literals, `?` markers or local variables. */
+/** A LIMIT clause. Its values are integer literals, `?` placeholders or local variables. */
 export interface Limit {
   readonly count: Expression;
   readonly offset: Expression | undefined;
@@ -694,7 +695,7 @@ export interface Limit {
 
 export interface LockingClause {
   readonly strength: 'update' | 'share';
-  /** OF t1, t2; empty: all tables. */
+  /** The tables of OF t1, t2. An empty list means all tables. */
   readonly tables: readonly TableName[];
   readonly wait: 'wait' | 'nowait' | 'skip locked';
   /** FOR UPDATE WAIT n (TiDB), in seconds. */
@@ -721,7 +722,7 @@ export interface LocalVariable {
   readonly name: Identifier;
 }
 
-/** FIELDS and LINES of LOAD DATA and INTO OUTFILE; undefined: MySQL's default. */
+/** The FIELDS and LINES clauses of LOAD DATA and INTO OUTFILE. Undefined means MySQL's default. */
 export interface DataFormat {
   readonly fieldsTerminatedBy: string | undefined;
   readonly fieldsEnclosedBy: string | undefined;
@@ -794,7 +795,7 @@ export interface Join extends Span {
   readonly left: TableReference;
   readonly right: TableReference;
   readonly on: Expression | undefined;
-  /** Empty: no USING. */
+  /** Empty if there is no USING clause. */
   readonly using: readonly Identifier[];
 }
 
@@ -828,7 +829,7 @@ export interface Assignment {
   readonly value: Expression;
 }
 
-/** INSERT and REPLACE. INSERT … SET arrives as one row with columns. */
+/** INSERT and REPLACE. INSERT … SET is represented as a column list with one row. */
 export interface Insert extends Span {
   readonly kind: 'insert';
   readonly hints: readonly Hint[];
@@ -837,7 +838,7 @@ export interface Insert extends Span {
   readonly priority: 'low' | 'high' | 'delayed' | undefined;
   readonly table: TableName;
   readonly partitions: readonly Identifier[];
-  /** Undefined: no list given. `()` is an empty list. */
+  /** Undefined if there is no column list. `()` is an empty list. */
   readonly columns: readonly ColumnReference[] | undefined;
   readonly source: InsertSource;
   readonly rowAlias: { readonly name: Identifier; readonly columns: readonly Identifier[] } | undefined;
@@ -845,7 +846,10 @@ export interface Insert extends Span {
 }
 
 export type InsertSource =
-  /** A row may be empty: VALUES (). Items may be `DefaultValue`. `plain` come first; see `ParseOptions.passesPlainRows`. */
+  /**
+   * A row may be empty, as in VALUES (), and its items may be `DefaultValue`. The rows in `plain` precede `rows`; see
+   * `ParseOptions.passesPlainRows`.
+   */
   | { readonly kind: 'rows'; readonly plain: PlainRows | undefined; readonly rows: readonly (readonly Expression[])[] }
   | { readonly kind: 'query'; readonly query: QueryExpression };
 
@@ -892,7 +896,7 @@ export interface LoadData extends Span {
   /** LOAD XML … ROWS IDENTIFIED BY. */
   readonly rowsIdentifiedBy: string | undefined;
   readonly ignoreLines: number;
-  /** Empty: all columns in order. */
+  /** An empty list means all columns in order. */
   readonly columns: readonly (ColumnReference | UserVariable)[];
   readonly assignments: readonly Assignment[];
 }

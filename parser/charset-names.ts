@@ -1,4 +1,4 @@
-/** Character set names the lexer must know: `_name` before a literal is an introducer only for these. */
+/** The character set names that the parser accepts. `_name` before a literal is an introducer only for these. */
 
 const NAMES = new Set(
   (

@@ -1,4 +1,6 @@
-/** The layer of CREATE, ALTER, DROP, RENAME and TRUNCATE for databases, tables, indexes, views, programs and sequences. */
+/**
+ * Parses CREATE, ALTER, DROP, RENAME and TRUNCATE for databases, tables, indexes, views, stored programs and sequences.
+ */
 
 import { AlterTableParser } from './alter-table-parser.ts';
 import type { TableName } from './ast.ts';
@@ -28,7 +30,7 @@ import type { DefinitionStatement } from './statement.ts';
 type ProgramType = CreateProgram['type'];
 const PROGRAM_TYPES = { PROCEDURE: 'procedure', FUNCTION: 'function', TRIGGER: 'trigger', EVENT: 'event' } as const;
 
-/** What may stand between CREATE and the kind of object. */
+/** The clauses between CREATE and the object type. */
 interface CreatePrefix {
   readonly orReplace: boolean;
   readonly algorithm: CreateView['algorithm'];
@@ -44,7 +46,7 @@ export abstract class DdlParser extends AlterTableParser {
 
   /* ------------------------------------------------------------------ CREATE */
 
-  /** CREATE of a schema object, or undefined with the cursor behind CREATE when it is something else. */
+  /** Parses the rest of a CREATE of a schema object. Returns undefined, without advancing, for any other object. */
   protected createObject(start: number): DefinitionStatement | undefined {
     if (this.acceptOneOf('DATABASE', 'SCHEMA') !== undefined) {
       const ifNotExists = this.ifNotExists();
@@ -104,7 +106,7 @@ export abstract class DdlParser extends AlterTableParser {
     }
   }
 
-  /** SUM(…) is a call wherever it stands. */
+  /** Rejects a name such as SUM before a parenthesis, which MySQL always reads as a function call. */
   #refuseFunctionKeyword(): void {
     const word = this.source.slice(this.start, this.tokens.ends[this.index]!).toLowerCase();
     if (isFunctionKeyword(word)) throw this.unexpected();
@@ -142,7 +144,7 @@ export abstract class DdlParser extends AlterTableParser {
     };
   }
 
-  /** TiDB's ON COMMIT DELETE ROWS or ON COMMIT PRESERVE ROWS. */
+  /** Parses TiDB's ON COMMIT DELETE ROWS or ON COMMIT PRESERVE ROWS. */
   #onCommit(): 'DELETE' | 'PRESERVE' | undefined {
     const from = this.index;
     if (!this.acceptAll('ON', 'COMMIT')) return undefined;
@@ -152,7 +154,7 @@ export abstract class DdlParser extends AlterTableParser {
     return word;
   }
 
-  /** LIKE t or ( LIKE t ). */
+  /** Parses an optional LIKE t or (LIKE t). */
   #like(): TableName | undefined {
     if (this.accept('LIKE')) return this.tableName();
     if (!this.acceptAll('(', 'LIKE')) return undefined;
@@ -284,7 +286,7 @@ export abstract class DdlParser extends AlterTableParser {
 
   /* ------------------------------------------------------------------ ALTER */
 
-  /** ALTER of a schema object, or undefined with the cursor behind ALTER. */
+  /** Parses the rest of an ALTER of a schema object. Returns undefined, without advancing, for any other object. */
   protected alterObject(start: number): DefinitionStatement | AnalyzeTable | TableMaintenance | undefined {
     switch (this.symbol) {
       case 'TABLE':
@@ -328,7 +330,7 @@ export abstract class DdlParser extends AlterTableParser {
 
   /* ------------------------------------------------------------------ DROP, RENAME, TRUNCATE */
 
-  /** DROP of a schema object, or undefined with the cursor behind DROP. */
+  /** Parses the rest of a DROP of a schema object. Returns undefined, without advancing, for any other object. */
   protected dropObject(start: number): DefinitionStatement | undefined {
     switch (this.symbol) {
       case 'DATABASE':
@@ -383,7 +385,7 @@ export abstract class DdlParser extends AlterTableParser {
     return { kind: 'drop-program', type, ifExists, name: this.tableName(), start, end: this.end };
   }
 
-  /** RENAME TABLE, the cursor behind RENAME. */
+  /** Parses the rest of RENAME TABLE, after RENAME. */
   protected renameTable(start: number): RenameTable {
     this.expectOneOf('TABLE', 'TABLES');
     const renames = this.commaList(() => {

@@ -23,7 +23,7 @@ export class DefinitionEditor {
   /** Text to write after a token, by the token's index. */
   readonly #inserted = new Map<number, string>();
 
-  /** Throws what `parse` throws. */
+  /** Throws the same errors as `parse`. */
   constructor(text: string, mode: ParserMode) {
     this.#tokens = tokenize(sourceOf(text), 0, mode);
     const parser = new StatementParser(this.#tokens, mode, undefined);

@@ -1,4 +1,4 @@
-/** The layer of table definitions: columns, keys, constraints, options, partitions. */
+/** Parses the parts of a table definition: columns, keys, constraints, table options and partitions. */
 
 import type { DataType, Expression, Identifier } from './ast.ts';
 import type {
@@ -22,7 +22,10 @@ import { TOKEN } from './tokens.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** Table options whose value is one number, word or text, by their words; the tree joins them by underscores. */
+/**
+ * The keywords of the table options whose value is one number, word or string. The AST joins the keywords with
+ * underscores.
+ */
 const PLAIN_OPTIONS: readonly (readonly string[])[] = [
   ['MAX_ROWS'],
   ['MIN_ROWS'],
@@ -96,7 +99,7 @@ export class DefinitionParser extends DmlParser {
     return key;
   }
 
-  /** MariaDB's IF EXISTS or IF NOT EXISTS, in a place where MySQL has none. */
+  /** Parses MariaDB's IF EXISTS or IF NOT EXISTS in a position where MySQL does not allow it. */
   protected condition(kind: 'exists' | 'not-exists'): boolean {
     const from = this.index;
     const isGiven = kind === 'exists' ? this.ifExists() : this.ifNotExists();
@@ -111,7 +114,7 @@ export class DefinitionParser extends DmlParser {
     return this.columnDefinitionOf(name);
   }
 
-  /** MySQL lets a definition say db.t.c or t.c; only the last part counts. */
+  /** Parses a column name. MySQL accepts db.t.c and t.c in a definition, and uses only the last part. */
   protected columnName(): Identifier {
     return this.columnReference().name;
   }
@@ -211,7 +214,7 @@ export class DefinitionParser extends DmlParser {
     }
   }
 
-  /** After DEFAULT: a signed literal, NOW, or an expression in parentheses. */
+  /** Parses the value after DEFAULT: a signed literal, NOW, or an expression in parentheses. */
   protected defaultValue(): { readonly kind: 'default'; readonly value: Expression; readonly parenthesised: boolean } {
     if (this.accept('(')) {
       const value = this.expression();
@@ -230,7 +233,7 @@ export class DefinitionParser extends DmlParser {
     return { kind: 'default', value: this.bitExpression(), parenthesised: false };
   }
 
-  /** CURRENT_TIMESTAMP, NOW(), LOCALTIME … with optional digits. */
+  /** Parses CURRENT_TIMESTAMP or a synonym, and returns its fractional precision. */
   #nowDigits(): number {
     const call = this.expression();
     if (call.kind !== 'call' || call.name !== 'now') throw this.unexpected();
@@ -257,7 +260,7 @@ export class DefinitionParser extends DmlParser {
     return { expression, enforced: this.enforcement() ?? true };
   }
 
-  /** ENFORCED, NOT ENFORCED. */
+  /** Parses an optional ENFORCED or NOT ENFORCED. */
   protected enforcement(): boolean | undefined {
     if (this.accept('ENFORCED')) return true;
     return this.acceptAll('NOT', 'ENFORCED') ? false : undefined;
@@ -444,7 +447,7 @@ export class DefinitionParser extends DmlParser {
 
   /* ------------------------------------------------------------------ table options */
 
-  /** Options with blanks or commas between them, until something else comes. */
+  /** Parses table options, which are separated by spaces or commas. */
   protected tableOptions(): TableOption[] {
     const options: TableOption[] = [];
     for (;;) {
@@ -528,7 +531,7 @@ export class DefinitionParser extends DmlParser {
     return undefined;
   }
 
-  /** PLACEMENT POLICY [=] name | 'name' | DEFAULT, or SET DEFAULT. */
+  /** Parses PLACEMENT POLICY [=] name | 'name' | DEFAULT | SET DEFAULT. */
   protected placementPolicy(): PolicyReference {
     const isInComment = isInTidbComment(this.source, this.start);
     this.expect('PLACEMENT', 'POLICY');
@@ -641,13 +644,13 @@ export class DefinitionParser extends DmlParser {
     return { kind: 'less-than', values };
   }
 
-  /** A value, or (a, b) for LIST COLUMNS. */
+  /** Parses a value, or (a, b) for LIST COLUMNS. */
   #listValue(): Expression {
     return this.expression();
   }
 }
 
-/** What MySQL's grammar finds wrong with partitions that were read. */
+/** Returns the syntax error message that MySQL gives for inconsistent partition definitions, if any. */
 function problemOf({ method, count, subpartition, definitions }: Partitioning): string | undefined {
   if (count !== undefined && count !== definitions.length) {
     return 'Wrong number of partitions defined, mismatch with previous setting';

@@ -1,7 +1,7 @@
 /**
- * A statement's text as MySQL's statement digests show it: without its values, names quoted, keywords by one of their
- * spellings, lists of values as one. Statements that differ in values only have the same one. Compared with a server's
- * STATEMENT_DIGEST_TEXT(); hints stay as they are written.
+ * Computes statement digests like MySQL's STATEMENT_DIGEST_TEXT(). Values become placeholders, names are quoted,
+ * keyword synonyms are unified, and lists of values are collapsed. Statements that differ only in their values have the
+ * same digest. Hints are kept as written.
  */
 
 import { tokenize } from './lexer.ts';
@@ -10,7 +10,7 @@ import { DEFAULT_PARSER_MODE, type ParserMode } from './sql-mode.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 import { unquotedPasswordAt } from './unquoted-password.ts';
 
-/** Of a longer text only the beginning is read: what follows is rows of an INSERT. */
+/** Only this much of a longer statement is read, because the rest is normally the rows of an INSERT. */
 const MAX_READ_BYTES = 16_384;
 const MAX_DIGEST_CHARACTERS = 1_024;
 
@@ -35,7 +35,7 @@ const SPELLINGS = new Map(
     .map((pair) => pair.split(' ') as [string, string]),
 );
 
-/** Keywords only where a parenthesis follows. */
+/** Function names that are keywords only if a parenthesis follows. */
 export const KEYWORD_FUNCTIONS: ReadonlySet<string> = new Set(
   (
     'ADDDATE BIT_AND BIT_OR BIT_XOR CAST COUNT CURDATE CURTIME DATE_ADD DATE_SUB EXTRACT GROUP_CONCAT JSON_ARRAYAGG ' +
@@ -55,10 +55,10 @@ const VALUE_TYPES: ReadonlySet<number> = new Set([
   TOKEN.parameter,
 ]);
 
-/** Words behind which a minus subtracts, as behind names, values and parentheses. */
+/** The keywords after which a minus is a subtraction, as it is after names, values and parentheses. */
 const OPERAND_WORDS = new Set(['END', 'NULL', 'TRUE', 'FALSE', 'NOW', 'CURDATE']);
 
-/** Never throws: a text that is no SQL has a digest, too. */
+/** Returns the digest of a statement. It never throws, because invalid SQL has a digest too. */
 export function digestText(text: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
   const isLong = text.length > MAX_READ_BYTES;
   const source = sourceOf(isLong ? text.slice(0, MAX_READ_BYTES) : text);
@@ -72,7 +72,7 @@ class Digest {
   readonly #tokens: TokenList;
   readonly #pieces: string[] = [];
   #depth = 0;
-  /** Depth of the GROUP BY or ORDER BY whose items are read: a number there is a column. */
+  /** The parenthesis depth of the current GROUP BY or ORDER BY, in which a number is a column position. */
   #byDepth = -1;
 
   constructor(tokens: TokenList) {
@@ -124,7 +124,7 @@ class Digest {
     return isIntroducer ? '(_charset)' : `\`${text}\``;
   }
 
-  /** `text` with its @. */
+  /** Adds a user variable. `text` includes the @. */
   #variable(text: string): void {
     this.#pieces.push('@');
     if (text[1] === '`') this.#pieces.push(unquoted(text.slice(1)));
@@ -140,7 +140,7 @@ class Digest {
     return ends && (before === 'BY' || before === ',');
   }
 
-  /** Takes a sign in front of it along, and joins the values before it. */
+  /** Adds a placeholder for a value. It absorbs a preceding sign and merges with preceding values. */
   #value(): void {
     const pieces = this.#pieces;
     const sign = pieces.at(-1);
@@ -157,7 +157,7 @@ class Digest {
     this.#depth++;
   }
 
-  /** Ends a row when there was nothing but values in it, and joins equal rows before it. */
+  /** Handles a closing parenthesis. A row of only values is collapsed, and merged with equal rows before it. */
   #close(): void {
     const pieces = this.#pieces;
     if (this.#depth === this.#byDepth) this.#byDepth = -1;

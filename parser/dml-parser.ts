@@ -1,4 +1,4 @@
-/** The layer of data manipulation: INSERT, REPLACE, UPDATE, DELETE, LOAD DATA. */
+/** Parses DML statements: INSERT, REPLACE, UPDATE, DELETE, LOAD DATA and IMPORT INTO. */
 
 import type {
   Assignment,
@@ -19,7 +19,7 @@ import type {
 import { QueryParser } from './query-parser.ts';
 import { TOKEN } from './tokens.ts';
 
-/** What IMPORT INTO takes for one unless it is told otherwise. */
+/** The default file format of IMPORT INTO. */
 const CSV: DataFormat = {
   fieldsTerminatedBy: ',',
   fieldsEnclosedBy: '"',
@@ -165,7 +165,7 @@ export class DmlParser extends QueryParser {
     return { kind: 'delete', with: clause, hints, ...modifiers, targets, from, ...tail, start, end: this.end };
   }
 
-  /** FROM t · t1, t2 FROM refs · FROM t1, t2 USING refs. */
+  /** Parses the three forms `FROM t`, `t1, t2 FROM refs` and `FROM t1, t2 USING refs`. */
   #deleteTables(): { readonly targets: TableName[] | undefined; readonly from: TableReference[] } {
     if (!this.accept('FROM')) {
       const targets = this.#deleteTargets();
@@ -179,7 +179,7 @@ export class DmlParser extends QueryParser {
     return { targets: undefined, from: [this.baseTable()] };
   }
 
-  /** Names, each perhaps with `.*` behind it. */
+  /** Parses table names, each optionally followed by `.*`. */
   #deleteTargets(): TableName[] {
     return this.commaList(() => {
       const first = this.identifier();
@@ -211,7 +211,7 @@ export class DmlParser extends QueryParser {
     this.expect('INTO', 'TABLE');
     const table = this.tableName();
     const partitions = this.partitionList();
-    // Such a file says itself how it is to be read.
+    // A Parquet file describes its own format.
     if (isParquet && this.isAny('CHARACTER', 'CHARSET', 'ROWS', 'FIELDS', 'COLUMNS', 'LINES', 'IGNORE'))
       throw this.unexpected();
     const charset = this.acceptCharset() ? this.charsetName() : undefined;
@@ -240,7 +240,7 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  /** TiDB's IMPORT INTO … FROM 'file'; undefined for what else it may import. */
+  /** Parses TiDB's IMPORT INTO … FROM 'file'. Returns undefined for the unsupported forms. */
   protected importInto(): LoadData | undefined {
     const { start, index } = this;
     this.expect('IMPORT', 'INTO');
@@ -274,7 +274,7 @@ export class DmlParser extends QueryParser {
     };
   }
 
-  /** IGNORE n LINES. */
+  /** Parses an optional IGNORE n LINES. */
   #ignoreLines(): number {
     if (!this.accept('IGNORE')) return 0;
     const count = this.integer();

@@ -1,9 +1,11 @@
 /**
- * The layer of operators. Levels, loosest first, as MySQL's server applies them (the manual's table places the predicates
- * IN, BETWEEN, LIKE and REGEXP with the comparisons; in truth they bind tighter):
+ * Parses expressions and their operators. Precedence follows MySQL's server rather than its manual, which lists IN,
+ * BETWEEN, LIKE and REGEXP with the comparisons although they bind tighter. From loosest to tightest:
  *
  * OR || · XOR · AND && · NOT · comparisons and IS · predicates · | · & · shifts · + − · * / DIV % · ^ · || under
- * PIPES_AS_CONCAT · unary − ~ · ! BINARY COLLATE. All are left associative but NOT and the unary ones.
+ * PIPES_AS_CONCAT · unary − ~ · ! BINARY COLLATE.
+ *
+ * All operators are left-associative except NOT and the unary ones.
  */
 
 import type {
@@ -89,7 +91,7 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'binary', operator: 'xor', left, right, start: left.start, end: right.end };
   }
 
-  /** A run of ANDs or of ORs, kept flat whatever parentheses there were. */
+  /** Parses a chain of ANDs or of ORs into one flat node, regardless of parentheses. */
   #chain(first: Expression, level: number): Expression {
     const operator = level === OR_LEVEL ? 'or' : 'and';
     const operands: Expression[] = [];
@@ -105,7 +107,7 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'logical', operator, operands, start: first.start, end: this.end };
   }
 
-  /** Level of the logical operator at the cursor, 0 for none. */
+  /** Returns the precedence level of the logical operator at the cursor, or 0 if there is none. */
   #logicalLevel(): number {
     switch (this.symbol) {
       case 'AND':
@@ -303,7 +305,7 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'binary', operator, left, right, start, end: right.end };
   }
 
-  /** INTERVAL n unit + date. */
+  /** Parses INTERVAL n unit + date. */
   #leadingInterval(): Expression {
     const { start } = this;
     this.expect('INTERVAL');
@@ -314,7 +316,7 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'date-arithmetic', operator: '+', operand, amount, unit, start, end: this.end };
   }
 
-  /** At INTERVAL: true for the function INTERVAL(a, b, …), false for INTERVAL n unit. */
+  /** Returns whether the INTERVAL at the cursor is the function INTERVAL(a, b, …) rather than INTERVAL n unit. */
   protected isIntervalFunction(): boolean {
     if (!this.peekIs(1, '(')) return false;
     const close = this.closingOf(this.index + 1);
@@ -440,7 +442,10 @@ export abstract class ExpressionParser extends FunctionParser {
     }
   }
 
-  /** A subquery, a row, or an expression in parentheses, which leave no node of their own but belong to its text. */
+  /**
+   * Parses a subquery, a row, or a parenthesised expression. The parentheses create no node but are included in its
+   * span.
+   */
   #parenthesised(start: number): Expression {
     if (this.isQueryAt(this.index)) {
       const query = this.queryInParentheses();
@@ -509,7 +514,10 @@ export abstract class ExpressionParser extends FunctionParser {
     return { kind: 'case', operand, branches, otherwise, start, end: this.end };
   }
 
-  /** { d '…' }, { t '…' }, { ts '…' }; any other word in braces is skipped, as MySQL does: { fn NOW() }. */
+  /**
+   * Parses the ODBC escapes { d '…' }, { t '…' } and { ts '…' }. As in MySQL, any other word is ignored, as in { fn
+   * NOW() }.
+   */
   #odbc(start: number): Expression {
     this.index++;
     const word = this.identifier().name.toLowerCase();
@@ -526,7 +534,7 @@ export abstract class ExpressionParser extends FunctionParser {
 
   /* ------------------------------------------------------------------ queries in parentheses */
 
-  /** A query inside another one: its rows have no other place to go to. */
+  /** Parses a subquery, which must not have an INTO clause. */
   protected queryInParentheses(): QueryExpression {
     this.expect('(');
     const query = this.query();
@@ -563,7 +571,7 @@ export abstract class ExpressionParser extends FunctionParser {
     }
   }
 
-  /** Token index of the parenthesis that closes the one at `open`, or −1. */
+  /** Returns the token index of the parenthesis that closes the one at `open`, or −1. */
   protected closingOf(open: number): number {
     this.#closing ??= this.#matchParentheses();
     return this.#closing[open]!;
@@ -589,7 +597,7 @@ function pushOperands(operands: Expression[], operand: Expression, operator: 'an
   else for (const inner of operand.operands) operands.push(inner);
 }
 
-/** What may follow a parenthesised query inside a larger query. */
+/** Returns whether the symbol may follow a parenthesised query inside a larger query. */
 function continuesQuery(symbol: string): boolean {
   switch (symbol) {
     case ')':

@@ -1,4 +1,4 @@
-/** The first statement of what somebody types or pipes in, as MySQL's client cuts it off: at `;`, \g or \G. */
+/** Splits the first statement off a client's input as the mysql client does: at `;`, \g or \G. */
 
 import { tokenize } from './lexer.ts';
 import { DEFAULT_PARSER_MODE } from './sql-mode.ts';
@@ -6,9 +6,9 @@ import { TOKEN } from './tokens.ts';
 
 export interface TypedStatement {
   readonly sql: string;
-  /** Ended by \G: rows are wanted one below the other. */
+  /** True if the statement ended with \G, which requests vertical output. */
   readonly isVertical: boolean;
-  /** What follows. */
+  /** The remaining input. */
   readonly rest: string;
 }
 
@@ -18,7 +18,7 @@ export function firstStatement(source: string): TypedStatement | undefined {
   const slash = starts.find((at, i) => types[i] === TOKEN.invalid && /^\\g/i.test(source.slice(at, at + 2)));
   const end = slash ?? statementEnd;
   if (end >= source.length) return undefined;
-  // At the end of a text the server takes it for the end of the statement, too.
+  // At the end of the text, the lexer also treats \g and \G as the end of the statement.
   const isSlash = source[end] === '\\';
   return {
     sql: source.slice(0, end),

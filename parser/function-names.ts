@@ -2,7 +2,7 @@
 
 import type { AggregateName } from './ast.ts';
 
-/** Aggregates by the names a statement may use, in lower case. */
+/** Maps the lower-case names of aggregate functions to their canonical names. */
 export const AGGREGATES = new Map<string, AggregateName>([
   ['count', 'count'],
   ['sum', 'sum'],
@@ -26,10 +26,10 @@ export const AGGREGATES = new Map<string, AggregateName>([
   ['approx_count_distinct', 'approx_count_distinct'],
 ]);
 
-/** Aggregates that are ordinary function names: white space before the parenthesis is fine. */
+/** The aggregates whose names are not keywords, so that white space may precede the parenthesis. */
 export const SPACED_AGGREGATES = new Set(['avg', 'approx_count_distinct']);
 
-/** Function names that are keywords only when the parenthesis follows at once (or under IGNORE_SPACE). */
+/** The function names that are keywords only if the parenthesis follows immediately, or under IGNORE_SPACE. */
 export const ADJACENT_FUNCTIONS = new Set([
   'adddate',
   'cast',
@@ -50,18 +50,21 @@ export const ADJACENT_FUNCTIONS = new Set([
   'trim',
 ]);
 
-/** Of those, the ones that the tree keeps as calls under the same name. */
+/** The subset of ADJACENT_FUNCTIONS that the AST keeps as calls with the same name. */
 const CALLS = new Set(['curdate', 'curtime', 'now', 'session_user', 'substring', 'sysdate', 'system_user']);
 
 const ORDINARY_NAMES = new Set(['adddate', 'subdate', 'session_user', 'system_user', 'sysdate']);
 
-/** Words that cannot be names where a parenthesis follows at once. */
+/** Returns whether the word cannot be a name if a parenthesis follows immediately. */
 export function isFunctionKeyword(word: string): boolean {
   if (ADJACENT_FUNCTIONS.has(word)) return !ORDINARY_NAMES.has(word);
   return AGGREGATES.has(word) && !SPACED_AGGREGATES.has(word) && !word.startsWith('json_');
 }
 
-/** True for calls by a name that would mean something else without a blank before the parenthesis: `count (a)`. */
+/**
+ * Returns whether a call by this name would mean something else without a space before the parenthesis, as in `count
+ * (a)`.
+ */
 export function isAdjacencySensitive(name: string): boolean {
   if (ADJACENT_FUNCTIONS.has(name)) return !CALLS.has(name);
   return AGGREGATES.has(name) && !SPACED_AGGREGATES.has(name);

@@ -1,6 +1,6 @@
 /**
- * The layer of function calls: functions with a syntax of their own, aggregates, window functions and calls by name.
- * `expression` and `query` come from the layers above.
+ * Parses function calls: functions with special syntax, aggregates, window functions and calls by name. Subclasses
+ * provide `expression` and `query`.
  */
 
 import type {
@@ -44,14 +44,14 @@ const WINDOW_FUNCTIONS = new Map<string, WindowFunctionName>(
   ).map((name) => [name.toUpperCase(), name]),
 );
 
-/** Fewest and most arguments of the window functions; `f()` is an empty list. */
+/** One IF in a chain of nested IF calls. */
 interface IfLink {
   readonly start: number;
   readonly condition: Expression;
   readonly result: Expression;
 }
 
-/** What cannot say how many rows NTILE, LAG and LEAD count. */
+/** The kinds of expression that are not allowed as the row count of NTILE, LAG and LEAD. */
 const NO_COUNTS: ReadonlySet<string> = new Set(['null', 'string', 'decimal', 'float', 'unary', 'aggregate']);
 const WINDOW_ARGUMENTS: Readonly<Record<WindowFunctionName, readonly [number, number]>> = {
   row_number: [0, 0],
@@ -104,7 +104,7 @@ export abstract class FunctionParser extends TypeParser {
 
   /* ------------------------------------------------------------------ dispatch */
 
-  /** A function that begins with a reserved word, or undefined. */
+  /** Parses a function that starts with a reserved word. Returns undefined if there is none. */
   protected reservedFunction(start: number): Expression | undefined {
     const { symbol } = this;
     const bare = BARE_FUNCTIONS.get(symbol);
@@ -135,12 +135,14 @@ export abstract class FunctionParser extends TypeParser {
     }
   }
 
-  /** Reserved words that mean nothing in an expression without a parenthesis: the error is behind them. */
+  /**
+   * Returns whether a reserved word needs a parenthesis after it, so that a syntax error is reported at the next token.
+   */
   #mustBeCalled(symbol: string): boolean {
     return WINDOW_FUNCTIONS.has(symbol) || RESERVED_FUNCTIONS.has(symbol) || SYNTAX_FUNCTIONS.has(symbol);
   }
 
-  /** A function that begins with a word that is not reserved; the cursor stands on the word, `(` follows. */
+  /** Parses a call whose name is not reserved. The cursor is on the name, and `(` follows. */
   protected namedFunction(start: number): Expression {
     const name = this.source.slice(start, this.tokens.ends[this.index]!).toLowerCase();
     if (this.touchesNext || this.mode.ignoreSpace) {
@@ -198,8 +200,8 @@ export abstract class FunctionParser extends TypeParser {
   }
 
   /**
-   * IF(a, b, IF(c, d, …)): read link by link, since generated statements have hundreds of them. A long chain becomes the CASE
-   * that it is, whose tree is flat. Other numbers of arguments are 1064.
+   * Parses IF(a, b, IF(c, d, …)) iteratively, because generated statements nest hundreds of them. A long chain becomes
+   * an equivalent flat CASE. A wrong number of arguments is error 1064.
    */
   #if(start: number): Expression {
     const links: IfLink[] = [];
@@ -231,7 +233,7 @@ export abstract class FunctionParser extends TypeParser {
     return isLong ? { kind: 'case', operand: undefined, branches, otherwise, start, end: this.end } : found;
   }
 
-  /** From the IF under the cursor on: the closing parenthesis of each, up to that of the first. */
+  /** Maps each IF within the one at the cursor, including itself, to its closing parenthesis. */
   #endsOfIfs(): ReadonlyMap<number, number> {
     const { symbols } = this.tokens;
     const ends = new Map<number, number>();
@@ -247,7 +249,7 @@ export abstract class FunctionParser extends TypeParser {
     return ends;
   }
 
-  /** db.f(…), the cursor on the first name. */
+  /** Parses db.f(…). The cursor is on the first name. */
   protected qualifiedCall(start: number): Expression {
     const schema = this.identifier();
     this.expect('.');
@@ -256,14 +258,17 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'call', schema, name: name.toLowerCase(), args, start, end: this.end };
   }
 
-  /** `f`(…): never one of the forms with a syntax of their own. */
+  /** Parses a call with a quoted name, which is never one of the functions with special syntax. */
   protected quotedCall(start: number): Expression {
     const { name } = this.identifier();
     const args = this.#arguments(name);
     return { kind: 'call', schema: undefined, name: name.toLowerCase(), args, start, end: this.end };
   }
 
-  /** ( a, b … ), perhaps empty. Only loadable functions would take names for them: 1583. */
+  /**
+   * Parses an argument list, which may be empty. Named arguments are error 1583, because only loadable functions accept
+   * them.
+   */
   #arguments(name: string): Expression[] {
     this.expect('(');
     const args: Expression[] = [];
@@ -284,7 +289,10 @@ export abstract class FunctionParser extends TypeParser {
     return list;
   }
 
-  /** CURRENT_TIMESTAMP, CURRENT_TIMESTAMP(), CURRENT_TIMESTAMP(n). */
+  /**
+   * Parses a function whose parentheses are optional, such as CURRENT_TIMESTAMP, CURRENT_TIMESTAMP() or
+   * CURRENT_TIMESTAMP(n).
+   */
   #bareFunction(start: number, name: string): Expression {
     this.index++;
     const args = this.is('(') ? this.#arguments(name) : [];
@@ -297,7 +305,7 @@ export abstract class FunctionParser extends TypeParser {
     return column;
   }
 
-  /** a, t.a, db.t.a */
+  /** Parses a, t.a or db.t.a. */
   protected columnReference(): ColumnReference {
     const start = this.start;
     const first = this.identifier();
@@ -343,7 +351,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'cast', operand, type, timeZone: undefined, start, end: this.end };
   }
 
-  /** MOD(a, b) is a % b. */
+  /** Parses MOD(a, b) as a % b. */
   #mod(start: number): Expression {
     this.index += 2;
     const left = this.expression();
@@ -419,7 +427,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'call', schema: undefined, name: 'substring', args, start, end: this.end };
   }
 
-  /** DATE_ADD(d, INTERVAL n unit); ADDDATE(d, n) adds days. */
+  /** Parses DATE_ADD(d, INTERVAL n unit) and its relatives. ADDDATE(d, n) adds days. */
   #dateFunction(start: number, name: string, operator: '+' | '-'): Expression {
     this.index++;
     this.expect('(');
@@ -451,7 +459,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'timestamp-function', name, unit, left, right, start, end: this.end };
   }
 
-  /** GET_FORMAT(DATE, 'USA'): the type word becomes a string argument in upper case. */
+  /** Parses GET_FORMAT(DATE, 'USA'). The type keyword becomes an upper-case string argument. */
   #getFormat(start: number): Expression {
     this.index++;
     this.expect('(');
@@ -500,7 +508,7 @@ export abstract class FunctionParser extends TypeParser {
     return { kind: 'json-value', document, path, returning, onEmpty, onError, start, end: this.end };
   }
 
-  /** … ON EMPTY … ON ERROR of JSON_VALUE and JSON_TABLE columns. */
+  /** Parses the ON EMPTY and ON ERROR clauses of JSON_VALUE and of JSON_TABLE columns. */
   protected jsonResponses(): {
     readonly onEmpty: JsonResponse | undefined;
     readonly onError: JsonResponse | undefined;
@@ -522,7 +530,7 @@ export abstract class FunctionParser extends TypeParser {
     return word === 'ERROR' ? { kind: 'error' } : { kind: 'default', value: this.bitExpression() };
   }
 
-  /** MATCH (a, b) AGAINST (expression mode), the cursor behind MATCH. */
+  /** Parses the rest of MATCH (a, b) AGAINST (expression mode), after MATCH. */
   protected match(start: number): MatchAgainst {
     const parenthesised = this.accept('(');
     const columns = this.commaList(() => this.columnReference());
@@ -598,7 +606,7 @@ export abstract class FunctionParser extends TypeParser {
 
   protected abstract windowSpecification(): WindowSpecification;
 
-  /** f(a) written after a name: true where `(` follows the word at the cursor. */
+  /** True if the cursor is on a non-reserved word that is followed by `(`. */
   protected get isCall(): boolean {
     return this.peekIs(1, '(') && this.type === TOKEN.word;
   }

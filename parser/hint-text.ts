@@ -1,8 +1,13 @@
-/** Optimizer hint comments: `MAX_EXECUTION_TIME(1000) NO_MERGE(@qb t1, t2)` to name and argument pairs. */
+/**
+ * Parses an optimizer hint comment, such as `MAX_EXECUTION_TIME(1000) NO_MERGE(@qb t1, t2)`, into names and arguments.
+ */
 
 import type { Hint } from './ast.ts';
 
-/** Words without parentheses are hints without argument; what makes no sense is dropped, as MySQL does with a warning. */
+/**
+ * Returns the hints. A word without parentheses is a hint without an argument. Malformed text is ignored, as in MySQL,
+ * which also warns.
+ */
 export function parseHints(text: string): Hint[] {
   const hints: Hint[] = [];
   let at = 0;
@@ -25,7 +30,10 @@ export function parseHints(text: string): Hint[] {
   }
 }
 
-/** Offset of the parenthesis that closes the one before `start`, quotes respected; the end of the text without one. */
+/**
+ * Returns the offset of the parenthesis that closes the one before `start`, skipping quoted text, or the end of the
+ * text if there is none.
+ */
 function closingParenthesis(text: string, start: number): number {
   let depth = 1;
   let quote = '';

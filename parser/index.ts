@@ -1,4 +1,4 @@
-/** The public face of `parser`: the syntax tree, the ways from text to it and back, and keys for plan caches. */
+/** The public API of the SQL parser: the AST, parsing, printing, digests and plan cache keys. */
 
 export type * from './ast.ts';
 export type * from './ast-ddl.ts';

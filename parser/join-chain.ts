@@ -1,7 +1,7 @@
 /**
- * Turns `a JOIN b JOIN c ON … ON …` into a tree. ON and USING complete the join that was opened last, so conditions nest
- * inwards; inner joins left without a condition are cross joins and go to the left of what follows them, as MySQL
- * arranges it: in `a JOIN b JOIN c ON x` the condition sees a, b and c.
+ * Builds the join tree of `a JOIN b JOIN c ON … ON …`. ON and USING belong to the most recently opened join, so
+ * conditions nest inward. As in MySQL, inner joins without a condition become cross joins on the left of what follows:
+ * in `a JOIN b JOIN c ON x`, the condition can refer to a, b and c.
  */
 
 import { assert } from '../base/index.ts';
@@ -13,12 +13,12 @@ export interface JoinOperator {
 }
 
 export class JoinChain {
-  /** operands[0] operators[0] operands[1] … : joins still open. */
+  /** The joins that are still open, in the order operands[0] operators[0] operands[1] …. */
   readonly #operands: TableReference[];
   readonly #operators: JoinOperator[] = [];
-  /** Joins made here, not ones that came in parentheses; only these may be rearranged. */
+  /** The joins that this chain created. Only these may be rearranged, not those that were in parentheses. */
   readonly #made = new Set<TableReference>();
-  /** Joins pushed so far. */
+  /** The number of joins pushed so far. */
   joins = 0;
 
   constructor(first: TableReference) {
@@ -40,7 +40,7 @@ export class JoinChain {
     return this.#operators.length > 0;
   }
 
-  /** ON or USING for the join opened last. */
+  /** Attaches ON or USING to the most recently opened join. */
   condition(on: Expression | undefined, using: readonly Identifier[], end: number): void {
     const operator = this.#operators.pop();
     assert(operator !== undefined, 'a join condition needs an open join');
@@ -49,7 +49,7 @@ export class JoinChain {
     this.#operands.push(this.#make(operator, left, right, on, using, end));
   }
 
-  /** Outer joins must have had their condition. */
+  /** True if every outer join has its condition. */
   get isComplete(): boolean {
     return this.#operators.every((operator) => operator.type !== 'left' && operator.type !== 'right');
   }
@@ -62,7 +62,9 @@ export class JoinChain {
     return left;
   }
 
-  /** left × right, placed at the far left of `right` where that is a join of this chain. */
+  /**
+   * Cross-joins `left` with `right`. If `right` is a join of this chain, `left` is attached to its leftmost operand.
+   */
   #graft(left: TableReference, operator: JoinOperator, right: TableReference): TableReference {
     if (right.kind !== 'join' || !this.#made.has(right)) {
       return this.#make(

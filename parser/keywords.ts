@@ -1,6 +1,6 @@
 /**
- * Words with a meaning in the grammar. A reserved word is an identifier only in back quotes or directly after a dot.
- * Source: information_schema.KEYWORDS of a MySQL 9.7 server, with what 9.x newly reserves taken as not reserved, as in 8.0.
+ * The SQL keywords. A reserved word is an identifier only in backticks or directly after a dot. The lists come from
+ * information_schema.KEYWORDS of MySQL 9.7, except that words newly reserved in 9.x are not reserved, as in 8.0.
  */
 
 /** Reserved in MySQL 8.0. */
@@ -269,7 +269,7 @@ export const RESERVED_WORDS = [
   'ZEROFILL',
 ] as const;
 
-/** Words of MySQL that may also be names. */
+/** MySQL's keywords that may also be identifiers. */
 export const NONRESERVED_WORDS = [
   'ABSENT',
   'ACCOUNT',
@@ -773,7 +773,7 @@ export const NONRESERVED_WORDS = [
   'ZONE',
 ] as const;
 
-/** Words of TiDB's and of older servers' grammar; never reserved. */
+/** The keywords of TiDB and of older servers, which are never reserved. */
 export const EXTENSION_WORDS = [
   'AUTHORS',
   'AUTO_ID_CACHE',

@@ -1,7 +1,8 @@
 /**
- * MySQL's lexical rules: one statement's text to a token list. Values are not decoded here (`literals.ts` does that on
- * demand), so a token costs four array entries. Comments vanish, version comments are expanded, hints become tokens.
- * Sources: the reference manual's chapter on language structure, checked against a server.
+ * The SQL lexer: converts the text of one statement to a token list, following MySQL's rules. Values are decoded later,
+ * on demand (`literal-text.ts`), so a token costs only four array entries. Comments are dropped, versioned comments are
+ * expanded, and hints become tokens. The rules come from the manual's chapter on language structure and were checked
+ * against a server.
  */
 
 import { sqlErrors } from '../engine/index.ts';
@@ -46,7 +47,7 @@ function addKeywords(words: readonly string[], type: number): void {
   }
 }
 
-/** Folds the letter case of ASCII; other characters may collide, which the comparison afterwards sorts out. */
+/** Hashes ASCII letters case-insensitively. Other characters may collide, which the later comparison resolves. */
 function hashChar(hash: number, char: number): number {
   return (Math.imul(hash, 31) + (char & 0xdf)) | 0;
 }
@@ -67,7 +68,7 @@ function equalsUpperCase(source: string, start: number, word: string): boolean {
 /** Statements whose first word may be followed by a hint comment. */
 const HINTABLE = new Set(['SELECT', 'INSERT', 'REPLACE', 'UPDATE', 'DELETE', 'WITH']);
 
-/** Behind these an INSERT has no rows of its own any more. */
+/** After one of these keywords, an INSERT can no longer have a VALUES list. */
 const INSTEAD_OF_ROWS = new Set(['SELECT', 'SET', 'TABLE', 'WITH', 'ON']);
 
 const TWO_CHAR_OPERATORS = new Set(['<=', '>=', '<>', '!=', '<<', '>>', '||', '&&', ':=', '->', '@@']);
@@ -76,8 +77,8 @@ const ONE_CHAR_OPERATORS: readonly string[] = Array.from({ length: 128 }, (_, c)
 );
 
 /**
- * Reads the statement that begins at `from`. What can't be read becomes an `invalid` token, and so does a `?` where nothing
- * will give it a value. Throws 3170 where it would take more than `maxMemoryBytes`.
+ * Tokenizes the statement that starts at `from`. Malformed input becomes an `invalid` token, and so does `?` unless
+ * `acceptsParameters` is set. Throws error 3170 if the statement would need more than `maxMemoryBytes`.
  */
 export function tokenize(
   source: string,
@@ -89,12 +90,18 @@ export function tokenize(
   return new Lexer(newTokens(source, maxMemoryBytes), from, mode, acceptsParameters).run();
 }
 
-/** The same for a text that is run as it is; the plain rows of an INSERT become one token. */
+/**
+ * Like `tokenize`, for a statement that is executed directly. The literal rows of an INSERT become one token
+ * (`PlainRows`).
+ */
 export function tokenizeToRun(source: string, from: number, mode: ParserMode, maxMemoryBytes?: number): TokenList {
   return new Lexer(newTokens(source, maxMemoryBytes), from, mode, false).run(true);
 }
 
-/** Goes on behind the semicolon that ends `tokens`, which becomes one of them: compound statements have several. */
+/**
+ * Continues tokenizing after the semicolon that ends `tokens`, which becomes a token itself. Compound statements need
+ * this.
+ */
 export function tokenizeOn(tokens: TokenList, mode: ParserMode): void {
   const last = tokens.types.length - 1;
   tokens.types[last] = TOKEN.operator;
@@ -165,7 +172,7 @@ class Lexer {
     return this.#tokens;
   }
 
-  /** After each token, until it answers false. */
+  /** Looks for the literal rows of an INSERT. It is called after each token until it returns false. */
   #seekRows(): boolean {
     const { symbols } = this.#tokens;
     if (symbols[0] !== 'INSERT' && symbols[0] !== 'REPLACE') return false;
@@ -179,7 +186,7 @@ class Lexer {
     return false;
   }
 
-  /** Answers the token's end. */
+  /** Adds a token and returns its end offset. */
   #push(type: number, start: number, end: number, symbol: string): number {
     const tokens = this.#tokens;
     tokens.memoryBytes += tokenMemory(type, symbol);
@@ -197,7 +204,7 @@ class Lexer {
     return end;
   }
 
-  /** `\G` and `\g`, which clients use to end a statement, are let through at the very end of the text. */
+  /** Accepts the client terminators `\G` and `\g` at the very end of the text. */
   #isClientTerminator(start: number): boolean {
     const source = this.#source;
     if (codeAt(source, start) !== 0x5c) return false;
@@ -267,7 +274,10 @@ class Lexer {
     this.#position = end;
   }
 
-  /** At a comment's start. False: a token begins here (hint, or an unterminated comment, which is left to `#operator`). */
+  /**
+   * Consumes the comment at `start`. Returns false if it is unterminated, which `#operator` turns into an invalid
+   * token.
+   */
   #comment(start: number): boolean {
     const source = this.#source;
     const third = codeAt(source, start + 2);
@@ -285,7 +295,7 @@ class Lexer {
     return true;
   }
 
-  /** Versions have five digits; six where white space follows. */
+  /** Handles a versioned comment. The version has five digits, or six if white space follows. */
   #versionComment(start: number): boolean {
     let at = start + 3;
     while (at < start + 9 && CLASSES[codeAt(this.#source, at)]! & DIGIT) at++;
@@ -304,7 +314,7 @@ class Lexer {
     return this.#skipNestedComment(start);
   }
 
-  /** A version comment for newer servers, which may hold ordinary comments. */
+  /** Skips a versioned comment for a newer server, which may contain ordinary comments. */
   #skipNestedComment(start: number): boolean {
     const source = this.#source;
     let at = start + 2;
@@ -325,7 +335,7 @@ class Lexer {
     return true;
   }
 
-  /** TiDB's feature comments: slash, star, T, `!` and perhaps [feature,…]. */
+  /** Handles a TiDB feature comment, which starts with slash, star, `T!` and an optional [feature,…]. */
   #tidbComment(start: number): boolean {
     let at = start + 4;
     if (codeAt(this.#source, at) === 0x5b) {
@@ -367,7 +377,7 @@ class Lexer {
     return this.#push(TOKEN.word, start, end, '');
   }
 
-  /** A word directly after a dot: no keyword, no number. */
+  /** Reads a word directly after a dot, which is never a keyword or a number. */
   #name(start: number): number {
     this.#nameFollows = false;
     return this.#push(TOKEN.word, start, this.#spanOf(start, WORD_CHAR), '');
@@ -399,7 +409,7 @@ class Lexer {
     return this.#push(TOKEN.word, start, wordEnd, '');
   }
 
-  /** `fractionStart` is just behind the point. */
+  /** `fractionStart` is the offset after the decimal point. */
   #fraction(start: number, fractionStart: number): number {
     const end = this.#spanOf(fractionStart, DIGIT);
     const exponentEnd = this.#exponentEnd(end);
@@ -408,7 +418,7 @@ class Lexer {
     return this.#push(TOKEN.decimal, start, end, '');
   }
 
-  /** The end of an exponent that begins at `at`, or 0. */
+  /** Returns the end of the exponent that starts at `at`, or 0 if there is none. */
   #exponentEnd(at: number): number {
     const source = this.#source;
     if ((codeAt(source, at) | 0x20) !== 0x65) return 0;
@@ -430,13 +440,16 @@ class Lexer {
 
   /* ------------------------------------------------------------------ quotes, variables, operators */
 
-  /** A quoted text whose opening quote is at `open`; the token begins at `start`. Doubled quotes stand for one. */
+  /**
+   * Reads a quoted token that starts at `start` and has its opening quote at `open`. A doubled quote is an escaped
+   * quote.
+   */
   #quoted(start: number, open: number, type: number, escapes: boolean): number {
     const end = endOfQuoted(this.#source, open, escapes);
     return this.#push(end === undefined ? TOKEN.invalid : type, start, end ?? this.#source.length, '');
   }
 
-  /** x'…' and b'…'; odd hex digits or other characters make it invalid. */
+  /** Reads x'…' or b'…'. An odd number of hex digits or any other character makes the token invalid. */
   #quotedDigits(start: number, digitClass: number, type: number): number {
     const end = this.#spanOf(start + 2, digitClass);
     const closed = codeAt(this.#source, end) === 0x27;
@@ -446,21 +459,21 @@ class Lexer {
     return this.#push(type, start, end + 1, '');
   }
 
-  /** `@@`, which must touch the name behind it. */
+  /** Reads `@@`, which must be followed directly by a name. */
   #systemVariable(start: number): number {
     const end = this.#push(TOKEN.operator, start, start + 2, '@@');
     const next = codeAt(this.#source, end);
     return CLASSES[next]! & WORD_CHAR || next === 0x60 ? end : this.#push(TOKEN.invalid, end, end, '');
   }
 
-  /** A `?` that touches a name is none. */
+  /** Reads a `?` placeholder. It is invalid if a name follows directly. */
   #parameter(start: number): number {
     const touchesName = (CLASSES[codeAt(this.#source, start + 1)]! & WORD_CHAR) !== 0;
     const type = this.#acceptsParameters && !touchesName ? TOKEN.parameter : TOKEN.invalid;
     return this.#push(type, start, start + 1, '');
   }
 
-  /** A user variable; a lone `@` is the variable without name. */
+  /** Reads a user variable. A lone `@` is the variable with an empty name. */
   #at(start: number): number {
     const source = this.#source;
     const next = codeAt(source, start + 1);
@@ -493,7 +506,9 @@ function isName(type: number): boolean {
   return type === TOKEN.word || type === TOKEN.reserved || type === TOKEN.quotedIdentifier;
 }
 
-/** Literals compare by pointer; slices of the source would compare by content. */
+/**
+ * Returns the operator as a string constant, which compares by pointer. A slice of the source would compare by content.
+ */
 function internThree(operator: string): string {
   return operator === '<=>' ? '<=>' : '->>';
 }

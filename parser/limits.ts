@@ -1,22 +1,31 @@
-/** Bounds of the parser; what exceeds them is answered with an SqlError, never with an overflowing stack. */
+/** The limits of the parser. Exceeding one raises a SqlError instead of overflowing the stack. */
 
-/** Nested parentheses, subqueries, CASEs, function calls and joins: 1436 beyond it. Half of what the default stack holds. */
+/**
+ * The maximum nesting of parentheses, subqueries, CASE, function calls and joins (error 1436). It uses half of the
+ * default stack.
+ */
 export const MAX_NESTING = 250;
 
-/** Set operations on one level, which make a tree that leans to the left: 1436 beyond it. */
+/** The maximum number of set operations on one level, which form a left-deep tree (error 1436). */
 export const MAX_SET_OPERATIONS = 500;
-/** Behind so many of them, as many UNIONs of one kind are one operand and count once (`unions.ts`). */
+/**
+ * After this many set operations, further UNIONs of one kind form groups of this size, each of which counts once
+ * (`unions.ts`).
+ */
 export const UNION_GROUP = 64;
 
-/** IF in the last argument of IF: 1436 beyond it, about where MySQL's stack ends. So many stay calls in each other. */
+/**
+ * MAX_IF_CHAIN limits IF nested in the last argument of IF, at about MySQL's stack limit (error 1436). Chains longer
+ * than MAX_NESTED_IFS become a CASE.
+ */
 export const MAX_IF_CHAIN = 1_850;
 export const MAX_NESTED_IFS = 50;
 
 /**
- * Height of an expression tree, which long chains like `a + b + c …` reach without nesting: 1436 beyond it. Whoever walks
- * a tree recursively may rely on it.
+ * The maximum height of an expression tree (error 1436), which long chains like `a + b + c …` reach without nesting.
+ * Recursive tree walkers may rely on it.
  */
 export const MAX_TREE_HEIGHT = 1_000;
 
-/** `?` markers of one statement: 1390 beyond it, as MySQL answers. */
+/** The maximum number of `?` placeholders in a statement (error 1390, as in MySQL). */
 export const MAX_PARAMETERS = 65_535;

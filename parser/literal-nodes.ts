@@ -1,4 +1,4 @@
-/** The nodes of literals whose place in the source is known. `slot`: see `normalize.ts`; −1 for none. */
+/** Creates the AST nodes of literals. `slot` is explained in `normalize.ts`, and is −1 if there is none. */
 
 import type { BytesLiteral, Literal, StringLiteral } from './ast.ts';
 import { digitBytes, integerValue } from './literal-text.ts';
@@ -6,7 +6,7 @@ import { decodeSource, isWellFormed, sourceBytes } from './source.ts';
 import { illegalDouble } from './syntax-error.ts';
 import { TOKEN } from './tokens.ts';
 
-/** `type` is that of its token. Throws 1367 for what no double holds. */
+/** Creates a numeric literal. `type` is its token type. Throws error 1367 if the value overflows a double. */
 export function numberLiteral(source: string, type: number, slot: number, start: number, end: number): Literal {
   const text = source.slice(start, end);
   if (type === TOKEN.decimal) return { kind: 'decimal', text, slot, start, end };
@@ -17,7 +17,7 @@ export function numberLiteral(source: string, type: number, slot: number, start:
   return { kind: 'integer', value, text, slot, start, end };
 }
 
-/** `raw`: without quotes and escapes, one character for each byte. */
+/** Creates a string literal. `raw` is the value without quotes and escapes, with one character per byte. */
 export function stringLiteral(
   raw: string,
   charset: string | undefined,

@@ -1,4 +1,4 @@
-/** The layer of literals, parameter markers and variables. */
+/** Parses literals, `?` placeholders and variables. */
 
 import type {
   BytesLiteral,
@@ -22,7 +22,7 @@ import { tooManyPlaceholders } from './syntax-error.ts';
 import { TokenReader } from './token-reader.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
-/** Where the normaliser found literals: byte offsets in ascending order, relative to the same source. */
+/** The byte offsets of the literals that the normaliser found in the same source, in ascending order. */
 export interface SlotPositions {
   readonly count: number;
   readonly starts: { readonly [index: number]: number };
@@ -55,7 +55,7 @@ const UNITS = new Map<string, IntervalUnit>(
   ).map((unit) => [unit.toUpperCase(), unit]),
 );
 
-/** SQL_TSI_DAY and the like. */
+/** The prefix of unit names such as SQL_TSI_DAY. */
 const TSI_PREFIX = 'SQL_TSI_';
 
 export class LiteralParser extends TokenReader {
@@ -68,7 +68,7 @@ export class LiteralParser extends TokenReader {
     this.#slots = slots;
   }
 
-  /** The slot of the literal at byte offset `start`, or −1. */
+  /** Returns the slot of the literal at byte offset `start`, or −1. */
   protected slotAt(start: number): number {
     const slots = this.#slots;
     if (slots === undefined) return -1;
@@ -77,7 +77,10 @@ export class LiteralParser extends TokenReader {
     return this.#slotCursor < slots.count && slots.starts[this.#slotCursor] === start ? this.#slotCursor : -1;
   }
 
-  /** A literal token's expression, or undefined when the next token is none. NULL, TRUE and FALSE are literals too. */
+  /**
+   * Parses a literal (including NULL, TRUE and FALSE), a placeholder or a user variable. Returns undefined for any
+   * other token.
+   */
   protected literal(): Expression | undefined {
     const start = this.start;
     switch (this.type) {
@@ -117,7 +120,7 @@ export class LiteralParser extends TokenReader {
     return literal;
   }
 
-  /** Adjacent strings join; the first decides whether the literal is national. */
+  /** Parses a string literal and joins adjacent ones. The first determines whether it is national. */
   protected stringLiteral(charset: string | undefined, start: number): StringLiteral {
     const slot = charset === undefined ? this.slotAt(this.start) : -1;
     const national = this.type === TOKEN.nationalString;
@@ -143,7 +146,7 @@ export class LiteralParser extends TokenReader {
     return { kind: 'parameter', index: this.#parameterCount++, start, end: this.end };
   }
 
-  /** Introducers (`_utf8mb4'…'`) and temporal literals (DATE'…'). */
+  /** Parses a literal with an introducer (`_utf8mb4'…'`) or a temporal literal (DATE'…'). */
   #literalAfterWord(start: number): Literal | undefined {
     const next = this.peekType(1);
     if (next !== TOKEN.string && next !== TOKEN.hex && next !== TOKEN.bit) return undefined;
@@ -177,7 +180,7 @@ export class LiteralParser extends TokenReader {
     };
   }
 
-  /** After the cursor stands on `@@`. */
+  /** Parses a system variable. The cursor is on `@@`. */
   protected systemVariable(): SystemVariable {
     const start = this.start;
     this.expect('@@');
@@ -186,7 +189,10 @@ export class LiteralParser extends TokenReader {
     return { kind: 'system-variable', scope, name, start, end: this.end };
   }
 
-  /** GLOBAL, SESSION, LOCAL, PERSIST, PERSIST_ONLY followed by `follow` (a dot, or nothing at all for SET GLOBAL x). */
+  /**
+   * Parses an optional GLOBAL, SESSION, LOCAL, PERSIST or PERSIST_ONLY. `follow` is the dot after it, or undefined for
+   * SET GLOBAL x.
+   */
   protected variableScope(follow: '.' | undefined): VariableScope | undefined {
     const scopes = { GLOBAL: 'global', SESSION: 'session', LOCAL: 'session', PERSIST: 'persist' } as const;
     if (follow !== undefined ? !this.peekIs(1, follow) : !this.isIdentifier(1)) return undefined;
@@ -196,7 +202,7 @@ export class LiteralParser extends TokenReader {
     return word === 'PERSIST_ONLY' ? 'persist_only' : scopes[word];
   }
 
-  /** name or component.name, in lower case. */
+  /** Parses name or component.name, and returns it in lower case. */
   protected systemVariableName(): string {
     let { name } = this.identifier();
     if (this.accept('.')) name += `.${this.identifier().name}`;

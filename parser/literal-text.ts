@@ -1,4 +1,7 @@
-/** Values of literal tokens: escapes undone, digits to numbers and bytes. Works on the parser's binary strings. */
+/**
+ * Decodes literal tokens: resolves escapes and converts digits to numbers or bytes. It works on the parser's binary
+ * strings (`source.ts`).
+ */
 
 import { codeAt } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
@@ -9,7 +12,7 @@ const QUOTE = 0x27;
 const DOUBLE_QUOTE = 0x22;
 const BACK_QUOTE = 0x60;
 
-/** Behind the quote that closes the one at `open`; undefined where none does. */
+/** Returns the offset after the quote that closes the one at `open`, or undefined if there is none. */
 export function endOfQuoted(source: string, open: number, escapes: boolean): number | undefined {
   const mark = source.charAt(open);
   let at = open + 1;
@@ -24,7 +27,7 @@ export function endOfQuoted(source: string, open: number, escapes: boolean): num
   return undefined;
 }
 
-/** The content of '…' or "…" between `start` and `end` (quotes included), still one char per byte. */
+/** Returns the content of the '…' or "…" token from `start` to `end`, still with one character per byte. */
 export function unquoteString(source: string, start: number, end: number, mode: ParserMode): string {
   const quote = source.charCodeAt(start);
   const content = source.slice(start + 1, end - 1);
@@ -32,7 +35,9 @@ export function unquoteString(source: string, start: number, end: number, mode: 
   return escapes ? withoutEscapes(content, quote) : undouble(content, quote);
 }
 
-/** In place: a blob may have millions of them, and a string of as many pieces takes seconds. */
+/**
+ * Resolves escapes in place in a buffer. A BLOB may have millions, and concatenating that many strings takes seconds.
+ */
 function withoutEscapes(content: string, quote: number): string {
   const bytes = Buffer.from(content, 'latin1');
   let length = 0;
@@ -77,12 +82,12 @@ function undouble(content: string, quote: number): string {
   return content.includes(char) ? content.replaceAll(char + char, char) : content;
 }
 
-/** The name inside back quotes or, under ANSI_QUOTES, double quotes. */
+/** Returns the name inside backticks or, under ANSI_QUOTES, double quotes. */
 export function unquoteIdentifier(source: string, start: number, end: number): string {
   return undouble(source.slice(start + 1, end - 1), source.charCodeAt(start));
 }
 
-/** The name of a user variable token: @name, @'name', @"name", @`name`. */
+/** Returns the name in a user variable token: @name, @'name', @"name" or @`name`. */
 export function variableName(source: string, start: number, end: number, mode: ParserMode): string {
   const first = source.charCodeAt(start + 1);
   if (first === BACK_QUOTE) return unquoteIdentifier(source, start + 1, end);
@@ -90,7 +95,7 @@ export function variableName(source: string, start: number, end: number, mode: P
   return source.slice(start + 1, end);
 }
 
-/** Bytes of 0x…, x'…', 0b…, b'…'; an odd digit count is padded on the left. */
+/** Returns the bytes of 0x…, x'…', 0b… or b'…'. Incomplete bytes are padded on the left. */
 export function digitBytes(text: string, notation: 'hex' | 'bit'): Uint8Array {
   const digits = text.charCodeAt(1) === QUOTE ? text.slice(2, -1) : text.slice(2);
   const hex = notation === 'hex' ? digits : bitsToHex(digits);
@@ -107,7 +112,7 @@ function bitsToHex(bits: string): string {
 
 const LARGEST_UNSIGNED = '18446744073709551615';
 
-/** The value of a row of digits, or undefined beyond 2^64 − 1 (which makes the literal a DECIMAL). */
+/** Returns the value of a string of digits, or undefined above 2^64 − 1, which makes the literal a DECIMAL. */
 export function integerValue(digits: string): number | bigint | undefined {
   if (digits.length <= 15) {
     let small = 0;

@@ -1,4 +1,7 @@
-/** The literals of the syntax tree at run time: nothing lies below them, and a statement may have many thousands. */
+/**
+ * Run-time checks for the leaf kinds of the AST. Tree walkers use them to skip literals, of which a statement may have
+ * thousands.
+ */
 
 import type { Literal } from './ast.ts';
 
@@ -17,7 +20,7 @@ export function isLiteralKind(kind: unknown): boolean {
   return KINDS.has(kind);
 }
 
-/** Of an expression that holds no other. */
+/** Returns whether an expression of this kind has no subexpressions. */
 export function isLeafKind(kind: unknown): boolean {
   return kind === 'parameter' || kind === 'column' || KINDS.has(kind);
 }

@@ -1,4 +1,4 @@
-/** The layer of table maintenance, logs, replication and TiDB's own statements. */
+/** Parses table maintenance, log and replication statements, and TiDB's BACKUP, ADMIN and SPLIT. */
 
 import type { Expression, Identifier, TableName } from './ast.ts';
 import type {
@@ -73,7 +73,7 @@ export abstract class MaintenanceParser extends PlacementParser {
     return this.acceptOneOf('NO_WRITE_TO_BINLOG', 'LOCAL') !== undefined;
   }
 
-  /** UPDATE HISTOGRAM ON a, b WITH n BUCKETS; DROP HISTOGRAM ON a. */
+  /** Parses an optional UPDATE HISTOGRAM ON a, b WITH n BUCKETS or DROP HISTOGRAM ON a. */
   #histogram(): AnalyzeTable['histogram'] {
     if (!this.isAny('UPDATE', 'DROP')) return undefined;
     const action = this.expectOneOf('UPDATE', 'DROP') === 'UPDATE' ? 'update' : 'drop';
@@ -103,7 +103,7 @@ export abstract class MaintenanceParser extends PlacementParser {
     });
   }
 
-  /** CHECK, OPTIMIZE, REPAIR, CHECKSUM TABLE. */
+  /** Parses CHECK, OPTIMIZE, REPAIR or CHECKSUM TABLE. */
   protected tableMaintenance(): UtilityStatement {
     const { start } = this;
     const word = this.expectOneOf('CHECK', 'OPTIMIZE', 'REPAIR', 'CHECKSUM');
@@ -123,7 +123,10 @@ export abstract class MaintenanceParser extends PlacementParser {
     return { kind: 'table-maintenance', isLocal, operation: operations[word], tables, options, start, end: this.end };
   }
 
-  /** CACHE INDEX … IN cache, and LOAD INDEX INTO CACHE …. The indexes and partitions that they name say nothing to InnoDB. */
+  /**
+   * Parses CACHE INDEX … IN or LOAD INDEX INTO CACHE …. The named indexes and partitions are dropped, because InnoDB
+   * ignores them too.
+   */
   protected keyCacheStatement(): TableMaintenance {
     const { start } = this;
     const isLoad = this.expectOneOf('CACHE', 'LOAD') === 'LOAD';
@@ -204,7 +207,10 @@ export abstract class MaintenanceParser extends PlacementParser {
     return { kind: 'reset', target, start, end: this.end };
   }
 
-  /** CHANGE REPLICATION …, CHANGE MASTER …, START and STOP REPLICA, GROUP_REPLICATION; what follows is kept as text. */
+  /**
+   * Parses CHANGE REPLICATION …, CHANGE MASTER …, and START or STOP of REPLICA or GROUP_REPLICATION. The rest is kept
+   * as text.
+   */
   protected replication(action: ReplicationStatement['action']): ReplicationStatement {
     const { start } = this;
     this.index++;
@@ -217,9 +223,9 @@ export abstract class MaintenanceParser extends PlacementParser {
     return { kind: 'replication', action, text: this.text(start, this.end), start, end: this.end };
   }
 
-  /* ------------------------------------------------------------------ TiDB's own */
+  /* ------------------------------------------------------------------ TiDB extensions */
 
-  /** Undefined for what begins alike and is something else. */
+  /** Parses a backup or restore statement. Returns undefined for other statements that start with the same keyword. */
   protected backup(): BackupStatement | undefined {
     const { start } = this;
     if (this.acceptAll('STOP', 'BACKUP', 'LOGS'))

@@ -1,25 +1,27 @@
 /**
- * One pass over a statement's bytes that gives the plan cache its key: the skeleton (the text with comments dropped and
- * literals replaced by a byte for their kind), a hash of it, and the literals by slot. It runs before each statement, so it
- * allocates nothing but decoded values, and it never guesses: what it does not understand is not cacheable.
+ * Computes the plan cache key of a statement in one pass over its bytes, without parsing it. The result is the
+ * *skeleton* (the text without comments, and with each literal replaced by a byte for its kind), its hash, and the
+ * literals in numbered *slots*. It runs before every statement, so it allocates nothing except decoded values. Anything
+ * that it does not understand makes the statement uncacheable.
  *
- * Literals that belong to a statement's shape stay in the skeleton: those in a select list (they name result columns), in
- * ORDER BY and GROUP BY (ordinals), and in the arguments of functions and types (they decide result types).
+ * Literals that affect the plan, called its *shape*, stay in the skeleton: those in a select list (which name result
+ * columns), in ORDER BY and GROUP BY (ordinals), and in the arguments of functions and types (which determine result
+ * types).
  *
- * Invariant: the literals found here are literal nodes of `parse` of the same text (which numbers them by their offsets);
- * a slot that the planner did not turn into a parameter belongs to the shape too, and its statement must not be cached.
+ * Invariant: every slot is a literal node of `parse` for the same text, matched by its offset. If the planner does not
+ * turn a slot into a parameter, that literal is part of the shape too, and the statement must not be cached.
  */
 
 import { integerValue, unquoteString } from './literal-text.ts';
 import { decodeSource, isWellFormed } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 
-/** Longer statements are parsed each time: bulk loads would push everything else out of the cache. */
+/** Longer statements are not cached, because bulk loads would evict everything else. */
 const MAX_LENGTH = 65_536;
 const MAX_SLOTS = 2_048;
 const MAX_DEPTH = 64;
 
-/** Kinds of literals; the numbers are their marks in the skeleton. */
+/** The kinds of literals. Each number is the byte that replaces such a literal in the skeleton. */
 export const SLOT = { integer: 1, bigInteger: 2, decimal: 3, float: 4, string: 5 } as const;
 
 const WORD = 1;
@@ -37,16 +39,16 @@ function makeClasses(): Uint8Array {
   return classes;
 }
 
-/** What a word means for the literals that follow. */
+/** The effect of a keyword on the literals that follow it. */
 const ACTION = {
   none: 0,
-  /** SELECT: a select list begins. ORDER, GROUP: ordinals may come. */
+  /** SELECT, ORDER, GROUP: a select list or ordinals follow, so literals are part of the shape. */
   shape: 1,
-  /** FROM, WHERE, LIMIT …: literals are values again. */
+  /** FROM, WHERE, LIMIT …: literals are parameters again. */
   values: 2,
-  /** DATE, TIME, TIMESTAMP, ESCAPE, INTERVAL …: the next literal belongs to the shape. */
+  /** DATE, TIME, TIMESTAMP, ESCAPE: a string that follows is part of the shape. */
   keepNext: 3,
-  /** IN, VALUES, AND …: a parenthesis behind it groups, it calls nothing. */
+  /** IN, VALUES, AND …: a parenthesis that follows is not a function call. */
   grouping: 4,
   /** Statements that must not be cached by their skeleton. */
   refuse: 5,
@@ -64,13 +66,13 @@ const ACTION_WORDS: readonly (readonly [number, string])[] = [
   [ACTION.refuse, 'OUTFILE DUMPFILE PROCEDURE'],
 ];
 
-/** What came before a token. */
+/** The kind of the previous token. */
 const BEFORE = {
   anything: 0,
-  /** A name that a parenthesis would call. */
+  /** A name, which makes a following parenthesis a function call. */
   name: 1,
   string: 2,
-  /** An operator or word whose literal belongs to the shape. */
+  /** An operator or keyword whose literal is part of the shape. */
   keeper: 3,
 } as const;
 
@@ -90,7 +92,7 @@ for (const [action, words] of ACTION_WORDS) {
 
 const FIRST_WORDS = new Set(['SELECT', 'INSERT', 'UPDATE', 'DELETE', 'REPLACE', 'WITH']);
 
-/** The literals of one statement. Values are decoded when asked for. Valid until the normaliser's next run. */
+/** The literals of one statement, which are decoded on demand. They are valid until the normaliser's next run. */
 export interface LiteralSlots {
   readonly count: number;
   /** Byte offset of each literal. */
@@ -99,8 +101,8 @@ export interface LiteralSlots {
   /** `SLOT` kinds. */
   readonly kinds: Uint8Array;
   /**
-   * The value: an integer as number, or bigint beyond 2^53 − 1; a decimal as its text; a float as number; a string as
-   * text. Undefined for a string that is not valid UTF-8: the statement then takes the uncached path.
+   * Returns the value: a number or bigint for an integer, the text of a decimal, a number for a float, or a string.
+   * Returns undefined for invalid UTF-8 or an overflowing float, and the statement then bypasses the cache.
    */
   value(slot: number): number | bigint | string | undefined;
 }
@@ -110,16 +112,16 @@ export interface Normalized {
   /** 53 bits of the skeleton's hash, for a Map; equal hashes do not prove equal skeletons. */
   readonly hash: number;
   readonly literals: LiteralSlots;
-  /** Byte offset of the terminating semicolon or the end of the text, and where a further statement begins. */
+  /** The byte offsets of the terminating semicolon (or the end of the text) and of the next statement. */
   readonly end: number;
   readonly next: number;
-  /** True when `skeleton` is this statement's. */
+  /** Returns whether `skeleton` equals this statement's skeleton. */
   matches(skeleton: Uint8Array): boolean;
-  /** A copy of the skeleton, for keeping. */
+  /** Returns a copy of the skeleton that the caller may keep. */
   skeleton(): Uint8Array;
 }
 
-/** Reusable; one per session. Not re-entrant: results point into it. */
+/** A reusable normaliser, one per session. It is not re-entrant, because its results point into it. */
 export class Normalizer implements Normalized, LiteralSlots {
   hash = 0;
   end = 0;
@@ -133,11 +135,11 @@ export class Normalizer implements Normalized, LiteralSlots {
   readonly #inShape = new Uint8Array(MAX_DEPTH);
   #length = 0;
   #depth = 0;
-  /** What came before the token: `BEFORE`. */
+  /** The kind of the previous token, from `BEFORE`. */
   #before = 0;
-  /** Result of `#token`. */
+  /** The second result of `#token`. */
   #mark = 0;
-  /** End of the token that `#number` or `#word` looked at. */
+  /** The end offset of the token that `#number` or `#word` read. */
   #tokenEnd = 0;
   #bytes: Uint8Array = EMPTY;
   #mode: ParserMode | undefined;
@@ -146,7 +148,9 @@ export class Normalizer implements Normalized, LiteralSlots {
     return this;
   }
 
-  /** Undefined: not cacheable. `bytes` (UTF-8) must stay unchanged while the result is used. */
+  /**
+   * Returns undefined if the statement is not cacheable. `bytes` (UTF-8) must not change while the result is in use.
+   */
   normalize(bytes: Uint8Array, mode: ParserMode, from = 0): Normalized | undefined {
     if (bytes.length - from > MAX_LENGTH) return undefined;
     this.#bytes = bytes;
@@ -179,7 +183,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     return isWellFormed(raw, decoded) ? decoded : undefined;
   }
 
-  /** Only queries and DML are normalised. */
+  /** Returns whether the text may be a query or DML, which are the only statements that are normalised. */
   #startsWell(from: number): boolean {
     const bytes = this.#bytes;
     let at = from;
@@ -236,8 +240,8 @@ export class Normalizer implements Normalized, LiteralSlots {
   }
 
   /**
-   * The end of the token at `at`; `at` itself for the semicolon that ends the statement; −1 where the statement can't be
-   * cached. Sets `#mark`: a literal's kind, 0 to copy the token, −1 to leave it out.
+   * Returns the end of the token at `at`, or `at` itself for the terminating semicolon, or −1 if the statement is not
+   * cacheable. Sets `#mark` to a literal's kind, to 0 to copy the token, or to −1 to drop it.
    */
   #token(at: number, byte: number): number {
     const bytes = this.#bytes;
@@ -273,7 +277,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     }
   }
 
-  /** Ends a literal token: where literals belong to the shape it is copied. */
+  /** Finishes a literal token. It is copied to the skeleton if it is part of the shape. */
   #literal(before: number): number {
     if (this.#inShape[this.#depth] === 1 || this.#before === BEFORE.keeper) this.#mark = 0;
     this.#before = before;
@@ -306,7 +310,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     }
   }
 
-  /** '…' and "…"; adjacent strings make one literal, which is left to the parser. */
+  /** Reads '…' or "…". Adjacent strings form one literal, which makes the statement uncacheable. */
   #text(at: number, quote: number): number {
     const end = this.#quoted(at, quote);
     if (quote === 0x22 && this.#mode!.ansiQuotes) {
@@ -319,7 +323,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     return this.#literal(BEFORE.string);
   }
 
-  /** A parenthesis behind a name calls a function, and everything inside belongs to the shape. */
+  /** Opens a parenthesis. After a name it is a function call, so everything inside is part of the shape. */
   #open(at: number): number {
     const outer = this.#inShape[this.#depth]!;
     if (++this.#depth >= MAX_DEPTH) return -1;
@@ -365,7 +369,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     return true;
   }
 
-  /** Kind of the number at `at`, or 0 for a name that begins with digits; sets `#tokenEnd`. */
+  /** Returns the kind of the number at `at`, or 0 for a name that starts with digits. Sets `#tokenEnd`. */
   #number(at: number): number {
     const bytes = this.#bytes;
     let end = at;
@@ -393,14 +397,14 @@ export class Normalizer implements Normalized, LiteralSlots {
     return kind;
   }
 
-  /** Integers beyond 2^63 − 1 are of another type, those beyond 2^64 − 1 are decimals. */
+  /** Returns the kind of a long integer. Above 2^63 − 1 it is unsigned, and above 2^64 − 1 a decimal. */
   #wideKind(at: number, end: number): number {
     const value = integerValue(latin1(this.#bytes, at, end));
     if (value === undefined) return SLOT.decimal;
     return value > 9_223_372_036_854_775_807n ? SLOT.bigInteger : SLOT.integer;
   }
 
-  /** The action of the word at `at`; sets `#tokenEnd`. */
+  /** Returns the action of the word at `at`. Sets `#tokenEnd`. */
   #word(at: number): number {
     const bytes = this.#bytes;
     let end = at;
@@ -417,7 +421,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     return ACTION.none;
   }
 
-  /** True when the next token behind `at` is a string or a number in quotes. */
+  /** Returns whether the next token after `at` is a string, hex or bit literal. */
   #stringFollows(at: number): boolean {
     const bytes = this.#bytes;
     let next = at;
@@ -431,7 +435,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     );
   }
 
-  /** The end of a quoted text, or −1 when it is open. */
+  /** Returns the end of a quoted token, or −1 if it is unterminated. */
   #quoted(at: number, quote: number): number {
     const bytes = this.#bytes;
     const escapes = quote !== 0x60 && !this.#mode!.noBackslashEscapes && !(quote === 0x22 && this.#mode!.ansiQuotes);
@@ -445,7 +449,7 @@ export class Normalizer implements Normalized, LiteralSlots {
     return -1;
   }
 
-  /** The end of the comment at `at`; 0 where there is none; −1 for one that makes the statement uncacheable. */
+  /** Returns the end of the comment at `at`, 0 if there is none, or −1 if it makes the statement uncacheable. */
   #commentEnd(at: number, byte: number): number {
     const bytes = this.#bytes;
     const next = bytes[at + 1];
@@ -464,7 +468,7 @@ export class Normalizer implements Normalized, LiteralSlots {
 
 const EMPTY = new Uint8Array(0);
 
-/** x'…', b'…', n'…'. */
+/** Returns whether a word is the prefix of x'…', b'…' or n'…'. */
 function isPrefix(byte: number, length: number): boolean {
   const lower = byte | 0x20;
   return length === 1 && (lower === 0x78 || lower === 0x62 || lower === 0x6e);

@@ -1,4 +1,4 @@
-/** The entrance of the parser. */
+/** The entry points of the parser: parse one statement, a sequence of statements, or an expression. */
 
 import type { Expression } from './ast.ts';
 import { tokenize, tokenizeToRun } from './lexer.ts';
@@ -11,26 +11,29 @@ import { emptyQuery, syntaxError } from './syntax-error.ts';
 import { TOKEN, type TokenList } from './tokens.ts';
 
 export interface ParseOptions {
-  /** The session's sql_mode; without it none of the flags that change reading. */
+  /** The session's sql_mode. By default, none of the flags that affect parsing is set. */
   readonly sqlMode?: ParserMode | undefined;
   /** Literal positions from `normalize` of the same text: literal nodes then carry their slot numbers. */
   readonly literalSlots?: SlotPositions | undefined;
-  /** False for a text that is run as it is: a `?` in it is a syntax error. */
+  /** False for a statement that is executed directly, in which `?` is a syntax error. */
   readonly acceptsParameters?: boolean | undefined;
-  /** For such a text, too: many rows of literals in an INSERT become trees only when they are asked for. */
+  /**
+   * If true, long lists of literal rows in an INSERT are parsed lazily (`PlainRows`). It is only for directly executed
+   * statements.
+   */
   readonly passesPlainRows?: boolean | undefined;
-  /** What its tree and its plan may take, by an estimate; 3170 beyond. */
+  /** The limit on the estimated memory of the AST and the plan. Exceeding it is error 3170. */
   readonly maxMemoryBytes?: number | undefined;
 }
 
 export interface ParsedStatement {
-  /** Undefined for nothing but white space and semicolons. */
+  /** Undefined if the text has only white space and semicolons. */
   readonly statement: Statement | undefined;
   /** Byte offset of the terminating semicolon, or of the end of the text. */
   readonly end: number;
   /** Byte offset at which the next statement begins; the length of the text when there is none. */
   readonly next: number;
-  /** What its tree and its plan will take, roughly. */
+  /** The estimated memory of the AST and the plan. */
   readonly memoryBytes: number;
 }
 
@@ -39,14 +42,14 @@ export interface MeasuredStatement extends Pick<ParsedStatement, 'memoryBytes'> 
 }
 
 /**
- * The one statement in `text` (UTF-8), with at most a semicolon behind it. Throws SqlError 1064 with MySQL's wording, 1065
- * for an empty statement, 1436 for too deep nesting.
+ * Parses the single statement in `text` (UTF-8), which may end with a semicolon. Throws SqlError 1064 with MySQL's
+ * wording, 1065 for an empty statement, or 1436 for too deep nesting.
  */
 export function parse(text: Uint8Array | string, options: ParseOptions = {}): Statement {
   return parseMeasured(text, options).statement;
 }
 
-/** The same, for those who keep it. */
+/** Like `parse`, but also returns the memory estimate, for callers that keep the AST. */
 export function parseMeasured(text: Uint8Array | string, options: ParseOptions): MeasuredStatement {
   const source = sourceOf(text);
   const { statement, next, memoryBytes } = parseSource(source, 0, options);
@@ -55,7 +58,7 @@ export function parseMeasured(text: Uint8Array | string, options: ParseOptions):
   return { statement, memoryBytes };
 }
 
-/** A text of many statements, made readable once for all of them. */
+/** A text with several statements. It is converted to the parser's source form only once. */
 export class StatementText {
   readonly #source: string;
 
@@ -63,13 +66,13 @@ export class StatementText {
     this.#source = sourceOf(text);
   }
 
-  /** The statement that begins at byte offset `from`. Throws like `parse`. */
+  /** Parses the statement that starts at byte offset `from`. Throws like `parse`. */
   next(from: number, options: ParseOptions = {}): ParsedStatement {
     return parseSource(this.#source, from, options);
   }
 }
 
-/** An expression alone: defaults, checks and generated columns out of the catalogue. */
+/** Parses a standalone expression, such as a default, a check or a generated column from the catalog. */
 export function parseExpression(text: Uint8Array | string, options: ParseOptions = {}): Expression {
   const source = sourceOf(text);
   const mode = options.sqlMode ?? DEFAULT_PARSER_MODE;
@@ -88,7 +91,7 @@ function parseSource(source: string, from: number, options: ParseOptions): Parse
   return { statement, end, next: isLeftOver(source, next) ? source.length : next, memoryBytes };
 }
 
-/** White space and comments; semicolons may be left over at the end of a text only. */
+/** Handles a statement of only white space and comments. Extra semicolons are allowed only at the end of the text. */
 function parseNothing(source: string, from: number, end: number): ParsedStatement {
   if (!isLeftOver(source, end)) throw syntaxError(source, end);
   const hasComment = /\S/.test(source.slice(from, end));
@@ -108,7 +111,7 @@ function parseTokens(tokens: TokenList, mode: ParserMode, options: ParseOptions)
   return new StatementParser(tokens, mode, options.literalSlots).wholeStatement();
 }
 
-/** After a statement MySQL lets pass comments, and white space and semicolons at the end. */
+/** Checks that only comments, white space and trailing semicolons follow a statement, as MySQL does. */
 function expectNothing(source: string, from: number, options: ParseOptions): void {
   if (isLeftOver(source, from)) return;
   const tokens = tokenize(source, from, options.sqlMode ?? DEFAULT_PARSER_MODE, true, options.maxMemoryBytes);

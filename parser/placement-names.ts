@@ -1,4 +1,4 @@
-/** What a placement policy says, in TiDB's words. */
+/** The names of the options of TiDB's placement policies. */
 
 export const PLACEMENT_TEXTS = [
   'PRIMARY_REGION',

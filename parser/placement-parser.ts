@@ -1,4 +1,4 @@
-/** The layer of placement policies: CREATE, ALTER and DROP PLACEMENT POLICY. */
+/** Parses CREATE, ALTER and DROP PLACEMENT POLICY. */
 
 import type { PlacementOption, PlacementPolicyStatement } from './ast-utility.ts';
 import { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
@@ -23,7 +23,7 @@ export abstract class PlacementParser extends TransactionParser {
     return { kind: 'placement-policy', action, orReplace, isConditional, policy, options, start, end: this.end };
   }
 
-  /** At least one, with or without commas. */
+  /** Parses one or more options, with or without commas between them. */
   #options(): PlacementOption[] {
     const options: PlacementOption[] = [];
     do options.push(this.#option());

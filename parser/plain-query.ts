@@ -1,8 +1,8 @@
-/** Queries that nobody wrote: an expression or a table is planned, or printed, as the SELECT of it. */
+/** Builds synthetic SELECT nodes, so that an expression or a table can be planned or printed as a query. */
 
 import type { Expression, QueryExpression, Select, SelectItem, Span, TableReference } from './ast.ts';
 
-/** SELECT items FROM references, and nothing else. */
+/** Returns `SELECT items FROM references` without any other clause. */
 export function plainSelect(
   items: readonly SelectItem[],
   from: readonly TableReference[],
@@ -32,7 +32,7 @@ export function plainQuery(body: Select): QueryExpression {
   return { kind: 'query', body, ...clauses, start, end };
 }
 
-/** SELECT expression, … */
+/** Returns `SELECT expression, …`. */
 export function queryOf(expressions: readonly Expression[], span: Span): QueryExpression {
   const items = expressions.map(
     (expression): SelectItem => ({ kind: 'expression', expression, alias: undefined, name: '' }),

@@ -1,8 +1,8 @@
 /**
- * The rows behind VALUES, as long as they hold nothing but literals, DEFAULT and a few functions of these: what dumps and bulk loads
- * send by the megabyte. One pass finds where they begin, and that they are well formed; each becomes a tree when it is asked for.
- * So neither time nor memory is spent on all of them at once. Whatever is not known here, a comment too, ends them, and the
- * grammar reads on from that row.
+ * Lazy parsing of the VALUES rows of a bulk INSERT, which dumps and loaders send by the megabyte. It handles *plain*
+ * rows, which contain only literals, DEFAULT and a few functions of those. One pass validates the rows and records
+ * where they start, and each becomes an AST only on request, so they are never all in memory. Anything else, including
+ * a comment, ends the plain rows, and the normal parser continues from that row.
  */
 
 import type { Expression, TemporalLiteral } from './ast.ts';
@@ -12,14 +12,16 @@ import { codeAt, decodeSource, isAscii } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { TOKEN } from './tokens.ts';
 
-/** Fewer are read as fast by the grammar. */
+/** With fewer rows, the normal parser is just as fast. */
 const MIN_ROWS = 8;
-/** With an exponent of two digits such a number is still a double. */
+/** A number of this length with a two-digit exponent cannot overflow a double. */
 const MAX_FLOAT_CHARACTERS = 100;
-/** Whole numbers of so many are exact as doubles. */
+/** Integers with this many digits are exact as doubles. */
 const MAX_BARE_DIGITS = 15;
 const BINARY = '_binary';
-/** Built in, and written as any call is: they need no privilege and nothing of the plan. */
+/**
+ * The built-in functions allowed in plain rows. They use ordinary call syntax and need neither privileges nor a plan.
+ */
 const CALLS: ReadonlySet<string> = new Set([
   'concat',
   'from_base64',
@@ -51,13 +53,13 @@ const LETTER_X = 0x78;
 const LOWER_CASE = 0x20;
 const NONE = -1;
 
-/** The commonest literals need no node: a whole number without a sign, ASCII text in single quotes. */
+/** A value of a plain row. The most common literals need no node: unsigned integers and single-quoted ASCII strings. */
 export type PlainValue = number | string | Expression;
 
 export class PlainRows {
-  /** Values in each row. */
+  /** The number of values in each row. */
   readonly width: number;
-  /** Of the first row, and behind the last. */
+  /** The offsets of the first row and of the end of the last. */
   readonly start: number;
   readonly end: number;
   readonly #reader: RowReader;
@@ -72,7 +74,9 @@ export class PlainRows {
     this.end = end;
   }
 
-  /** Those from `from` on that are as wide as the first; undefined where they are few. */
+  /**
+   * Scans the plain rows from `from` on that have the same width as the first. Returns undefined if there are too few.
+   */
   static at(source: string, from: number, mode: ParserMode): PlainRows | undefined {
     const reader = new RowReader(source, mode);
     const starts: number[] = [];
@@ -95,7 +99,7 @@ export class PlainRows {
     return this.#starts.length;
   }
 
-  /** The same nodes as the grammar makes. */
+  /** Returns a row as the same nodes that the normal parser would create. */
   row(at: number): readonly Expression[] {
     const values: Expression[] = [];
     this.#reader.read(this.#starts[at]!, values);
@@ -108,9 +112,12 @@ export class PlainRows {
   }
 }
 
-/** Each method answers where what it reads ends, or NONE; nodes are made only where there is a list to take them. */
+/**
+ * Scans plain rows. Most methods return the end offset of what they read, or NONE. They create nodes only if given a
+ * list for them.
+ */
 class RowReader {
-  /** Behind the row or the value that was read last. */
+  /** The end offset of the last row or value read. */
   end = 0;
   readonly #source: string;
   readonly #mode: ParserMode;
@@ -120,7 +127,7 @@ class RowReader {
     this.#mode = mode;
   }
 
-  /** Answers the number of values. */
+  /** Reads a row and returns its number of values, or NONE. */
   read(start: number, into: Expression[] | undefined, depth = 0): number {
     const source = this.#source;
     if (codeAt(source, start) !== OPEN) return NONE;
@@ -138,7 +145,7 @@ class RowReader {
     return isAscii(this.#source.slice(start, end));
   }
 
-  /** Of a row that `read` has found to be well formed. */
+  /** Returns the values of a row that `read` has validated. */
   readValues(start: number, width: number, isAllAscii: boolean): PlainValue[] {
     const source = this.#source;
     const values = new Array<PlainValue>(width);
@@ -222,7 +229,7 @@ class RowReader {
     return end;
   }
 
-  /** 0x… or x'…'. */
+  /** Reads 0x… or x'…'. */
   #hex(start: number, isQuoted: boolean, into: Expression[] | undefined): number {
     const source = this.#source;
     let end = start + 2;
@@ -279,7 +286,7 @@ class RowReader {
     const args: Expression[] = [];
     let end = open + 2;
     if (!this.#source.startsWith('()', open)) {
-      // NOW takes a precision, and no expression.
+      // NOW takes a precision rather than an expression.
       if (name === 'now' || this.read(open, into && args, depth + 1) === NONE) return NONE;
       end = this.end;
     }

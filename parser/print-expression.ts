@@ -1,7 +1,7 @@
 /**
- * Expressions and queries back to text: what views, checks and generated columns keep. Every operand that is not a name, a
- * literal or a call stands in parentheses, so the text means the same under any operator table; names are always quoted.
- * The text is read back with the default sql_mode; positions, quoting and aliases made explicit are all that may differ.
+ * Prints expressions as SQL text, which is how views, checks and generated columns are stored. Every operand except a
+ * name, a literal or a call is parenthesised, so the text does not depend on operator precedence, and names are always
+ * quoted. Parsing it with the default sql_mode gives the same AST, except for positions, quoting and explicit aliases.
  */
 
 import { assertNever } from '../base/index.ts';
@@ -25,7 +25,7 @@ import type {
 } from './ast.ts';
 import { isAdjacencySensitive } from './function-names.ts';
 
-/** How queries are printed is the business of the layer above. */
+/** Prints a subquery. `print.ts` supplies this function. */
 export type QueryPrinter = (query: QueryExpression) => string;
 
 export function quoteIdentifier(name: string): string {
@@ -42,7 +42,7 @@ export function printTableName(table: TableName): string {
     : `${printIdentifier(table.schema)}.${printIdentifier(table.name)}`;
 }
 
-/** A text as MySQL reads it without NO_BACKSLASH_ESCAPES. */
+/** Quotes a string for MySQL without NO_BACKSLASH_ESCAPES. */
 export function quoteString(text: string): string {
   return `'${text.replace(/[\0\n\r\x1a'\\]/g, escapeCharacter)}'`;
 }
@@ -74,7 +74,7 @@ function printCastType(type: CastType): string {
   return type.array ? `${text} array` : text;
 }
 
-/** A column's type with its attributes, as in a column definition. */
+/** Prints a column's type with its attributes, as in a column definition. */
 export function printDataType(type: DataType): string {
   let text: string = type.name;
   if (type.elements.length > 0) text += `(${type.elements.map(quoteString).join(',')})`;
@@ -93,7 +93,7 @@ export class ExpressionPrinter {
     this.#printQuery = printQuery;
   }
 
-  /** The expression with nothing around it. */
+  /** Prints an expression without surrounding parentheses. */
   print(node: Expression): string {
     switch (node.kind) {
       case 'string':
@@ -128,7 +128,7 @@ export class ExpressionPrinter {
     }
   }
 
-  /** The expression, in parentheses unless it is a unit of its own. */
+  /** Prints an expression as an operand, in parentheses unless it is atomic. */
   operand(node: Expression): string {
     return isUnit(node) ? this.print(node) : `(${this.print(node)})`;
   }
@@ -252,7 +252,7 @@ export class ExpressionPrinter {
     return `${printIdentifier(node.schema)}.${quoteIdentifier(node.name)}${args}`;
   }
 
-  /** ON EMPTY and ON ERROR. */
+  /** Prints the ON EMPTY and ON ERROR clauses. */
   responses(onEmpty: JsonResponse | undefined, onError: JsonResponse | undefined): string {
     const empty = onEmpty === undefined ? '' : ` ${this.#response(onEmpty)} on empty`;
     return onError === undefined ? empty : `${empty} ${this.#response(onError)} on error`;
@@ -385,7 +385,7 @@ function printLiteral(node: Literal): string {
   }
 }
 
-/** The notations differ in type: b'1' is signed, x'01' unsigned. */
+/** Keeps the notation, because it determines the type: b'1' is signed and x'01' unsigned. */
 function printBytes(node: BytesLiteral): string {
   if (node.notation === 'hex') return `x'${hex(node.bytes)}'`;
   const bits = Array.from(node.bytes, (byte) => byte.toString(2).padStart(8, '0'));

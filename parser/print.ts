@@ -1,4 +1,4 @@
-/** Queries and data manipulation back to text; see `print-expression.ts` for what the text promises. */
+/** Prints queries and DML statements as SQL text. See `print-expression.ts` for the guarantees. */
 
 import { assertNever } from '../base/index.ts';
 import type {
@@ -52,7 +52,7 @@ export function printStatement(statement: QueryExpression | Insert | Update | De
 
 /* ------------------------------------------------------------------ queries */
 
-/** Select items without alias get their result name as alias, so that names survive. */
+/** Prints a query. Select items without an alias get their result name as one, so that column names are preserved. */
 export function printQuery(query: QueryExpression): string {
   const withClause = printWith(query.with);
   const order = query.orderBy.length === 0 ? '' : ` order by ${expressions.order(query.orderBy)}`;
@@ -128,7 +128,7 @@ function printItem(item: SelectItem): string {
   return [...prefix, '*'].join('.');
 }
 
-/** Keeps the order of the two, which numbers `?` markers. */
+/** Keeps the source order of offset and count, which determines the numbering of `?` placeholders. */
 function printLimit(limit: Limit | undefined): string {
   if (limit === undefined) return '';
   const count = expressions.print(limit.count);

@@ -1,4 +1,7 @@
-/** The layer of stored programs: heads of routines, triggers and events, and the statements that only bodies have. */
+/**
+ * Parses stored programs: the headers of routines, triggers and events, and the statements that occur only in their
+ * bodies.
+ */
 
 import { sqlErrors } from '../engine/index.ts';
 import type { Expression, Identifier } from './ast.ts';
@@ -28,10 +31,10 @@ type Changeable<T> = { -readonly [K in keyof T]: T[K] };
 const CONTAINER_ENDS = ['END', 'ELSE', 'ELSEIF', 'WHEN', 'UNTIL'] as const;
 
 export abstract class ProgramParser extends ResourceParser {
-  /** A statement that clients could send, too. */
+  /** Parses a statement that is also allowed outside stored programs. */
   protected abstract anyStatement(): Statement;
 
-  /** What follows the name in CREATE. */
+  /** Parses the part of a CREATE that follows the name. */
   protected programDefinition(type: ProgramType): ProgramDefinition {
     switch (type) {
       case 'procedure':
@@ -45,11 +48,11 @@ export abstract class ProgramParser extends ResourceParser {
     }
   }
 
-  /* ------------------------------------------------------------------ heads */
+  /* ------------------------------------------------------------------ headers */
 
   #routine(type: 'procedure' | 'function'): ProgramDefinition {
     if (type === 'function' && this.is('RETURNS')) {
-      // A function of a shared library.
+      // This is a loadable function in a shared library.
       this.skipToEnd();
       return { kind: 'loadable' };
     }
@@ -144,7 +147,7 @@ export abstract class ProgramParser extends ResourceParser {
     return 'disabled on replica';
   }
 
-  /** What follows the name in ALTER EVENT. */
+  /** Parses the part of ALTER EVENT that follows the name. */
   protected eventChanges(): EventDefinition {
     return this.#event(this.acceptAll('ON', 'SCHEDULE') ? this.#schedule() : undefined);
   }
@@ -154,12 +157,12 @@ export abstract class ProgramParser extends ResourceParser {
   #body(): { readonly body: BodyStatement; readonly bodyText: string } {
     const from = this.start;
     const body = this.#bodyStatement();
-    // A comment behind a single statement belongs to it.
+    // A comment after a single-statement body is part of the body.
     const end = body.kind === 'block' ? this.end : this.start;
     return { body, bodyText: this.text(from, end).trimEnd() };
   }
 
-  /** The end of a statement inside a compound one: the text goes on behind the semicolon. */
+  /** Consumes the semicolon after a statement in a compound statement, and tokenizes the text that follows. */
   #semicolon(): void {
     if (!this.atEnd || this.tokens.statementEnd >= this.source.length) throw this.unexpected();
     tokenizeOn(this.tokens, this.mode);
@@ -230,7 +233,7 @@ export abstract class ProgramParser extends ResourceParser {
     return statement;
   }
 
-  /** The label behind END, which must be the one before the beginning. */
+  /** Parses the optional label after END, which must match the opening label. */
   #endLabel(label: Identifier | undefined): void {
     if (!this.isIdentifier()) return;
     const end = this.identifier();

@@ -1,4 +1,4 @@
-/** The layer of queries: SELECT, set operations, WITH, VALUES, TABLE, table references, windows. */
+/** Parses queries: SELECT, set operations, WITH, VALUES, TABLE, table references and windows. */
 
 import type {
   BaseTable,
@@ -40,7 +40,7 @@ import { TOKEN } from './tokens.ts';
 import { isSameUnion } from './unions.ts';
 
 const INTERSECT_LEVEL = 2;
-/** What may follow a table of FROM. */
+/** The tokens that may follow a table in FROM. */
 const BEHIND_TABLES = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
@@ -48,7 +48,7 @@ const BEHIND_TABLES = [
 const SET_OPERATORS = { INTERSECT: 'intersect', UNION: 'union', EXCEPT: 'except' } as const;
 const UNION_LEVEL = 1;
 
-/** Words after SELECT that change no result. */
+/** The SELECT options that do not affect the result. */
 const IDLE_OPTIONS = [
   'HIGH_PRIORITY',
   'SQL_SMALL_RESULT',
@@ -59,12 +59,12 @@ const IDLE_OPTIONS = [
 ] as const;
 
 export class QueryParser extends ExpressionParser {
-  /** INTO written before FROM, until the query takes it. */
+  /** An INTO clause that appeared before FROM, until the enclosing query takes it. */
   #earlyInto: IntoClause | undefined;
 
   /* ------------------------------------------------------------------ query expressions */
 
-  /** [WITH …] body [ORDER BY] [LIMIT] [INTO] [locking]. */
+  /** Parses [WITH …] body [ORDER BY] [LIMIT] [INTO] [locking]. */
   protected query(): QueryExpression {
     this.enter();
     const { start } = this;
@@ -112,7 +112,7 @@ export class QueryParser extends ExpressionParser {
   #setOperations(minimum: number): QueryBody {
     let left = this.#queryPrimary();
     let count = 0;
-    /** Operands in the last one of `left`. */
+    /** The number of operands in the last group of `left` (see `unions.ts`). */
     let grouped = 0;
     for (;;) {
       const level = this.is('INTERSECT') ? INTERSECT_LEVEL : this.isAny('UNION', 'EXCEPT') ? UNION_LEVEL : 0;
@@ -178,7 +178,7 @@ export class QueryParser extends ExpressionParser {
     return { kind: 'values', rows, start, end: this.end };
   }
 
-  /** Values of one row; each may be DEFAULT. */
+  /** Parses the values of one row, each of which may be DEFAULT. */
   protected rowValues(): Expression[] {
     const values = [this.valueOrDefault()];
     while (this.accept(',')) values.push(this.valueOrDefault());
@@ -354,7 +354,7 @@ export class QueryParser extends ExpressionParser {
     return { kind: 'variables', targets };
   }
 
-  /** `FORMAT PARQUET` or `FORMAT 'parquet'`; other formats are refused. */
+  /** Parses an optional `FORMAT name` or `FORMAT 'name'`. Any other format is a syntax error. */
   protected acceptFormat(name: string): boolean {
     if (!this.is('FORMAT')) return false;
     this.index++;
@@ -372,7 +372,7 @@ export class QueryParser extends ExpressionParser {
     return isSame;
   }
 
-  /** FIELDS … LINES … of LOAD DATA and INTO OUTFILE. */
+  /** Parses the FIELDS and LINES clauses of LOAD DATA and INTO OUTFILE. */
   protected dataFormat(): DataFormat {
     let fieldsTerminatedBy: string | undefined;
     let fieldsEnclosedBy: string | undefined;
@@ -408,7 +408,7 @@ export class QueryParser extends ExpressionParser {
     };
   }
 
-  /** A quoted text, or hex or bit digits taken as text. */
+  /** Parses a string, or a hex or bit literal as a string. */
   protected literalText(): string {
     if (this.type === TOKEN.string) return this.joinedText();
     const literal = this.literal();
@@ -458,7 +458,7 @@ export class QueryParser extends ExpressionParser {
     return { kind: preceding ? 'preceding' : 'following', value, unit };
   }
 
-  /** A number as it stands, or a marker for one. */
+  /** Parses a numeric literal or a `?` placeholder. */
   #frameValue(): Expression {
     const isNumber = [TOKEN.integer, TOKEN.decimal, TOKEN.float, TOKEN.parameter].some((type) => type === this.type);
     if (!isNumber) throw this.unexpected();
@@ -478,7 +478,7 @@ export class QueryParser extends ExpressionParser {
     return this.commaList(() => this.tableReference());
   }
 
-  /** A factor and its joins. */
+  /** Parses a table factor and its joins. */
   protected tableReference(): TableReference {
     const chain = new JoinChain(this.#tableFactor());
     for (;;) {
@@ -560,7 +560,7 @@ export class QueryParser extends ExpressionParser {
     return { kind: 'derived-table', query, alias, columns, lateral, start, end: this.end };
   }
 
-  /** ( t1, t2 JOIN t3 … ): commas inside parentheses are cross joins. */
+  /** Parses (t1, t2 JOIN t3 …). Commas inside parentheses are cross joins. */
   #joinInParentheses(): TableReference {
     this.enter();
     this.expect('(');
@@ -580,7 +580,7 @@ export class QueryParser extends ExpressionParser {
     }));
   }
 
-  /** { OJ t1 LEFT JOIN t2 ON … }. */
+  /** Parses the ODBC escape { OJ t1 LEFT JOIN t2 ON … }. */
   #odbcJoin(): TableReference {
     this.expect('{');
     this.identifier();
@@ -611,7 +611,7 @@ export class QueryParser extends ExpressionParser {
     };
   }
 
-  /** PARTITION (p0, p1). */
+  /** Parses an optional PARTITION (p0, p1). */
   protected partitionList(): Identifier[] {
     return this.is('PARTITION') && this.peekIs(1, '(') && ++this.index > 0 ? this.identifiersInParentheses() : [];
   }
@@ -653,7 +653,7 @@ export class QueryParser extends ExpressionParser {
     }
   }
 
-  /** PRIMARY is reserved but names the primary key. */
+  /** Parses an index name, which may be the reserved word PRIMARY. */
   protected indexName(): Identifier {
     return this.is('PRIMARY') ? this.takeIdentifier() : this.identifier();
   }
@@ -700,7 +700,7 @@ export class QueryParser extends ExpressionParser {
   }
 }
 
-/** A query without clauses of its own, so that its parentheses mean nothing. */
+/** Returns whether a query has no clauses of its own, so that its parentheses are redundant. */
 function isPlain(query: QueryExpression): boolean {
   return (
     query.with === undefined &&

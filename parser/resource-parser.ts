@@ -1,15 +1,15 @@
-/** The layer of resource groups, MySQL's and TiDB's, and of the watch list of runaway queries. */
+/** Parses the resource group statements of MySQL and TiDB, and QUERY WATCH for runaway queries. */
 
 import type { ResourceGroupOption, ResourceGroupStatement } from './ast-utility.ts';
 import { MaintenanceParser } from './maintenance-parser.ts';
 import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
-/** They come without a value. */
+/** The options that have no value. */
 const FLAGS: ReadonlySet<string> = new Set(['ENABLE', 'DISABLE', 'FORCE']);
 
 export abstract class ResourceParser extends MaintenanceParser {
-  /** CREATE, ALTER and DROP RESOURCE GROUP, the cursor behind GROUP. */
+  /** Parses the rest of CREATE, ALTER or DROP RESOURCE GROUP. */
   protected resourceGroup(start: number, action: ResourceGroupStatement['action']): ResourceGroupStatement {
     const conditional = action === 'create' ? this.ifNotExists() : this.ifExists();
     const name = this.#groupName();
@@ -21,7 +21,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     return this.accept('DEFAULT') ? 'default' : this.identifier().name;
   }
 
-  /** Up to a parenthesis or the end, with commas or without. */
+  /** Parses options, with or without commas, up to a closing parenthesis or the end. */
   #options(): ResourceGroupOption[] {
     const options: ResourceGroupOption[] = [];
     while (!this.atEnd && !this.is(')')) {
@@ -57,7 +57,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     return `${word}(${group})`;
   }
 
-  /** Reserved or not. */
+  /** Parses a word, which may be reserved, and returns it in upper case. */
   #word(): string {
     if (this.type !== TOKEN.word && this.symbol === '') throw this.unexpected();
     if (!/^\w+$/.test(this.text(this.start, this.tokens.ends[this.index]!))) throw this.unexpected();
@@ -66,7 +66,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     return word;
   }
 
-  /** 0-3,5 */
+  /** Parses a list of CPU ranges, such as 0-3,5. */
   #ranges(): string {
     const ranges: string[] = [];
     do {
@@ -76,7 +76,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     return ranges.join();
   }
 
-  /** QUERY WATCH ADD and REMOVE; undefined for another statement. */
+  /** Parses QUERY WATCH ADD or REMOVE. Returns undefined for any other statement. */
   protected queryWatch(): UtilityStatement | undefined {
     const { start } = this;
     if (!this.is('QUERY') || this.#textAt(1) !== 'WATCH') return undefined;
@@ -94,7 +94,7 @@ export abstract class ResourceParser extends MaintenanceParser {
     return { kind: 'query-watch', action: 'add', options, start, end: this.end };
   }
 
-  /** SQL TEXT EXACT TO 'text', SQL DIGEST 'digest', PLAN DIGEST 'digest'. */
+  /** Parses SQL TEXT EXACT TO 'text', SQL DIGEST 'digest' or PLAN DIGEST 'digest'. */
   #watched(): ResourceGroupOption {
     const [what, by] = [this.#word(), this.#word()];
     if (by === 'DIGEST') return { name: `${what} DIGEST`, value: this.stringText() };

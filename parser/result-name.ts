@@ -1,4 +1,4 @@
-/** MySQL's names of result columns that have no alias. */
+/** Computes the names of result columns by MySQL's rules. */
 
 import type { Expression } from './ast.ts';
 import { unquoteString } from './literal-text.ts';
@@ -6,15 +6,15 @@ import { decodeSource } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { sourceText, TOKEN, type TokenList } from './tokens.ts';
 
-/** Names begin with something that is seen. */
+/** Leading white space and control characters are removed from names. */
 const LEADING = /^[\0-\x20\x7f]+/;
 
-/** The name that an alias gives. */
+/** Returns the column name for an alias. */
 export function nameOfAlias(alias: string): string {
   return alias.replace(LEADING, '');
 }
 
-/** The name of `expression`, written as the tokens `first` … `last`. */
+/** Returns the column name of an expression that spans the tokens `first` to `last`. */
 export function resultName(
   expression: Expression,
   tokens: TokenList,
@@ -38,7 +38,7 @@ export function resultName(
   }
 }
 
-/** Of adjacent strings, the first names the column. */
+/** Returns the first of several adjacent strings, which names the column. */
 function firstStringText(tokens: TokenList, first: number, mode: ParserMode): string {
   const { source, types, starts, ends } = tokens;
   let index = first;
@@ -47,7 +47,7 @@ function firstStringText(tokens: TokenList, first: number, mode: ParserMode): st
   return decodeSource(unquoteString(source, open, ends[index]!, mode));
 }
 
-/** Under IGNORE_SPACE the server's lexer takes the blanks behind a bare word along, and names show them. */
+/** Under IGNORE_SPACE, MySQL's lexer includes the white space after a bare word, and it appears in the column name. */
 function nameEnd(tokens: TokenList, last: number, mode: ParserMode): number {
   const { source, types, symbols, starts, ends } = tokens;
   const end = ends[last]!;

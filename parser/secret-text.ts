@@ -1,6 +1,6 @@
 /**
- * A statement's text as logs may have it. One that speaks of passwords or keys keeps its words and the names of accounts; every
- * other value in it is `<secret>`, as MySQL writes passwords, and its comments are left out.
+ * Redacts secrets from SQL text for logs. If a statement mentions passwords or keys, its keywords and account names are
+ * kept, every other value becomes `<secret>` as in MySQL, and its comments are dropped.
  */
 
 import { tokenize } from './lexer.ts';
@@ -24,12 +24,12 @@ const VALUES: ReadonlySet<number> = new Set([
   TOKEN.invalid,
 ]);
 
-/** Behind these a value is no account, whatever follows it. */
+/** A value after one of these tokens is never an account name. */
 const BEFORE_SECRETS: ReadonlySet<string> = new Set(['BY', 'AS', '=', ':=', '(', 'REPLACE', 'PASSWORD']);
 
 const BEFORE_ACCOUNTS: ReadonlySet<string> = new Set(['USER', 'EXISTS', 'FOR']);
 
-/** Never throws: what is no SQL may hold a password, too. */
+/** Returns the redacted text. It never throws, because invalid SQL may contain a password too. */
 export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE): string {
   if (!NAMES_SECRET.test(text)) return text;
   const source = sourceOf(text);
@@ -42,7 +42,10 @@ export function textForLogs(text: string, mode: ParserMode = DEFAULT_PARSER_MODE
   return statements.join('; ');
 }
 
-/** Whether a text may hold a password or an encryption key. Other words that `textForLogs` reacts to are common in applications. */
+/**
+ * Returns whether a text may contain a password or an encryption key. The other words that `textForLogs` reacts to are
+ * common in applications.
+ */
 export function namesPassword(text: string): boolean {
   return /PASSWORD|IDENTIFIED|CRYPT/i.test(text);
 }
@@ -76,7 +79,7 @@ function isHidden(tokens: TokenList, at: number): boolean {
   return type === TOKEN.invalid || BEFORE_SECRETS.has(before) || !isAccount(tokens, at);
 }
 
-/** Half of 'name'@'host', or a name without a host where only an account can stand. */
+/** Returns whether the token is part of 'name'@'host', or is a name in a position that only allows an account. */
 function isAccount(tokens: TokenList, at: number): boolean {
   if (BEFORE_ACCOUNTS.has(tokens.symbols[at - 1] ?? '')) return true;
   if (textOf(tokens, at - 1) === '@') return !isHidden(tokens, at - 2);

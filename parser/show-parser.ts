@@ -1,4 +1,4 @@
-/** The layer of SHOW and DESCRIBE. */
+/** Parses SHOW and DESCRIBE. */
 
 import { AccountParser } from './account-parser.ts';
 import type { Identifier, TableName } from './ast.ts';
@@ -6,7 +6,7 @@ import type { BareShowKind, DescribeTable, ShowFilter, ShowLimit, ShowStatement,
 import type { Keyword } from './keywords.ts';
 import { TOKEN } from './tokens.ts';
 
-/** Forms that are only words, longest first where one begins another. */
+/** The forms that consist only of keywords. If one is a prefix of another, the longer comes first. */
 const BARE_TARGETS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
   ['databases', 'DATABASES'],
   ['databases', 'SCHEMAS'],
@@ -43,7 +43,7 @@ const BARE_TARGETS: readonly (readonly [BareShowKind, ...Keyword[]])[] = [
   ['sequences', 'SEQUENCES'],
 ];
 
-/** First words of forms that are read but not told apart. */
+/** The first keywords of the forms that are accepted but kept as text. */
 const OTHER_TARGETS = [
   'BINDINGS',
   'IMPORT',
@@ -120,12 +120,12 @@ export abstract class ShowParser extends AccountParser {
     return { kind: 'columns', full, extended, table: this.#tableFrom() };
   }
 
-  /** FROM db or IN db. */
+  /** Parses an optional FROM db or IN db. */
   #database(): Identifier | undefined {
     return this.acceptOneOf('FROM', 'IN') === undefined ? undefined : this.identifier();
   }
 
-  /** FROM t [FROM db]. */
+  /** Parses FROM t [FROM db]. */
   #tableFrom(): TableName {
     this.expectOneOf('FROM', 'IN');
     const table = this.tableName();
@@ -165,7 +165,7 @@ export abstract class ShowParser extends AccountParser {
     return { count: first, offset: this.accept('OFFSET') ? this.integer() : 0 };
   }
 
-  /** COUNT(*) WARNINGS, COUNT(*) ERRORS. */
+  /** Parses COUNT(*) WARNINGS or COUNT(*) ERRORS. */
   #count(): ShowTarget | undefined {
     if (this.source.slice(this.start, this.start + 5).toUpperCase() !== 'COUNT' || !this.peekIs(1, '('))
       return undefined;
@@ -174,7 +174,7 @@ export abstract class ShowParser extends AccountParser {
     return { kind: this.expectOneOf('WARNINGS', 'ERRORS') === 'WARNINGS' ? 'warning count' : 'error count' };
   }
 
-  /** SHOW TABLE t [PARTITION (…)] [INDEX i] REGIONS, SHOW TABLE t NEXT_ROW_ID. */
+  /** Parses SHOW TABLE t [PARTITION (…)] [INDEX i] REGIONS or SHOW TABLE t NEXT_ROW_ID. */
   #table(): ShowTarget {
     this.expect('TABLE');
     const table = this.tableName();
@@ -216,7 +216,7 @@ export abstract class ShowParser extends AccountParser {
     return { kind: programs[program], name: this.tableName() };
   }
 
-  /** SHOW PLACEMENT FOR DATABASE d | TABLE t [PARTITION p]. */
+  /** Parses the rest of SHOW PLACEMENT FOR DATABASE d | TABLE t [PARTITION p]. */
   #placementOf(): ShowTarget {
     if (this.acceptOneOf('DATABASE', 'SCHEMA') !== undefined) {
       return { kind: 'placement of database', database: this.identifier() };
@@ -255,7 +255,7 @@ export abstract class ShowParser extends AccountParser {
     return { kind, file, position, limit, channel: this.#channel() };
   }
 
-  /** FOR CHANNEL 'x'. */
+  /** Parses an optional FOR CHANNEL 'x'. */
   #channel(): string | undefined {
     return this.acceptAll('FOR', 'CHANNEL') ? this.identifierOrText() : undefined;
   }
@@ -272,7 +272,7 @@ export abstract class ShowParser extends AccountParser {
     return { kind: 'profile', types, query, limit: this.#limit() };
   }
 
-  /** TiDB's remaining forms: words until a filter begins. */
+  /** Keeps TiDB's remaining forms as text, up to a LIKE or WHERE filter. */
   #other(): ShowTarget {
     const from = this.start;
     this.expectOneOf(...OTHER_TARGETS);
@@ -286,7 +286,7 @@ export abstract class ShowParser extends AccountParser {
 
   /* ------------------------------------------------------------------ DESCRIBE */
 
-  /** DESCRIBE t, DESC t column, EXPLAIN t; the cursor on the table. */
+  /** Parses the rest of DESCRIBE t, DESC t column or EXPLAIN t. The cursor is on the table name. */
   protected describeTable(start: number): DescribeTable {
     const table = this.tableName();
     const column = this.atEnd ? undefined : this.identifierOrText();

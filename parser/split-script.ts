@@ -1,4 +1,7 @@
-/** Splits a script for the mysql client into statements: semicolons outside quotes and comments, and DELIMITER lines. */
+/**
+ * Splits a script for the mysql client into statements, at semicolons outside quotes and comments. DELIMITER lines
+ * change the delimiter.
+ */
 
 import { tokenize } from './lexer.ts';
 import { sourceBytes, sourceOf } from './source.ts';
@@ -12,7 +15,10 @@ export interface ScriptStatement {
   readonly offset: number;
 }
 
-/** Statements that are only white space or comments are left out; version comments are statements. */
+/**
+ * Returns the statements, without those that are only white space or comments. A versioned comment counts as a
+ * statement.
+ */
 export function splitScript(script: Uint8Array | string, mode: ParserMode = DEFAULT_PARSER_MODE): ScriptStatement[] {
   const source = sourceOf(script);
   const statements: ScriptStatement[] = [];
@@ -35,7 +41,7 @@ export function splitScript(script: Uint8Array | string, mode: ParserMode = DEFA
   return statements;
 }
 
-/** Between custom delimiters only the delimiter counts. */
+/** Returns the offset of the next custom delimiter, without regard to quotes or comments. */
 function delimitedEnd(source: string, from: number, delimiter: string): number {
   const end = source.indexOf(delimiter, from);
   return end < 0 ? source.length : end;

@@ -1,4 +1,7 @@
-/** The sql_mode flags that change how text is read; a subset of the engine's SqlMode, so that one fits where this is asked for. */
+/**
+ * The sql_mode flags that affect parsing. They are a subset of the engine's SqlMode, so a SqlMode can be passed
+ * directly.
+ */
 
 import type { SqlMode } from '../engine/index.ts';
 
@@ -16,5 +19,5 @@ export const DEFAULT_PARSER_MODE: ParserMode = {
   realAsFloat: false,
 };
 
-/** A version comment (slash, star, `!NNNNN`) is read when NNNNN is not beyond this: the newest 8.0. */
+/** A versioned comment (slash, star, `!NNNNN`) is executed if NNNNN is at most this version of MySQL 8.0. */
 export const VERSION_COMMENT_LIMIT = 80_044;

@@ -1,4 +1,7 @@
-/** The top layer: picks the grammar by the statement's first words. */
+/**
+ * The top-level parser, which selects the grammar rule from a statement's first keywords. It also parses session
+ * statements such as EXPLAIN, PREPARE, CALL and SIGNAL.
+ */
 
 import type { Expression, UserVariable } from './ast.ts';
 import type {
@@ -14,7 +17,7 @@ import { ProgramParser } from './program-parser.ts';
 import type { BatchStatement, ExplainStatement, Statement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
-/** Beginnings of statements that are recognised but have no tree of their own; what follows is kept as text. */
+/** The first keywords of the statements that are recognised but have no AST of their own. They are kept as text. */
 const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
   ['INSTALL', 'PLUGIN'],
   ['INSTALL', 'COMPONENT'],
@@ -42,10 +45,10 @@ const OTHER_COMMANDS: readonly (readonly Keyword[])[] = [
   ['TRACE', 'FORMAT'],
 ];
 
-/** One-word commands. STATUS is the client's own, which some send. */
+/** The one-word commands. STATUS is a command of the mysql client, which some clients send to the server. */
 const LONE_COMMANDS = new Set<string>(['SHUTDOWN', 'RESTART', 'STATUS'] satisfies Keyword[]);
 
-/** Objects after CREATE, ALTER, DROP that this system does not have. */
+/** The object types after CREATE, ALTER or DROP that Shoal does not support. */
 const OTHER_OBJECTS = new Set<string>([
   'SERVER',
   'TABLESPACE',
@@ -68,7 +71,7 @@ const OTHER_OBJECTS = new Set<string>([
   'USER',
 ] satisfies Keyword[]);
 
-/** What SIGNAL may say of a condition. */
+/** The condition information items that SIGNAL may set. */
 const SIGNAL_ITEMS: ReadonlySet<string> = new Set([
   'class_origin',
   'subclass_origin',
@@ -84,12 +87,12 @@ const SIGNAL_ITEMS: ReadonlySet<string> = new Set([
   'cursor_name',
 ]);
 
-/** What GET DIAGNOSTICS answers of a condition, and of a statement. */
+/** The condition and statement information items that GET DIAGNOSTICS may read. */
 const CONDITION_ITEMS: ReadonlySet<string> = new Set([...SIGNAL_ITEMS, 'returned_sqlstate']);
 const STATEMENT_ITEMS: ReadonlySet<string> = new Set(['number', 'row_count']);
 
 export class StatementParser extends ProgramParser {
-  /** Reads all tokens, or throws 1064 at the first that does not fit. */
+  /** Parses all tokens as one statement. Throws error 1064 at the first unexpected token. */
   wholeStatement(): Statement {
     const statement = this.#statement();
     if (!this.atEnd || this.tokens.isInComment) throw this.unexpected();
@@ -136,7 +139,7 @@ export class StatementParser extends ProgramParser {
     }
   }
 
-  /** WITH before a query, UPDATE or DELETE. */
+  /** Parses a query, UPDATE or DELETE that starts with WITH. */
   #withStatement(): Statement {
     const { start } = this;
     const clause = this.withClause();
@@ -145,7 +148,7 @@ export class StatementParser extends ProgramParser {
     return this.queryAfterWith(start, clause);
   }
 
-  /* ------------------------------------------------------------------ definitions and accounts */
+  /* ------------------------------------------------------------------ DDL and accounts */
 
   #definition(): Statement | undefined {
     const { start } = this;
@@ -265,7 +268,7 @@ export class StatementParser extends ProgramParser {
     }
   }
 
-  /** DO and CALL take expressions with an alias that means nothing. */
+  /** Parses the expressions of DO and CALL, whose aliases are accepted and ignored. */
   #aliasedExpressions(): Expression[] {
     return this.commaList(() => {
       const expression = this.expression();
@@ -375,7 +378,7 @@ export class StatementParser extends ProgramParser {
     return { kind, sqlState, condition, items, start, end: this.end };
   }
 
-  /** Literals and names only. */
+  /** Parses one item of SIGNAL … SET. Its value must be a literal or a variable. */
   #signalItem(): SignalStatement['items'][number] {
     const name = this.#conditionItem(SIGNAL_ITEMS);
     this.expect('=');

@@ -1,4 +1,4 @@
-/** The text of one statement, cut out of a longer source so that it can be parsed again on its own. */
+/** Extracts the text of one statement from a longer source, so that it can be parsed again on its own. */
 
 import type { Span } from './ast.ts';
 import { tokenize, tokenizeOn } from './lexer.ts';
@@ -6,7 +6,7 @@ import { decodeSource, sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { sourceText, type TokenList } from './tokens.ts';
 
-/** Includes the statements of a compound body. */
+/** Tokenizes the whole source, including the statements of a compound body. */
 function allTokens(source: string, mode: ParserMode): TokenList {
   const tokens = tokenize(source, 0, mode);
   while (tokens.nextStatement < source.length) tokenizeOn(tokens, mode);

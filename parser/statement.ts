@@ -1,4 +1,4 @@
-/** The union of all statements, and those statements that contain another one. */
+/** The union type of all statements, and the AST of the statements that contain another one (EXPLAIN and BATCH). */
 
 import type { Delete, Expression, Insert, LoadData, QueryExpression, Span, TableName, Update } from './ast.ts';
 import type * as ddl from './ast-ddl.ts';
@@ -91,7 +91,10 @@ export type UtilityStatement =
 export interface ExplainStatement extends Span {
   readonly kind: 'explain';
   readonly analyze: boolean;
-  /** Lower case: 'traditional', 'json', 'tree', 'brief', 'row', 'dot' …; undefined: the session's default. */
+  /**
+   * The format in lower case ('traditional', 'json', 'tree', 'brief', 'row', 'dot' …), or undefined for the session's
+   * default.
+   */
   readonly format: string | undefined;
   readonly into: string | undefined;
   readonly target:
@@ -108,7 +111,7 @@ export interface BatchStatement extends Span {
   readonly statement: Statement;
 }
 
-/** Nothing but comments: clients send it to see whether the server answers. */
+/** A statement of only comments, which clients send as a ping. */
 export interface CommentStatement extends Span {
   readonly kind: 'comment';
 }

@@ -1,4 +1,4 @@
-/** MySQL's parse errors, with its wording. */
+/** The errors that the parser raises, with MySQL's numbers and wording. */
 
 import { SqlError } from '../engine/index.ts';
 import { decodeSource } from './source.ts';
@@ -6,25 +6,22 @@ import { withoutSecrets } from './url-secrets.ts';
 
 const NEAR_LIMIT = 80;
 
-/** 3954. */
 export function misplacedInto(): SqlError {
   const rule = 'INTO is not allowed inside subqueries, and must be placed at end of UNION clauses.';
   return new SqlError(3954, 'HY000', `Misplaced INTO clause, ${rule}`);
 }
 
-/** 1367. */
 export function illegalDouble(text: string): SqlError {
   return new SqlError(1367, '22007', `Illegal double '${text.slice(0, 192)}' value found during parsing`);
 }
 
-/** 3953. */
 export function repeatedInto(): SqlError {
   return new SqlError(3953, 'HY000', 'Multiple INTO clauses in one query block.');
 }
 
 /**
- * 1064 at byte offset `at`, for `problem` where MySQL names one; the text shown runs from there to the end of the packet, at most 80 bytes. Semicolons and
- * white space at the end are not shown.
+ * Returns error 1064 at byte offset `at`, with `problem` as its text if MySQL has a specific one. The message quotes up
+ * to 80 bytes from that offset, without trailing semicolons and white space.
  */
 export function syntaxError(source: string, at: number, problem?: string): SqlError {
   let line = 1;
@@ -39,12 +36,12 @@ export function syntaxError(source: string, at: number, problem?: string): SqlEr
   return new SqlError(1064, '42000', message);
 }
 
-/** 1065: nothing but white space and comments. */
+/** Returns the error for a text without a statement. */
 export function emptyQuery(): SqlError {
   return new SqlError(1065, '42000', 'Query was empty');
 }
 
-/** 1436: nesting beyond `MAX_NESTING`. */
+/** Returns the error for exceeding a nesting limit in `limits.ts`. */
 export function nestingTooDeep(): SqlError {
   return new SqlError(
     1436,
@@ -53,32 +50,26 @@ export function nestingTooDeep(): SqlError {
   );
 }
 
-/** 1390. */
 export function tooManyPlaceholders(): SqlError {
   return new SqlError(1390, 'HY000', 'Prepared statement contains too many placeholders');
 }
 
-/** 1248. */
 export function derivedTableNeedsAlias(): SqlError {
   return new SqlError(1248, '42000', 'Every derived table must have its own alias');
 }
 
-/** 1103. */
 export function emptyTableName(): SqlError {
   return new SqlError(1103, '42000', "Incorrect table name ''");
 }
 
-/** 1115. */
 export function unknownCharacterSet(name: string): SqlError {
   return new SqlError(1115, '42000', `Unknown character set: '${name}'`);
 }
 
-/** 1583. */
 export function namedArguments(name: string): SqlError {
   return new SqlError(1583, '42000', `Incorrect parameters in the call to native function '${name}'`);
 }
 
-/** 1221. */
 export function wrongUsage(first: string, second: string): SqlError {
   return new SqlError(1221, 'HY000', `Incorrect usage of ${first} and ${second}`);
 }

@@ -1,6 +1,6 @@
 /**
- * What a statement takes of the heap once it is parsed, planned and compiled, told from its tokens before any of that is done. By
- * statements of one kind each, grown until they filled a heap.
+ * Estimates from a statement's tokens how much heap it will need once it is parsed, planned and compiled. The constants
+ * were measured by growing statements of one kind until they filled the heap.
  */
 
 import { TOKEN } from './tokens.ts';
@@ -9,7 +9,7 @@ const PUNCTUATION_BYTES = 32;
 const NUMBER_BYTES = 200;
 const OPERATOR_BYTES = 500;
 const OTHER_BYTES = 800;
-/** With the operators of its plan. */
+/** The cost of a SELECT, including the operators of its plan. */
 const QUERY_BYTES = 8000;
 
 export function tokenMemory(type: number, symbol: string): number {

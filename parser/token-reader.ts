@@ -1,6 +1,7 @@
 /**
- * The lowest layer of the recursive-descent parser: a cursor over a statement's tokens, names, and the nesting budget.
- * Every layer above adds one part of the grammar. Expectations that fail throw MySQL's 1064 at the token that failed.
+ * The base class of the recursive-descent parser: a cursor over a statement's tokens, identifiers, and the nesting
+ * limits. Each subclass adds one part of the grammar. A failed expectation throws MySQL's error 1064 at the offending
+ * token.
  */
 
 import type { SqlError } from '../engine/index.ts';
@@ -55,10 +56,10 @@ export class TokenReader {
   protected readonly tokens: TokenList;
   /** Index of the next token. */
   protected index = 0;
-  /** Height of the expression tree read last; see `MAX_TREE_HEIGHT`. */
+  /** The height of the most recently parsed expression tree; see `MAX_TREE_HEIGHT`. */
   protected height = 0;
   #nesting = 0;
-  /** Index of the farthest token at which `acceptAll` gave up. */
+  /** The index of the farthest token at which `acceptAll` failed to match. */
   #furthest = 0;
 
   constructor(tokens: TokenList, mode: ParserMode) {
@@ -83,7 +84,7 @@ export class TokenReader {
     return this.tokens.starts[this.index]!;
   }
 
-  /** Byte offset behind the last token read. */
+  /** The byte offset after the last token read. */
   protected get end(): number {
     return this.index === 0 ? this.start : this.tokens.ends[this.index - 1]!;
   }
@@ -110,7 +111,7 @@ export class TokenReader {
     return true;
   }
 
-  /** Accepts all words in this order, or none. */
+  /** Consumes all the symbols in this order, or none of them. */
   protected acceptAll(...symbols: readonly TokenSymbol[]): boolean {
     for (let i = 0; i < symbols.length; i++) {
       if (this.peekIs(i, symbols[i]!)) continue;
@@ -121,7 +122,7 @@ export class TokenReader {
     return true;
   }
 
-  /** Accepts and answers the first of `symbols` that matches. */
+  /** Consumes and returns the first of `symbols` that matches. */
   protected acceptOneOf<S extends TokenSymbol>(...symbols: readonly S[]): S | undefined {
     const symbol = this.symbol;
     for (const candidate of symbols) {
@@ -146,12 +147,12 @@ export class TokenReader {
     return this.type === TOKEN.end;
   }
 
-  /** The error for the next token, or for the one up to which a longer form had matched. */
+  /** Returns the syntax error for the next token, or for the farthest one that `acceptAll` reached. */
   protected unexpected(): SqlError {
     return syntaxError(this.source, this.tokens.starts[Math.max(this.index, this.#furthest)]!);
   }
 
-  /** True when the next two tokens touch. */
+  /** True if there is no gap between the next two tokens. */
   protected get touchesNext(): boolean {
     return this.tokens.ends[this.index] === this.tokens.starts[this.index + 1];
   }
@@ -175,12 +176,12 @@ export class TokenReader {
 
   /* ------------------------------------------------------------------ text and names */
 
-  /** The source between two offsets as written, version comment marks taken out. */
+  /** Returns the source between two offsets, without the markers of versioned comments. */
   protected text(start: number, end: number): string {
     return sourceText(this.tokens, start, end);
   }
 
-  /** The tokens from `first` up to the cursor, in lower case with single blanks. */
+  /** Returns the tokens from `first` up to the cursor, in lower case and separated by single spaces. */
   protected wordsFrom(first: number): string {
     const { starts, ends } = this.tokens;
     const words: string[] = [];
@@ -220,7 +221,7 @@ export class TokenReader {
     return this.commaList(() => this.identifier());
   }
 
-  /** ( a, b ). */
+  /** Parses (a, b). */
   protected identifiersInParentheses(): Identifier[] {
     this.expect('(');
     const names = this.identifierList();
@@ -250,7 +251,7 @@ export class TokenReader {
     return items;
   }
 
-  /** A quoted text as plain string; adjacent strings are not joined here. */
+  /** Parses one quoted string. Adjacent strings are not joined. */
   protected stringText(): string {
     if (this.type !== TOKEN.string) throw this.unexpected();
     const text = unquoteString(this.source, this.start, this.tokens.ends[this.index]!, this.mode);
@@ -258,7 +259,7 @@ export class TokenReader {
     return decodeSource(text);
   }
 
-  /** [AS] name, or nothing. */
+  /** Parses an optional [AS] name. */
   protected selectAlias(): Identifier | undefined {
     const hasAs = this.accept('AS');
     if (this.type === TOKEN.string) return { name: this.stringText(), quoted: true };
@@ -266,12 +267,12 @@ export class TokenReader {
     return undefined;
   }
 
-  /** A name or a quoted text: charsets, engines, user names, aliases. */
+  /** Parses a name or a quoted string, as allowed for character sets, engines, user names and aliases. */
   protected identifierOrText(): string {
     return this.type === TOKEN.string ? this.stringText() : this.identifier().name;
   }
 
-  /** An unsigned integer as number. */
+  /** Parses an unsigned integer. */
   protected integer(): number {
     if (this.type !== TOKEN.integer) throw this.unexpected();
     const text = this.source.slice(this.start, this.tokens.ends[this.index]!);
@@ -279,7 +280,7 @@ export class TokenReader {
     return Number(text);
   }
 
-  /** An integer that may be negative and beyond 2^53: sequence options, AUTO_INCREMENT. */
+  /** Parses an integer that may be negative or above 2^53, as in sequence options and AUTO_INCREMENT. */
   protected wideInteger(): number | bigint {
     const negative = this.accept('-');
     if (!negative) this.accept('+');

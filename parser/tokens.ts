@@ -3,10 +3,10 @@
 import type { PlainRows } from './plain-rows.ts';
 import { decodeSource } from './source.ts';
 
-/** What a token is; `symbol` tells words and operators apart. */
+/** The token types. `TokenList.symbols` distinguishes individual keywords and operators. */
 export const TOKEN = {
   end: 0,
-  /** Unquoted, not reserved: a name. */
+  /** An unquoted word that is not reserved, which can be a name. */
   word: 1,
   reserved: 2,
   quotedIdentifier: 3,
@@ -18,16 +18,16 @@ export const TOKEN = {
   float: 8,
   hex: 9,
   bit: 10,
-  /** ? */
+  /** A `?` placeholder. */
   parameter: 11,
-  /** @name with its quoting */
+  /** @name, including any quotes. */
   userVariable: 12,
   operator: 13,
   /** The text of an optimizer hint comment. */
   hint: 14,
-  /** An unterminated string or comment, or a stray character: nothing accepts it. */
+  /** An unterminated string or comment, or a stray character. No grammar rule accepts it. */
   invalid: 15,
-  /** `TokenList.plainRows`. */
+  /** The literal rows of an INSERT; see `TokenList.plainRows`. */
   plainRows: 16,
 } as const;
 
@@ -37,23 +37,23 @@ export interface TokenList {
   /** Byte offsets. */
   readonly starts: number[];
   readonly ends: number[];
-  /** Keyword in upper case, or operator; '' for everything else (names after a dot too). */
+  /** Each token's keyword in upper case or its operator. It is '' for all other tokens, including names after a dot. */
   readonly symbols: string[];
-  /** Stretches of source taken out by version comments: start, end, start, end …; empty almost always. */
+  /** The source ranges that versioned comments remove, as start, end, start, end …. It is almost always empty. */
   readonly removed: number[];
-  /** Rows of an INSERT that were passed over. */
+  /** The rows of an INSERT that were scanned without being tokenized. */
   plainRows: PlainRows | undefined;
-  /** By `tokenMemory`, and how much it may become. */
+  /** The memory estimate from `tokenMemory`, and its limit. */
   memoryBytes: number;
   readonly maxMemoryBytes: number;
-  /** Offset of the terminating `;` or the end of the text, and where the next statement begins. */
+  /** The offsets of the terminating `;` (or the end of the text) and of the next statement. */
   statementEnd: number;
   nextStatement: number;
-  /** The statement ends inside a version comment. */
+  /** True if the statement ends inside a versioned comment. */
   isInComment: boolean;
 }
 
-/** The source between two offsets as written, version comment marks taken out. */
+/** Returns the source between two offsets, without the markers of versioned comments. */
 export function sourceText(tokens: TokenList, start: number, end: number): string {
   const { source, removed } = tokens;
   if (removed.length === 0) return decodeSource(source.slice(start, end));

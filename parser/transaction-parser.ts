@@ -1,4 +1,4 @@
-/** The layer of transactions, locks and SET. */
+/** Parses transaction control, XA, LOCK and SET statements. */
 
 import type { Expression, UserVariable, VariableScope } from './ast.ts';
 import type {
@@ -36,7 +36,7 @@ export abstract class TransactionParser extends ShowParser {
     };
   }
 
-  /** START TRANSACTION, the cursor behind TRANSACTION. */
+  /** Parses the rest of START TRANSACTION. */
   protected startTransaction(start: number): StartTransaction {
     let consistentSnapshot = false;
     let access: StartTransaction['access'];
@@ -50,13 +50,13 @@ export abstract class TransactionParser extends ShowParser {
     return { kind: 'start-transaction', consistentSnapshot, access, mode: undefined, asOf, start, end: this.end };
   }
 
-  /** READ ONLY, READ WRITE. */
+  /** Parses READ ONLY or READ WRITE. */
   #access(): 'read only' | 'read write' {
     this.expect('READ');
     return this.expectOneOf('ONLY', 'WRITE') === 'ONLY' ? 'read only' : 'read write';
   }
 
-  /** COMMIT and ROLLBACK [WORK] [AND [NO] CHAIN] [[NO] RELEASE], ROLLBACK TO. */
+  /** Parses COMMIT or ROLLBACK [WORK] [AND [NO] CHAIN] [[NO] RELEASE], and ROLLBACK TO. */
   protected endTransaction(): UtilityStatement {
     const { start } = this;
     const kind = this.expectOneOf('COMMIT', 'ROLLBACK') === 'COMMIT' ? 'commit' : 'rollback';
@@ -83,7 +83,7 @@ export abstract class TransactionParser extends ShowParser {
     return { kind: 'release-savepoint', name: this.identifier(), start, end: this.end };
   }
 
-  /** LOCK TABLES, LOCK INSTANCE FOR BACKUP. */
+  /** Parses LOCK TABLES or LOCK INSTANCE FOR BACKUP. */
   protected lock(): UtilityStatement {
     const { start } = this;
     this.expect('LOCK');
@@ -183,7 +183,7 @@ export abstract class TransactionParser extends ShowParser {
     return { kind: 'set-resource-group', name, threads, start, end: this.end };
   }
 
-  /** Names have dots and dashes, and quotes or not. */
+  /** Parses SET CONFIG. The setting's name may contain dots and dashes, and may be quoted. */
   #config(start: number): UtilityStatement {
     this.expect('CONFIG');
     const target = this.identifierOrText();
@@ -222,7 +222,7 @@ export abstract class TransactionParser extends ShowParser {
   #setVariables(start: number): SetStatement {
     let scope: VariableScope | undefined;
     const assignments = this.commaList(() => {
-      // GLOBAL and its like hold for what follows, too.
+      // A scope such as GLOBAL also applies to the following assignments.
       scope = this.variableScope(undefined) ?? scope;
       return this.#assignment(scope);
     });
@@ -233,7 +233,7 @@ export abstract class TransactionParser extends ShowParser {
     if (this.is('NAMES') && !this.peekIs(1, '=') && !this.peekIs(1, ':=')) return this.#names();
     if (this.acceptCharset()) {
       this.accept('=');
-      // Names that no other statement knows are good here: whoever runs it looks them up.
+      // This statement accepts names that no other does, so they are validated when it is executed.
       const isName = this.isIdentifier() || this.type === TOKEN.string;
       return { kind: 'charset', charset: isName ? this.identifierOrText() : this.#charsetOrDefault() };
     }
@@ -243,7 +243,7 @@ export abstract class TransactionParser extends ShowParser {
       return { kind: 'user-variable', name: variable.name, value: this.expression() };
     }
     if (this.is('@@')) {
-      // Without a scope, but with its signs, it is no variable of a stored program.
+      // A name with `@@` is never a variable of a stored program, so it gets an explicit scope.
       const { scope: own = 'session', name } = this.systemVariable();
       this.#equals();
       return { kind: 'system-variable', scope: own, name, value: this.#value() };
@@ -279,7 +279,10 @@ export abstract class TransactionParser extends ShowParser {
     return this.accept('DEFAULT') ? undefined : this.charsetName();
   }
 
-  /** DEFAULT, the words ON, ALL, BINARY, ROW, SYSTEM, or an expression; a bare name is its own text. */
+  /**
+   * Parses DEFAULT, one of the keywords ON, ALL, BINARY, ROW and SYSTEM, or an expression. A bare name becomes a
+   * string.
+   */
   #value(): Expression | 'default' {
     if (this.is('DEFAULT') && !this.peekIs(1, '(')) {
       this.index++;

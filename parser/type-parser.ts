@@ -1,4 +1,4 @@
-/** The layer of data types: column types and the target types of CAST. */
+/** Parses data types: column types and the target types of CAST. */
 
 import type { CastType, CastTypeName, DataType, DataTypeName, SpatialTypeName } from './ast.ts';
 import { isCharacterSetName } from './charset-names.ts';
@@ -97,7 +97,7 @@ interface CharsetAttributes {
 const NO_CHARSET: CharsetAttributes = { charset: undefined, binaryCollation: false, collation: undefined };
 
 export class TypeParser extends LiteralParser {
-  /** A column's type with its attributes, up to the column options. */
+  /** Parses a column's type with its attributes, up to the column options. */
   protected dataType(): DataType {
     const word = this.symbol;
     const integer = INTEGER_TYPES.get(word);
@@ -145,7 +145,8 @@ export class TypeParser extends LiteralParser {
     const real = word === 'REAL' && this.mode.realAsFloat ? 'float' : name;
     const { length, scale } = this.#optionalPrecision();
     const bits = real === 'float' && scale === undefined ? length : undefined;
-    // More than a DOUBLE has: whoever knows the column's name refuses it.
+    // The precision exceeds that of DOUBLE. It is rejected later, where the column's name is known for the error
+    // message.
     if (bits !== undefined && bits > 53) return this.#numeric(real, bits, undefined);
     const isWide = bits !== undefined && bits > 24;
     return this.#numeric(isWide ? 'double' : real, real === 'float' && scale === undefined ? undefined : length, scale);
@@ -181,7 +182,7 @@ export class TypeParser extends LiteralParser {
     }
   }
 
-  /** NATIONAL CHAR, NATIONAL VARCHAR, NCHAR, NCHAR VARYING, NVARCHAR … */
+  /** Parses NATIONAL CHAR, NATIONAL VARCHAR, NCHAR, NCHAR VARYING, NVARCHAR and their synonyms. */
   #nationalType(): DataType {
     const first = this.expectOneOf('NATIONAL', 'NCHAR', 'NVARCHAR');
     let varying = first === 'NVARCHAR';
@@ -219,7 +220,7 @@ export class TypeParser extends LiteralParser {
     throw this.unexpected();
   }
 
-  /** CHARACTER SET x, CHARSET x, ASCII, UNICODE, BYTE, BINARY, COLLATE in any order. */
+  /** Parses CHARACTER SET x, CHARSET x, ASCII, UNICODE, BYTE, BINARY and COLLATE in any order. */
   protected charsetAttributes(): CharsetAttributes {
     let { charset, binaryCollation, collation } = NO_CHARSET;
     for (;;) {
@@ -237,7 +238,7 @@ export class TypeParser extends LiteralParser {
     return this.accept('CHARSET') || this.acceptAll('CHARACTER', 'SET') || this.acceptAll('CHAR', 'SET');
   }
 
-  /** In lower case; 1115 for a set that does not exist. */
+  /** Parses a character set name and returns it in lower case. Throws error 1115 if it is unknown. */
   protected charsetName(): string {
     if (this.accept('BINARY')) return 'binary';
     if (this.accept('ASCII')) return 'ascii';
@@ -251,7 +252,7 @@ export class TypeParser extends LiteralParser {
     return this.identifierOrText().toLowerCase();
   }
 
-  /** ( n ). */
+  /** Parses an optional (n). */
   protected optionalLength(): number | undefined {
     if (!this.accept('(')) return undefined;
     const length = this.integer();
@@ -259,7 +260,7 @@ export class TypeParser extends LiteralParser {
     return length;
   }
 
-  /** ( n ) or ( n , m ). */
+  /** Parses an optional (n) or (n, m). */
   #optionalPrecision(): { readonly length: number | undefined; readonly scale: number | undefined } {
     if (!this.accept('(')) return { length: undefined, scale: undefined };
     const length = this.integer();
@@ -302,7 +303,7 @@ export class TypeParser extends LiteralParser {
     return plainCast('decimal', length, scale);
   }
 
-  /** A string literal's text with adjacent strings joined: JSON paths, separators. */
+  /** Parses a string and joins adjacent ones, as for JSON paths and separators. */
   protected joinedText(): string {
     if (this.type !== TOKEN.string) throw this.unexpected();
     let raw = '';

@@ -1,7 +1,7 @@
 /**
- * Thousands of UNIONs in a row would make a tree as high. So the later ones stand in groups: a right operand that is a UNION of the
- * same kind as its parent is such a group, and means what its operands would mean in its place. What a text puts in parentheses
- * is a `query`, never a group.
+ * Grouping of long UNION chains. Thousands of UNIONs would make the tree too deep, so the later ones are grouped. A
+ * right operand that is a UNION of the same kind as its parent is such a group, and is equivalent to its operands in
+ * its place. A parenthesised part of the SQL text is a `query` node and never a group.
  */
 
 import type { QueryBody, SetOperation } from './ast.ts';

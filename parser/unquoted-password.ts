@@ -1,4 +1,7 @@
-/** A password that was written without quotes is a syntax error, and still a password. */
+/**
+ * Detects a password that was written without quotes. Such a statement is a syntax error, but the password must still
+ * be redacted.
+ */
 
 import { TOKEN, type TokenList } from './tokens.ts';
 
