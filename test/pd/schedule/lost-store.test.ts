@@ -76,7 +76,7 @@ test('a store without which regions have no majority is not replaced', async () 
   assert.equal(made.driver.recovery.regionsWithoutMajority.length, 30);
   await assert.rejects(
     made.world.settle(made.driver.putStore(newcomer(7, 2))),
-    /store 2, .* is needed: .* majority .* 30 regions.* former data directory/,
+    /store 2, .* cannot be replaced: .* quorum of 30 regions.* former data directory/,
   );
   assert.equal(await stateOf(made, 2), 'disconnected');
 });
