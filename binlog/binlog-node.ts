@@ -27,8 +27,8 @@ import {
 } from '../sql/index.ts';
 import { ChangesGone, type FeedHoldUp, type Storage } from '../tikv-lite/index.ts';
 import { useNewestFormat } from './event-format.ts';
+import { startNoteCleanup } from './note-cleanup.ts';
 import { LogOutrun, Pipeline, type PipelineOptions } from './pipeline.ts';
-import { forgetReadNotes } from './read-notes.ts';
 import type { ServedLog } from './serve/served-log.ts';
 import { CATCH_UP_MS, servePipeline } from './serve-pipeline.ts';
 import { earliest, mayBeSideLog, SideLogs } from './side-logs.ts';
@@ -76,7 +76,7 @@ export class BinlogNode implements BinaryLog {
     this.#sides = new SideLogs(options);
     this.#opening = this.#open();
     this.#running = this.#run();
-    this.#forgetting = forgetReadNotes(options.storage, options.env.timers, options.logger, () => this.neededAfter);
+    this.#forgetting = startNoteCleanup(options.storage, options.env.timers, options.logger, () => this.neededAfter);
   }
 
   /** Opens the node. Every transaction committed from now on is written to the binlog. */

@@ -26,7 +26,7 @@ function serverIdOf(uuid: string): number {
   return Math.max(2, Number.parseInt(uuid.slice(0, 8), 16) >>> 1);
 }
 
-export interface NodePlace extends Pick<BinlogOptions, 'others'> {
+export interface BinlogNodeHost extends Pick<BinlogOptions, 'others'> {
   readonly env: Env;
   readonly logger: Logger;
   /** The process's data directory, in which the binlog has a subdirectory. */
@@ -36,7 +36,7 @@ export interface NodePlace extends Pick<BinlogOptions, 'others'> {
 }
 
 /** Opens the node and registers it with `opened`, which closes it. */
-export async function openBinlogNode(place: NodePlace, opened: Opened): Promise<BinlogNode> {
+export async function openBinlogNode(place: BinlogNodeHost, opened: Opened): Promise<BinlogNode> {
   const { env, directory, storage } = place;
   const temporaryFiles = opened.add(
     await TemporaryFiles.open(env.disk, {

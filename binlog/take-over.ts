@@ -15,9 +15,9 @@ import {
 } from '../sql/index.ts';
 import type { Storage } from '../tikv-lite/index.ts';
 import { readCheckpoint, writeCheckpoint } from './files/checkpoint.ts';
-import type { Files } from './files/damage.ts';
+import type { Files } from './files/corruption-scan.ts';
 import { logName, logNumber } from './files/log-names.ts';
-import { placeBehind } from './files/lost-checkpoint.ts';
+import { stateAtPosition } from './files/lost-checkpoint.ts';
 import { DamagedLog } from './format/event-reader.ts';
 import { EVENT, MAGIC } from './format/event-types.ts';
 import { LogCopy } from './log-copy.ts';
@@ -57,7 +57,7 @@ export async function takeOver(own: OwnLog, others: OtherWriters['log']): Promis
   const end = { file: logNumber(file) ?? 0, position };
   const set = await storage.snapshot(ts).get(binlogSettingsKey);
   await writeCheckpoint(disk, directory, {
-    ...(await placeBehind(own, end, start.uuid)),
+    ...(await stateAtPosition(own, end, start.uuid)),
     startTs,
     ts,
     settings: set === undefined ? settings : decodeBinlogSettings(set),

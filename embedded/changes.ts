@@ -23,7 +23,7 @@ import {
   tableIdOfKey,
 } from '../engine/index.ts';
 import { databasesAt } from '../sql/index.ts';
-import { genuineTimers } from './environment.ts';
+import { unfakedTimers } from './environment.ts';
 import type { Instance } from './instance.ts';
 import { type ToValue, valueFunction } from './values.ts';
 
@@ -65,7 +65,7 @@ function placeOf(token: ChangeToken): Place {
 }
 
 /** A signal that wakes the waiter. If there is none, the next wait returns immediately. */
-class Bell {
+class Signal {
   #ring: () => void = () => undefined;
   #rung = new Promise<void>((resolve) => (this.#ring = resolve));
 
@@ -89,7 +89,7 @@ export async function* changesOf(
 ): AsyncGenerator<Change> {
   // Changes with the token's own commit timestamp are read again, and those already delivered are skipped.
   const after = (from.commitTs - 1n) as Ts;
-  const databases = await databasesAt(storage, genuineTimers, after);
+  const databases = await databasesAt(storage, unfakedTimers, after);
   if (databases === undefined) throw new Error('the changes after this token are not kept any more');
   const schema = new FollowedSchema(databases.values());
   const files = new TemporaryFiles(realEnv.disk, {
@@ -97,7 +97,7 @@ export async function* changesOf(
     quotaBytes: Number.MAX_SAFE_INTEGER,
   });
   const merge = new TransactionMerge({ files, maxBytes: MAX_BYTES });
-  const bell = new Bell();
+  const signal = new Signal();
   let resolvedTs = after;
   let failure: Error | undefined;
   let isClosed = false;
@@ -115,23 +115,23 @@ export async function* changesOf(
       },
       resolved: (ts) => {
         resolvedTs = ts;
-        bell.ring();
+        signal.ring();
       },
     },
     failed: (error) => {
       failure = error;
-      bell.ring();
+      signal.ring();
     },
   });
   void closed.then(() => {
     isClosed = true;
-    bell.ring();
+    signal.ring();
   });
   try {
     while (!isClosed) {
       if (failure !== undefined) throw failure;
       const transaction = await merge.next(resolvedTs);
-      if (transaction === undefined) await bell.next();
+      if (transaction === undefined) await signal.next();
       else yield* changesIn(transaction, schema, zone, from);
     }
   } finally {

@@ -6,7 +6,7 @@
 import { createReadStream } from 'node:fs';
 import { defined } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
-import { markerOffsets, splitScript } from '../parser/index.ts';
+import { placeholderOffsets, splitScript } from '../parser/index.ts';
 import type { BoundParameter, ConnectionControl, ResultWriter, SqlSession } from '../sql/index.ts';
 import type { Parameter, Result, Session } from './api.ts';
 import type { Instance } from './instance.ts';
@@ -163,7 +163,7 @@ function withLists(sql: string, parameters: readonly Parameter[]): string {
   const bytes = Buffer.from(sql);
   const parts: string[] = [];
   let from = 0;
-  for (const [i, at] of markerOffsets(bytes).entries()) {
+  for (const [i, at] of placeholderOffsets(bytes).entries()) {
     const value = parameters[i];
     const count = Array.isArray(value) ? value.length : 1;
     parts.push(bytes.toString('utf8', from, at), count === 0 ? 'NULL' : new Array(count).fill('?').join(','));

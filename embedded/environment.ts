@@ -23,7 +23,7 @@ const monotonicMs = performance.now.bind(performance);
 const genuineNow = Date.now;
 const startedMs = genuineNow() - monotonicMs();
 
-export const genuineTimers: Timers = {
+export const unfakedTimers: Timers = {
   after(delayMs, callback) {
     const timer = setTimeout(callback, delayMs);
     timer.unref();
@@ -51,19 +51,19 @@ function microsOf(now: (() => number) | undefined): () => number {
   };
 }
 
-export interface GuestEnv {
+export interface EmbeddedEnv {
   readonly storage: Env;
   readonly sql: Env;
 }
 
-export interface GuestOptions {
+export interface EmbeddedEnvOptions {
   readonly disk: Disk;
   readonly now: (() => number) | undefined;
   readonly random: Random | undefined;
 }
 
-export function guestEnv({ disk, now, random = realEnv.random }: GuestOptions): GuestEnv {
-  const storage: Env = { ...realEnv, disk, timers: genuineTimers, clock: storageClock };
+export function embeddedEnv({ disk, now, random = realEnv.random }: EmbeddedEnvOptions): EmbeddedEnv {
+  const storage: Env = { ...realEnv, disk, timers: unfakedTimers, clock: storageClock };
   return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsOf(now) } } };
 }
 
@@ -91,7 +91,7 @@ const FOREVER_MS = 2 ** 31 - 1;
  * Keeps the process alive while a call is pending, and until the end of that event-loop iteration. A sequence of calls
  * therefore refs the timer only once.
  */
-class Patience {
+class KeepAlive {
   readonly #timer = setInterval(() => undefined, FOREVER_MS).unref();
   #waiting = 0;
   #isHeld = false;
@@ -121,4 +121,4 @@ class Patience {
   }
 }
 
-export const patience = new Patience();
+export const keepAlive = new KeepAlive();

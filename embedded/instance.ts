@@ -37,9 +37,9 @@ import {
   openStorage,
   type RegionHost,
 } from '../tikv-lite/index.ts';
-import { genuineTimers, guestEnv } from './environment.ts';
+import { embeddedEnv, unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
-import { guestSessions } from './guest-sessions.ts';
+import { wrapSessions } from './session-wrapper.ts';
 import { slowed } from './slow-disk.ts';
 
 export interface InstanceOptions {
@@ -106,7 +106,7 @@ function ownDirectory(random: Random): string {
 function storeInMemory(env: Env, engine: MemoryEngine, faults: Faults, opened: Opened): Stored {
   const { clock, timers } = env;
   const delay = (): Promise<void> | undefined =>
-    faults.diskDelayMs > 0 ? pause(genuineTimers, faults.diskDelayMs) : undefined;
+    faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
   const store = opened.add(new MemoryStore({ engine, clock, timers, delay }), (it) => it.close());
   const { host, oracle, cluster, feed } = store;
   return { host, oracle, cluster, feed, copy: () => store.copy() };
@@ -151,7 +151,7 @@ async function withoutLog({ clock, timers }: Env, engine: MemoryEngine): Promise
 
 async function open(options: InstanceOptions, opened: Opened): Promise<Instance> {
   const { place, timeZone, now, random, faults } = options;
-  const env = guestEnv({ disk: slowed(realEnv.disk, faults), now, random });
+  const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), now, random });
   const isStored = typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, copy } = isStored
     ? await storeInDirectory(env.storage, place, opened)
@@ -197,7 +197,7 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
     }),
     (it) => it.close(),
   );
-  const sessions = guestSessions(sql.sessions, options.faults, (connectionId) => server.cut(connectionId));
+  const sessions = wrapSessions(sql.sessions, options.faults, (connectionId) => server.cut(connectionId));
   const server: MySqlServer = new MySqlServer(env.sql, sessions, {
     host: '127.0.0.1',
     port: 0,

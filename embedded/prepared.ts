@@ -11,7 +11,7 @@ import { join } from 'node:path';
 import { DiskError, pause, realEnv, version } from '../base/index.ts';
 import type { ShoalOptions } from './api.ts';
 import { type CallSite, callSitesOf } from './call-site.ts';
-import { genuineTimers, patience } from './environment.ts';
+import { keepAlive, unfakedTimers } from './environment.ts';
 import { Shoal } from './shoal.ts';
 import { Snapshot } from './snapshot.ts';
 import { filesOf } from './watched-files.ts';
@@ -65,7 +65,7 @@ export function prepared(
   if (key === undefined) calls.set(identity, (calls.get(identity) ?? 0) + 1);
   let template: Promise<Snapshot> | undefined;
   return async () => {
-    template ??= patience.during(prepare({ setup, files, options, callers, identity }));
+    template ??= keepAlive.during(prepare({ setup, files, options, callers, identity }));
     try {
       return await Shoal.create({ ...options, from: await template });
     } catch (error) {
@@ -89,7 +89,7 @@ async function prepare(recipe: Recipe): Promise<Snapshot> {
     if (known !== undefined) return known;
     const lock = await tryLock(`${path}.lock`);
     if (lock === undefined) {
-      await pause(genuineTimers, LOOK_EVERY_MS);
+      await pause(unfakedTimers, LOOK_EVERY_MS);
       continue;
     }
     try {

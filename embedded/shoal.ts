@@ -10,12 +10,12 @@ import type { Listening, Mysql2Options, Parameter, Queryable, Result, Session, S
 import { type Change, type ChangesOptions, changesOf, startOf } from './changes.ts';
 import { Connection } from './connection.ts';
 import { type CreateOptions, createOptionsOf } from './create-options.ts';
-import { patience } from './environment.ts';
+import { keepAlive } from './environment.ts';
 import { Faults } from './faults.ts';
 import { type Instance, type InstanceOptions, openInstance } from './instance.ts';
 import { mysql2Zone } from './mysql2-zone.ts';
+import { initializeDirectory, stageReplacement } from './restore-directory.ts';
 import { openedSnapshot, type Snapshot, snapshotOf } from './snapshot.ts';
-import { beginIn, replaceIn } from './stored-copy.ts';
 import { streamPair } from './stream-pair.ts';
 
 const DEFAULT_DATABASE = 'test';
@@ -58,7 +58,7 @@ export class Shoal implements Queryable, AsyncDisposable {
   static create(options?: CreateOptions): Promise<Shoal>;
   static create(dataDir: string | URL, options?: Omit<CreateOptions, 'dataDir'>): Promise<Shoal>;
   static async create(first?: unknown, second?: unknown): Promise<Shoal> {
-    return patience.during(Shoal.#create(createOptionsOf(first, second)));
+    return keepAlive.during(Shoal.#create(createOptionsOf(first, second)));
   }
 
   static async #create({ from, ...options }: CreateOptions): Promise<Shoal> {
@@ -67,7 +67,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     const zone = findTimeZone(timeZone);
     if (zone === undefined) throw new RangeError(`there is no time zone called ${timeZone}`);
     const settings: Settings = { ...options, database, timeZone, zone, faults: new Faults() };
-    if (dataDir !== undefined && source !== undefined) await beginIn(dataDir, source.data);
+    if (dataDir !== undefined && source !== undefined) await initializeDirectory(dataDir, source.data);
     const instance = await openInstance(
       instanceOptions(settings, dataDir ?? source?.data.copy() ?? MemoryEngine.lasting()),
     );
@@ -191,13 +191,13 @@ export class Shoal implements Queryable, AsyncDisposable {
    */
   async snapshot(): Promise<Snapshot> {
     const { database } = this.#settings;
-    return this.#open(async () => snapshotOf(await patience.during(this.#instance.copy()), { database }));
+    return this.#open(async () => snapshotOf(await keepAlive.during(this.#instance.copy()), { database }));
   }
 
   /** Opens an in-memory copy of the database. */
   async fork(): Promise<Shoal> {
     const { dataDir: _, ...settings } = this.#settings;
-    return patience.during(Shoal.#create({ ...settings, from: await this.snapshot() }));
+    return keepAlive.during(Shoal.#create({ ...settings, from: await this.snapshot() }));
   }
 
   /**
@@ -207,7 +207,7 @@ export class Shoal implements Queryable, AsyncDisposable {
   reset(to: Snapshot | undefined = this.#origin): Promise<void> {
     return this.#open(async () => {
       if (to === undefined) throw new TypeError('resetting a database with a dataDir requires a snapshot');
-      const reset = patience.during(this.#reset(to));
+      const reset = keepAlive.during(this.#reset(to));
       const ended = (): void => {
         this.#resetting = undefined;
       };
@@ -222,7 +222,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     const before = this.#instance;
     // In memory, both instances are briefly open. A directory can be open only once, so the old instance closes first.
     if (dataDir !== undefined) {
-      await replaceIn(dataDir, data);
+      await stageReplacement(dataDir, data);
       this.#endChanges();
       await before.close();
     }
@@ -242,7 +242,7 @@ export class Shoal implements Queryable, AsyncDisposable {
 
   /** Stops running statements and releases the files. The process can exit without this call. */
   close(): Promise<void> {
-    this.#closed ??= patience.during(this.#close());
+    this.#closed ??= keepAlive.during(this.#close());
     return this.#closed;
   }
 

@@ -1,13 +1,13 @@
 /** A Disk wrapper that delays durable writes and syncs, for `Faults.slowDisk`. */
 
 import { type Disk, type DiskFile, pause } from '../base/index.ts';
-import { genuineTimers } from './environment.ts';
+import { unfakedTimers } from './environment.ts';
 import type { Faults } from './faults.ts';
 
 export function slowed(disk: Disk, faults: Faults): Disk {
   const later = <A extends unknown[]>(write: (...args: A) => Promise<void>) => {
     return async (...args: A): Promise<void> => {
-      if (faults.diskDelayMs > 0) await pause(genuineTimers, faults.diskDelayMs);
+      if (faults.diskDelayMs > 0) await pause(unfakedTimers, faults.diskDelayMs);
       return write(...args);
     };
   };

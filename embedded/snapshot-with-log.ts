@@ -5,7 +5,7 @@
 
 import { type FileImage, type Key, type KvPair, MemoryDisk } from '../base/index.ts';
 import { copyInMemory, MemoryEngine, openLoneStore } from '../tikv-lite/index.ts';
-import { guestEnv } from './environment.ts';
+import { embeddedEnv } from './environment.ts';
 
 export interface ContentsWithLog {
   readonly files?: readonly { readonly path: string; readonly size: number; readonly pages: readonly number[] }[];
@@ -24,7 +24,7 @@ export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: 
   }
   const known: KvPair[] = [];
   for (let i = 0; i < pairs; i++) known.push({ key: next().toString('latin1') as Key, value: next() });
-  const { storage } = guestEnv({ disk: MemoryDisk.of(images), now: undefined, random: undefined });
+  const { storage } = embeddedEnv({ disk: MemoryDisk.of(images), now: undefined, random: undefined });
   const store = await openLoneStore(storage, {
     directory: DIRECTORY,
     pdDirectory: `${DIRECTORY}/pd`,

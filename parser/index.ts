@@ -9,7 +9,6 @@ export { digestText, KEYWORD_FUNCTIONS } from './digest.ts';
 export { firstStatement, type TypedStatement } from './first-statement.ts';
 export { NONRESERVED_WORDS, RESERVED_WORDS } from './keywords.ts';
 export { isLeafKind, isLiteralKind } from './literals.ts';
-export { markerOffsets } from './marker-offsets.ts';
 export { type LiteralSlots, type Normalized, Normalizer, SLOT } from './normalize.ts';
 export {
   type MeasuredStatement,
@@ -19,8 +18,8 @@ export {
   parseMeasured,
   StatementText,
 } from './parse.ts';
+export { placeholderOffsets } from './placeholder-offsets.ts';
 export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
-export { plainQuery, plainSelect, queryOf } from './plain-query.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';
 export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
@@ -29,5 +28,6 @@ export type { ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
 export { statementSource, withoutVersionedComments } from './statement-source.ts';
 export { nestingTooDeep } from './syntax-error.ts';
+export { plainQuery, plainSelect, queryOf } from './synthetic-query.ts';
 export { isSameUnion } from './unions.ts';
 export { withoutSecrets } from './url-secrets.ts';

@@ -102,7 +102,7 @@ export function tokenizeToRun(source: string, from: number, mode: ParserMode, ma
  * Continues tokenizing after the semicolon that ends `tokens`, which becomes a token itself. Compound statements need
  * this.
  */
-export function tokenizeOn(tokens: TokenList, mode: ParserMode): void {
+export function tokenizeNextStatement(tokens: TokenList, mode: ParserMode): void {
   const last = tokens.types.length - 1;
   tokens.types[last] = TOKEN.operator;
   tokens.symbols[last] = ';';

@@ -82,15 +82,15 @@ export class PlainRows {
     const starts: number[] = [];
     let width = 0;
     let end = from;
-    for (let start = behindBlanks(source, from); ; ) {
+    for (let start = skipBlanks(source, from); ; ) {
       const found = reader.read(start, undefined);
       if (found === NONE || (starts.length > 0 && found !== width)) break;
       width = found;
       end = reader.end;
       starts.push(start);
-      const comma = behindBlanks(source, end);
+      const comma = skipBlanks(source, end);
       if (codeAt(source, comma) !== COMMA) break;
-      start = behindBlanks(source, comma + 1);
+      start = skipBlanks(source, comma + 1);
     }
     return starts.length < MIN_ROWS ? undefined : new PlainRows(reader, starts, width, end);
   }
@@ -132,9 +132,9 @@ class RowReader {
     const source = this.#source;
     if (codeAt(source, start) !== OPEN) return NONE;
     for (let at = start, width = 1; ; width++) {
-      const end = this.#value(behindBlanks(source, at + 1), into, depth);
+      const end = this.#value(skipBlanks(source, at + 1), into, depth);
       if (end === NONE) return NONE;
-      at = behindBlanks(source, end);
+      at = skipBlanks(source, end);
       if (codeAt(source, at) === COMMA) continue;
       this.end = at + 1;
       return codeAt(source, at) === CLOSE ? width : NONE;
@@ -151,7 +151,7 @@ class RowReader {
     const values = new Array<PlainValue>(width);
     this.end = start;
     for (let i = 0; i < width; i++) {
-      const at = behindBlanks(source, behindBlanks(source, this.end) + 1);
+      const at = skipBlanks(source, skipBlanks(source, this.end) + 1);
       const bare = source.charCodeAt(at) === QUOTE ? this.#bareText(at, isAllAscii) : this.#bareNumber(at);
       values[i] = bare ?? this.#node(at);
     }
@@ -192,7 +192,7 @@ class RowReader {
     if ((first | LOWER_CASE) === LETTER_X && second === QUOTE) return this.#hex(start, true, into);
     if (first !== UNDERSCORE) return this.#word(start, into, depth);
     if (!source.startsWith(BINARY, start)) return NONE;
-    const open = behindBlanks(source, start + BINARY.length);
+    const open = skipBlanks(source, start + BINARY.length);
     return codeAt(source, open) === QUOTE ? this.#string(start, open, 'binary', into) : NONE;
   }
 
@@ -206,17 +206,17 @@ class RowReader {
   #number(start: number, into: Expression[] | undefined): number {
     const source = this.#source;
     let type: number = TOKEN.integer;
-    let end = behindDigits(source, start);
+    let end = skipDigits(source, start);
     if (end === start) return NONE;
     if (codeAt(source, end) === DOT) {
       type = TOKEN.decimal;
-      end = behindDigits(source, end + 1);
+      end = skipDigits(source, end + 1);
     }
     if ((codeAt(source, end) | LOWER_CASE) === LETTER_E) {
       const sign = codeAt(source, end + 1);
       const exponent = sign === PLUS || sign === MINUS ? end + 2 : end + 1;
       type = TOKEN.float;
-      end = behindDigits(source, exponent);
+      end = skipDigits(source, exponent);
       if (end === exponent || end > exponent + 2 || end > start + MAX_FLOAT_CHARACTERS) return NONE;
     }
     into?.push(numberLiteral(source, type, -1, start, end));
@@ -261,7 +261,7 @@ class RowReader {
       case 'date':
       case 'time':
       case 'timestamp':
-        return this.#temporal(word, start, behindBlanks(this.#source, end), into);
+        return this.#temporal(word, start, skipBlanks(this.#source, end), into);
       default:
         return CALLS.has(word) && depth < MAX_CALL_DEPTH ? this.#call(word, start, into, depth) : NONE;
     }
@@ -307,13 +307,13 @@ function isHexDigit(char: number): boolean {
   return isDigit(char) || ((char | LOWER_CASE) >= 0x61 && (char | LOWER_CASE) <= 0x66);
 }
 
-function behindDigits(source: string, from: number): number {
+function skipDigits(source: string, from: number): number {
   let at = from;
   while (isDigit(codeAt(source, at))) at++;
   return at;
 }
 
-function behindBlanks(source: string, from: number): number {
+function skipBlanks(source: string, from: number): number {
   for (let at = from; ; at++) {
     const char = codeAt(source, at);
     if (char !== 0x20 && (char < 0x09 || char > 0x0d)) return at;

@@ -20,7 +20,7 @@ import type {
   RoutineParameter,
   TriggerDefinition,
 } from './ast-program.ts';
-import { tokenizeOn } from './lexer.ts';
+import { tokenizeNextStatement } from './lexer.ts';
 import { ResourceParser } from './resource-parser.ts';
 import type { Statement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
@@ -165,7 +165,7 @@ export abstract class ProgramParser extends ResourceParser {
   /** Consumes the semicolon after a statement in a compound statement, and tokenizes the text that follows. */
   #semicolon(): void {
     if (!this.atEnd || this.tokens.statementEnd >= this.source.length) throw this.unexpected();
-    tokenizeOn(this.tokens, this.mode);
+    tokenizeNextStatement(this.tokens, this.mode);
     this.index++;
   }
 

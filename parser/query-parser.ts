@@ -41,7 +41,7 @@ import { isSameUnion } from './unions.ts';
 
 const INTERSECT_LEVEL = 2;
 /** The tokens that may follow a table in FROM. */
-const BEHIND_TABLES = [
+const AFTER_TABLE = [
   ')', ',', 'WHERE', 'ON', 'USING', 'JOIN', 'INNER', 'CROSS', 'LEFT', 'RIGHT', 'NATURAL', 'STRAIGHT_JOIN', 'GROUP',
   'HAVING', 'WINDOW', 'ORDER', 'LIMIT', 'UNION', 'INTO', 'FOR', 'SET',
 ] as const; // biome-ignore format: a list of words
@@ -553,7 +553,7 @@ export class QueryParser extends ExpressionParser {
     const query = this.queryInParentheses();
     const hasAs = this.accept('AS');
     if (!hasAs && !this.isIdentifier()) {
-      throw this.atEnd || this.isAny(...BEHIND_TABLES) ? derivedTableNeedsAlias() : this.unexpected();
+      throw this.atEnd || this.isAny(...AFTER_TABLE) ? derivedTableNeedsAlias() : this.unexpected();
     }
     const alias = this.identifier();
     const columns = this.optionalIdentifiersInParentheses();

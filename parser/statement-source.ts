@@ -1,7 +1,7 @@
 /** Extracts the text of one statement from a longer source, so that it can be parsed again on its own. */
 
 import type { Span } from './ast.ts';
-import { tokenize, tokenizeOn } from './lexer.ts';
+import { tokenize, tokenizeNextStatement } from './lexer.ts';
 import { decodeSource, sourceOf } from './source.ts';
 import type { ParserMode } from './sql-mode.ts';
 import { sourceText, type TokenList } from './tokens.ts';
@@ -9,7 +9,7 @@ import { sourceText, type TokenList } from './tokens.ts';
 /** Tokenizes the whole source, including the statements of a compound body. */
 function allTokens(source: string, mode: ParserMode): TokenList {
   const tokens = tokenize(source, 0, mode);
-  while (tokens.nextStatement < source.length) tokenizeOn(tokens, mode);
+  while (tokens.nextStatement < source.length) tokenizeNextStatement(tokens, mode);
   return tokens;
 }
 

@@ -28,17 +28,17 @@ import { formatDescription, gtid, previousGtids, rotate } from '../format/events
 import { placeEvents } from '../format/place-events.ts';
 import type { LogEntry } from '../translate/log-entry.ts';
 import type { Checkpoint } from './checkpoint.ts';
-import { CheckpointRounds } from './checkpoint-rounds.ts';
-import { findDamage } from './damage.ts';
+import { Checkpointer } from './checkpointer.ts';
+import { findDamage } from './corruption-scan.ts';
 import { Dependencies } from './dependencies.ts';
 import { GtidSequence } from './gtid-sequence.ts';
-import { keepLog } from './keep-log.ts';
-import type { ListedFile } from './kept-files.ts';
+import type { ListedFile } from './listed-files.ts';
 import { logName, MAIN_LOG } from './log-names.ts';
 import { beginsWithEvent, LogReader } from './log-reader.ts';
 import { LogTail } from './log-tail.ts';
 import { GtidRuns, type LoggedTransaction, visitTransactions } from './logged-transactions.ts';
-import { type Place, Places } from './places.ts';
+import { type Place, PositionIndex } from './position-index.ts';
+import { recoverLog } from './recover-log.ts';
 import { SlotFiles, type SlotFilesOptions } from './slot-files.ts';
 import { syncPoint } from './sync-points.ts';
 
@@ -83,10 +83,10 @@ export class LogFiles {
   readonly #tail: LogTail;
   readonly #gtids: GtidSequence;
   readonly #dependencies: Dependencies;
-  readonly #checkpoints: CheckpointRounds;
+  readonly #checkpoints: Checkpointer;
   readonly #listeners = new Set<() => void>();
   readonly #readers = new Set<LogReader>();
-  readonly #places = new Places();
+  readonly #places = new PositionIndex();
   readonly #slots: SlotFiles;
   readonly #out = new EventBuffer();
   /** The number of transactions in the last file. */
@@ -126,7 +126,7 @@ export class LogFiles {
       checkpoint.file,
       checkpoint.position,
     );
-    this.#checkpoints = new CheckpointRounds(options, checkpoint, {
+    this.#checkpoints = new Checkpointer(options, checkpoint, {
       mark: () => this.#markNow(),
       sync: () => this.#tail.sync(),
       list: () => this.#files.map((file) => file.number),
@@ -138,7 +138,7 @@ export class LogFiles {
   static async open(options: LogFilesOptions): Promise<LogFiles> {
     const { disk, directory } = options;
     await disk.makeDirectory(directory);
-    const kept = await keepLog(options);
+    const kept = await recoverLog(options);
     const log = new LogFiles(options, kept?.files ?? [], kept?.checkpoint ?? emptyCheckpoint(options));
     if (kept === undefined) await log.#begin(options);
     log.#checkpoints.start();

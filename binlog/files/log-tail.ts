@@ -4,7 +4,7 @@
  */
 
 import { type Disk, DiskError, type DiskFile, type Logger, partOf, pause, type Timers } from '../../base/index.ts';
-import { FLAGS_AT } from './kept-files.ts';
+import { FLAGS_AT } from './listed-files.ts';
 import { logName } from './log-names.ts';
 
 /** Consecutive complete events of one file. */

@@ -8,7 +8,7 @@ import { GtidSet } from '../../engine/index.ts';
 import type { BinlogSettings, BinlogStart } from '../../sql/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import type { Checkpoint } from './checkpoint.ts';
-import { fileNumbers, type ListedFile, readHead } from './kept-files.ts';
+import { fileNumbers, type ListedFile, readHead } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
 import { GtidRuns, visitTransactions } from './logged-transactions.ts';
 
@@ -69,7 +69,7 @@ function numbersOf(executed: GtidSet, uuid: string): Pick<Checkpoint, 'nextNumbe
 }
 
 /** Returns the state with which to continue at a position, which must be a transaction boundary. */
-export async function placeBehind(
+export async function stateAtPosition(
   { disk, directory }: Pick<LostLog, 'disk' | 'directory'>,
   { file: number, position }: Pick<Checkpoint, 'file' | 'position'>,
   uuid: string,

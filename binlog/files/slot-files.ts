@@ -2,7 +2,7 @@
 
 import type { Disk, Logger } from '../../base/index.ts';
 import { type BinlogSettings, type BinlogSlot, DEFAULT_SLOT_BYTES } from '../../sql/index.ts';
-import type { ListedFile } from './kept-files.ts';
+import type { ListedFile } from './listed-files.ts';
 import { logName, logNumber } from './log-names.ts';
 
 /** With less free disk space than this, slots retain no files. */

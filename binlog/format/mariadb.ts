@@ -49,7 +49,7 @@ const LAST_WORDS = /(\n\)) START TRANSACTION(?= |$)/;
 const ACCOUNTS =
   /^\s*(?:(?:create|alter|drop|rename)\s+(?:user|role)|grant|revoke|set\s+(?:password|default\s+role))\b/i;
 
-export function isNothingToMariaDb({ text }: Pick<QueryEvent, 'text'>): boolean {
+export function isOmittedForMariaDb({ text }: Pick<QueryEvent, 'text'>): boolean {
   return ACCOUNTS.test(text);
 }
 

@@ -24,10 +24,10 @@ import {
   type LogStatus,
 } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
-import { forgetReadNotes } from '../read-notes.ts';
+import { startNoteCleanup } from '../note-cleanup.ts';
 import { readerOf } from '../serve/mariadb-client.ts';
+import { DumpPosition } from './dump-position.ts';
 import { binlogAddresses } from './node-addresses.ts';
-import { SentPlace } from './sent-place.ts';
 
 export interface RemoteLogOptions {
   readonly storage: Storage;
@@ -79,7 +79,7 @@ export class RemoteLog implements BinaryLog {
     const round = (): Promise<void> => this.status().then(() => undefined);
     this.#watch = new Rounds({ timers: options.timers, intervalMs: WATCH_MS, round });
     const { storage, timers, logger, isPassive } = options;
-    this.#forgetting = forgetReadNotes(storage, timers, logger, () => this.#unreadUpTo());
+    this.#forgetting = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
     if (isPassive === true) this.close();
     else this.#watch.startNow();
   }
@@ -146,7 +146,7 @@ export class RemoteLog implements BinaryLog {
     const client = readerOf(request, receiver);
     if (!(await this.#hasBegun())) throw sqlErrors.sourceFatalErrorReadingBinlog('Binary log is not open');
     const { clock, timers } = this.#options;
-    const sent = new SentPlace(request);
+    const sent = new DumpPosition(request);
     for (let next = request, giveUpAtMs = 0; ; next = sent.next(this.written.purged)) {
       const before = sent.events;
       try {
@@ -161,7 +161,7 @@ export class RemoteLog implements BinaryLog {
     }
   }
 
-  async #dumpFrom(node: Node, request: DumpRequest, sent: SentPlace, client: DumpClient): Promise<void> {
+  async #dumpFrom(node: Node, request: DumpRequest, sent: DumpPosition, client: DumpClient): Promise<void> {
     const { file, position, gtids, waits, checksum = '', heartbeatMs } = request;
     const stream = node.service.dump({
       file,

@@ -8,7 +8,7 @@ import type { Datum, ForeignKeyInfo } from '../../engine/index.ts';
 import type { EventBuffer } from '../format/event-buffer.ts';
 import { ROWS_FLAG, ROWS_FLAGS_AT } from '../format/event-types.ts';
 import type { ChangeKind } from '../format/rows-event.ts';
-import { type Child, carriesOn, type FollowedTable } from './followed-schema.ts';
+import { type Child, type FollowedTable, isCascading } from './followed-schema.ts';
 import type { StoredChange } from './transaction-events.ts';
 
 interface OpenCase {
@@ -85,7 +85,7 @@ interface Cause {
 }
 
 function causesIn(table: FollowedTable, kind: ChangeKind): Cause[] {
-  return table.children.filter((child) => carriesOn(actionOf(child, kind))).map((child) => ({ table, kind, child }));
+  return table.children.filter((child) => isCascading(actionOf(child, kind))).map((child) => ({ table, kind, child }));
 }
 
 /**
@@ -169,7 +169,7 @@ export function reachedTables(
       for (const child of byWays ? byName(at.table.children) : at.table.children) {
         const { table } = child;
         const isKnown = byWays && queue.length < MAX_WAYS ? at.path.includes(table) : seen.has(table);
-        if (!carriesOn(actionOf(child, at.kind)) || isKnown) continue;
+        if (!isCascading(actionOf(child, at.kind)) || isKnown) continue;
         seen.add(table);
         reached.push(table);
         const goes = at.kind === 'delete' && actionOf(child, 'delete') === 'CASCADE';

@@ -66,7 +66,9 @@ export class FollowedTable {
       ({ referencedDatabase, referencedTable, onDelete }) =>
         referencedDatabase === database && referencedTable === info.name && onDelete === 'CASCADE',
     );
-    this.isReachable = info.foreignKeys.some(({ onDelete, onUpdate }) => carriesOn(onDelete) || carriesOn(onUpdate));
+    this.isReachable = info.foreignKeys.some(
+      ({ onDelete, onUpdate }) => isCascading(onDelete) || isCascading(onUpdate),
+    );
   }
 
   get children(): readonly Child[] {
@@ -128,7 +130,7 @@ export function hasTransactions({ options }: Pick<TableInfo, 'options'>): boolea
 }
 
 /** Returns whether a foreign key action changes the referencing rows. */
-export function carriesOn(action: ForeignKeyInfo['onDelete']): boolean {
+export function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 

@@ -26,8 +26,8 @@ import type { RowMetadata } from '../format/table-metadata.ts';
 import { CascadedEvents, type Orphan, orphanOf, reachedTables } from './cascaded-events.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import type { FollowedTable } from './followed-schema.ts';
-import { OPTION } from './session-parts.ts';
-import { endTransaction, type SessionParts, type TransactionFrame } from './transaction-frame.ts';
+import { OPTION } from './status-variables.ts';
+import { endTransaction, type StatusVariables, type TransactionFrame } from './transaction-frame.ts';
 import type { WrittenColumns } from './written-columns.ts';
 
 /** MySQL's binlog_row_event_max_size, which excludes the event header. */
@@ -147,7 +147,7 @@ export class TransactionEvents {
   /**
    * Adds a statement such as SAVEPOINT between rows. `session` is given if its variables differ from those at BEGIN.
    */
-  query(order: number, database: string, text: string, session?: SessionParts): void {
+  query(order: number, database: string, text: string, session?: StatusVariables): void {
     this.#endStatement();
     const frame = this.begin(order);
     query(this.#out, this.#origin, { ...(session ?? frame.session), database, text, flags: EVENT_FLAG.suppressUse });

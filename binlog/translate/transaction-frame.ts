@@ -9,16 +9,16 @@ import { EventBuffer } from '../format/event-buffer.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
 import { branchName, type Origin, type QueryEvent, query, type XaBranch, xaPrepare, xid } from '../format/events.ts';
 import { mariaDbQuery } from '../format/mariadb.ts';
-import { sessionParts } from './session-parts.ts';
+import { statusVariablesOf } from './status-variables.ts';
 
 /** The session variables of a QUERY event. */
-export type SessionParts = Omit<QueryEvent, 'text' | 'database'>;
+export type StatusVariables = Omit<QueryEvent, 'text' | 'database'>;
 
 /** utf8mb4_general_ci. */
 const KNOWN_TO_ALL = 45;
 
 /** The variables that older event formats use for every session. */
-const EARLIER: SessionParts = {
+const EARLIER: StatusVariables = {
   threadId: 0,
   options: 0,
   // The default sql_mode: ONLY_FULL_GROUP_BY, STRICT_TRANS_TABLES, NO_ZERO_IN_DATE and so on.
@@ -28,15 +28,15 @@ const EARLIER: SessionParts = {
 };
 
 export interface TransactionFrame {
-  readonly session: SessionParts;
+  readonly session: StatusVariables;
   /** The first event, for `EventBuffer.repeat`. */
   readonly first: Buffer;
   /** The session variables at the end of an XA transaction. */
-  readonly end?: SessionParts | undefined;
+  readonly end?: StatusVariables | undefined;
   readonly branch?: XaNote | undefined;
 }
 
-function frameOf(session: SessionParts, branch?: XaNote): TransactionFrame {
+function frameOf(session: StatusVariables, branch?: XaNote): TransactionFrame {
   const text = branch === undefined ? 'BEGIN' : `XA START ${branchName(branchOf(branch))}`;
   const out = new EventBuffer(128);
   query(out, { seconds: 0, serverId: 0 }, { ...session, database: '', text, flags: EVENT_FLAG.suppressUse });
@@ -77,7 +77,7 @@ export function endTransaction(
   }
   const text = `XA END ${branchName(branchOf(branch))}`;
   query(out, origin, {
-    ...(end as SessionParts),
+    ...(end as StatusVariables),
     database: '',
     text,
     flags: EVENT_FLAG.suppressUse,
@@ -87,7 +87,7 @@ export function endTransaction(
 }
 
 /** Returns the XA COMMIT or XA ROLLBACK event of a prepared XA transaction. */
-export function endOfBranch(branch: XaNote, session: SessionParts, commitTs: Ts): QueryEvent {
+export function endOfBranch(branch: XaNote, session: StatusVariables, commitTs: Ts): QueryEvent {
   const text = `XA ${branch.isRolledBack === true ? 'ROLLBACK' : 'COMMIT'} ${branchName(branchOf(branch))}`;
   return { ...session, database: '', text, flags: EVENT_FLAG.suppressUse, changedTables: commitTs };
 }
@@ -103,8 +103,8 @@ export class SessionFrames {
     this.#isForMariaDb = isForMariaDb;
   }
 
-  partsOf(settings: SessionSettings): SessionParts {
-    const parts = sessionParts(settings);
+  partsOf(settings: SessionSettings): StatusVariables {
+    const parts = statusVariablesOf(settings);
     return this.#isForMariaDb ? mariaDbQuery(parts) : parts;
   }
 
@@ -124,6 +124,8 @@ export class SessionFrames {
 }
 
 /** Returns the frame of an XA transaction, or of a session whose settings are in the transaction itself. */
-export function ownFrame(session: SessionParts, branch?: XaNote): TransactionFrame {
-  return branch === undefined ? frameOf(session) : { ...frameOf(session, branch), end: sessionParts(branch.settings) };
+export function ownFrame(session: StatusVariables, branch?: XaNote): TransactionFrame {
+  return branch === undefined
+    ? frameOf(session)
+    : { ...frameOf(session, branch), end: statusVariablesOf(branch.settings) };
 }

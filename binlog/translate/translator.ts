@@ -31,10 +31,10 @@ import {
 import { type Storage, sessionKindOf, statementOf } from '../../tikv-lite/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import { type Origin, type QueryEvent, query } from '../format/events.ts';
-import { isNothingToMariaDb, mariaDbQuery } from '../format/mariadb.ts';
+import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
 import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/committed-transaction.ts';
 import type { Turns } from '../turns.ts';
-import { noteOf, recordOf, type StatementRecord, tellDefinition } from './definition-query.ts';
+import { ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
 import { type DefinitionChange, definitionChange, FollowedSchema, type FollowedTable } from './followed-schema.ts';
@@ -45,7 +45,7 @@ import {
   endOfBranch,
   ownFrame,
   SessionFrames,
-  type SessionParts,
+  type StatusVariables,
   type TransactionFrame,
 } from './transaction-frame.ts';
 import { WriteSet } from './write-set.ts';
@@ -192,7 +192,7 @@ class Reading {
   readonly #writes = new WriteSet();
   #events: TransactionEvents | undefined;
   #about: Note<'transaction'> | undefined;
-  #session: SessionParts | undefined;
+  #session: StatusVariables | undefined;
   #branch: XaNote | undefined;
   #hasToldJob = false;
   /** The current statement on non-transactional tables, which MySQL logs as a transaction of its own. */
@@ -290,7 +290,7 @@ class Reading {
     } else this.#statement = note;
   }
 
-  #sessionOf({ variables = {} }: Note<'query'>): SessionParts | undefined {
+  #sessionOf({ variables = {} }: Note<'query'>): StatusVariables | undefined {
     return this.#isExact() ? this.#parts.sessions.partsOf(variables) : undefined;
   }
 
@@ -442,7 +442,7 @@ class Reading {
     if (this.#loggedForm(job) !== undefined && !this.#hasToldJob) this.beginFilling();
     if (job !== undefined && !this.#hasToldJob) {
       this.#about ??= noteOf(job);
-      const { event, renaming } = tellDefinition(job, commitTs, this.#parts.schema, {
+      const { event, renaming } = ddlEvent(job, commitTs, this.#parts.schema, {
         eventFormat: this.#format,
         hasChanged: true,
       });
@@ -455,7 +455,7 @@ class Reading {
     if (!this.isHidden && statement !== undefined && (events === undefined || events.isEmpty)) {
       const record = recordOf(statement);
       const event = this.#formed(
-        tellDefinition(record, commitTs, this.#parts.schema, {
+        ddlEvent(record, commitTs, this.#parts.schema, {
           eventFormat: this.#format,
           hasChanged: false,
         }).event,
@@ -470,7 +470,7 @@ class Reading {
   /** Adapts an event for MariaDB if necessary. Returns undefined if it must be omitted. */
   #formed(event: QueryEvent | undefined): QueryEvent | undefined {
     if (event === undefined || this.#parts.form?.isForMariaDb !== true) return event;
-    return isNothingToMariaDb(event) ? undefined : mariaDbQuery(event);
+    return isOmittedForMariaDb(event) ? undefined : mariaDbQuery(event);
   }
 
   /** Returns the separate transaction that commits or rolls back a prepared XA transaction. */
@@ -523,7 +523,7 @@ class Reading {
     for (const text of statements) {
       const record = { ...job, query: text, session };
       const telling = { eventFormat: this.#format, hasChanged: true, usesClock, invoker };
-      const { event, renaming } = tellDefinition(record, this.transaction.commitTs, this.#parts.schema, telling);
+      const { event, renaming } = ddlEvent(record, this.transaction.commitTs, this.#parts.schema, telling);
       if (renaming !== undefined) this.#parts.schema.rename(renaming.from, renaming.to);
       const formed = this.#formed(event);
       if (formed !== undefined) this.#done.push(this.#statementEntry(formed, record));
@@ -536,7 +536,7 @@ class Reading {
     const { time_zone: _, ...settings } = job.session;
     this.#session = this.#parts.sessions.partsOf(settings);
     const event = this.#formed(
-      tellDefinition(job, this.transaction.commitTs, this.#parts.schema, {
+      ddlEvent(job, this.transaction.commitTs, this.#parts.schema, {
         eventFormat: this.#format,
         hasChanged: true,
         hasRows: true,

@@ -94,7 +94,7 @@ export class RowChanger {
     this.rules = withViewChecks(tableRules(table, bind), written.viewChecks ?? []);
     this.writer = new TableWriter(table);
     this.triggers = new RowTriggers(others.firesTriggers ? others.schema.triggersOf(table) : [], table);
-    this.isReachedByCascades = table.foreignKeys.some((key) => carriesOn(key.onDelete) || carriesOn(key.onUpdate));
+    this.isReachedByCascades = table.foreignKeys.some((key) => isCascading(key.onDelete) || isCascading(key.onUpdate));
     this.#foreignKeys = new ForeignKeys(database, table, others.schema, () => this.#currentTs());
     this.#others = others;
     this.#partitions = written.partitions;
@@ -300,11 +300,11 @@ export class RowChanger {
       if (after !== undefined && !this.#foreignKeys.changes(key, row.values, after)) continue;
       const action = after === undefined ? key.foreignKey.onDelete : key.foreignKey.onUpdate;
       // Rows that are going themselves are not in the way: one more than those has to be looked for.
-      const limit = carriesOn(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
+      const limit = isCascading(action) ? Number.POSITIVE_INFINITY : step.depth + 2;
       const found = await this.#foreignKeys.childrenOf(session, key, row.values, limit, ts);
       const children = found.filter((child) => !isGoing(step, key.table, child));
       if (children.length === 0) continue;
-      if (!carriesOn(action)) throw rowIsReferenced(session, key);
+      if (!isCascading(action)) throw rowIsReferenced(session, key);
       const changer = this.#others.of(key);
       for (const child of children) {
         await changer.#follow(session, key, child, step);
@@ -349,7 +349,7 @@ function firstStep<After extends readonly Datum[] | undefined>(
   return { table, row, after, foreignKey: undefined, cause: undefined, depth: 0 };
 }
 
-function carriesOn(action: ForeignKeyInfo['onDelete']): boolean {
+function isCascading(action: ForeignKeyInfo['onDelete']): boolean {
   return action === 'CASCADE' || action === 'SET NULL';
 }
 

@@ -3,17 +3,17 @@
 import type { Logger, Ts } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { type Checkpoint, readCheckpoint } from './checkpoint.ts';
-import { findDamage } from './damage.ts';
-import { keepFiles, type ListedFile } from './kept-files.ts';
+import { findDamage } from './corruption-scan.ts';
+import { type ListedFile, truncateToCheckpoint } from './listed-files.ts';
 import { findCheckpoint, type LostLog } from './lost-checkpoint.ts';
 
-export interface KeptLog {
+export interface RecoveredLog {
   readonly checkpoint: Checkpoint;
   /** There is at least one file. */
   readonly files: ListedFile[];
 }
 
-export interface KeepOptions extends LostLog {
+export interface RecoverOptions extends LostLog {
   readonly logger: Logger;
   /** Returns whether the store still has every change after `ts`. */
   readonly reaches?: ((ts: Ts) => Promise<boolean>) | undefined;
@@ -23,30 +23,30 @@ export interface KeepOptions extends LostLog {
  * Returns the recovered files and their checkpoint, or undefined if the binlog must be created from scratch. Corruption
  * is logged, and the intact files before it are kept.
  */
-export async function keepLog(options: KeepOptions): Promise<KeptLog | undefined> {
+export async function recoverLog(options: RecoverOptions): Promise<RecoveredLog | undefined> {
   const { disk, directory, startTs, logger } = options;
   try {
     const checkpoint = await readCheckpoint(disk, directory);
     if (checkpoint !== undefined && checkpoint.startTs !== startTs) return undefined;
     if (checkpoint !== undefined)
-      return await withoutDamage({ checkpoint, files: await keepFiles(options, checkpoint) }, options);
+      return await withoutDamage({ checkpoint, files: await truncateToCheckpoint(options, checkpoint) }, options);
   } catch (error) {
     if (!(error instanceof DamagedLog)) throw error;
     logger.error({ err: error }, 'the binlog is damaged; regenerating it from the last intact position');
   }
   const checkpoint = await findCheckpoint(options);
-  return checkpoint && { checkpoint, files: await keepFiles(options, checkpoint) };
+  return checkpoint && { checkpoint, files: await truncateToCheckpoint(options, checkpoint) };
 }
 
 /** Checks the last file for corruption, and regenerates the damaged part if the store still has its history. */
-async function withoutDamage(kept: KeptLog, options: KeepOptions): Promise<KeptLog> {
+async function withoutDamage(kept: RecoveredLog, options: RecoverOptions): Promise<RecoveredLog> {
   const { logger, reaches } = options;
   const damage = await findDamage(options, kept.files.at(-1) as ListedFile);
   if (damage === undefined) return kept;
   const checkpoint = await findCheckpoint(options);
   if (checkpoint !== undefined && (await reaches?.(checkpoint.ts)) === true) {
     logger.error({ err: damage }, 'the binlog is damaged; regenerating the end of the last file');
-    return { checkpoint, files: await keepFiles(options, checkpoint) };
+    return { checkpoint, files: await truncateToCheckpoint(options, checkpoint) };
   }
   logger.error({ err: damage }, 'the binlog is damaged; the affected events cannot be served');
   return kept;

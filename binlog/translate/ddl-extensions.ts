@@ -28,7 +28,7 @@ function isForeignIndex({ clustered, global }: IndexOptions): boolean {
 }
 
 /** Returns whether a CREATE TABLE uses extensions. It is then logged in the form of SHOW CREATE TABLE. */
-export function isBeyondMysql({ columns, constraints, options }: CreateTable): boolean {
+export function usesExtensions({ columns, constraints, options }: CreateTable): boolean {
   return (
     options.some(isForeignOption) ||
     constraints.some((constraint) => constraint.kind === 'index' && isForeignIndex(constraint.options)) ||
@@ -41,7 +41,7 @@ export function isBeyondMysql({ columns, constraints, options }: CreateTable): b
 }
 
 /** Returns whether an ALTER TABLE consists only of extensions. */
-export function isNothingToMysql({ actions }: AlterTable): boolean {
+export function hasOnlyExtensions({ actions }: AlterTable): boolean {
   return actions.length > 0 && actions.every(isForeignAction);
 }
 

@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SeededRandom, type Ts } from '../../../base/index.ts';
-import { Places } from '../../../binlog/files/places.ts';
+import { PositionIndex } from '../../../binlog/files/position-index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 
 test('places are found by time, in whatever order they came', () => {
   const random = new SeededRandom(4);
-  const places = new Places();
+  const places = new PositionIndex();
   const known: number[] = [];
   for (let i = 0; i < 3000; i++) {
     const position = random.below(2 ** 30);
@@ -29,7 +29,7 @@ test('places are found by time, in whatever order they came', () => {
 });
 
 test('their number is bounded', () => {
-  const places = new Places();
+  const places = new PositionIndex();
   const at = (position: number) => ({ position, ts: BigInt(position) as Ts, executed: GtidSet.empty });
   for (let i = 1; i <= 100_000; i++) places.add(i % 10, at(i * 2 ** 20));
   const last = places.last(3, () => true);

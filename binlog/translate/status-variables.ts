@@ -27,7 +27,7 @@ export function clientCollation(charset: string, settings: SessionSettings): num
  * Returns the status variables of a session. Missing settings have their defaults. `charset` is that of the SQL text,
  * if it differs from the client's.
  */
-export function sessionParts(
+export function statusVariablesOf(
   settings: SessionSettings,
   charset = String(settings['character_set_client'] ?? 'utf8mb4'),
 ): Pick<

@@ -5,7 +5,7 @@
 
 import { isPromise, type ValueOrPromise } from '../base/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
-import { patience, turnForOthers } from './environment.ts';
+import { keepAlive, turnForOthers } from './environment.ts';
 import { errorOf, type Faults } from './faults.ts';
 
 /** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
@@ -20,7 +20,7 @@ class ConnectionLost extends Error {
 const IGNORED: ResultWriter = { ok: () => {}, columns: () => {}, rows: () => {}, end: () => {} };
 
 /** Wraps a session factory. `cut` closes a connection without a response. */
-export function guestSessions(
+export function wrapSessions(
   sessions: SessionFactory,
   faults: Faults,
   cut: (connectionId: number) => void,
@@ -33,12 +33,12 @@ export function guestSessions(
         control.disconnect();
         cut(identity.connectionId);
       };
-      return asGuest(await sessions.open(identity, control), lose, faults);
+      return wrapSession(await sessions.open(identity, control), lose, faults);
     },
   };
 }
 
-function asGuest(session: SqlSession, lose: () => void, faults: Faults): SqlSession {
+function wrapSession(session: SqlSession, lose: () => void, faults: Faults): SqlSession {
   const query = session.query.bind(session);
   const prepare = session.prepare.bind(session);
   const execute = session.execute.bind(session);
@@ -94,5 +94,5 @@ function asGuest(session: SqlSession, lose: () => void, faults: Faults): SqlSess
 }
 
 function awaited<T>(answer: ValueOrPromise<T>): ValueOrPromise<T> {
-  return isPromise(answer) ? patience.during(answer) : answer;
+  return isPromise(answer) ? keepAlive.during(answer) : answer;
 }

@@ -6,7 +6,7 @@
 import type { Disk } from '../../base/index.ts';
 import { DamagedLog } from '../format/event-reader.ts';
 import { MAGIC } from '../format/event-types.ts';
-import type { ListedFile } from './kept-files.ts';
+import type { ListedFile } from './listed-files.ts';
 import { LogReader } from './log-reader.ts';
 
 export interface Files {

@@ -20,7 +20,7 @@ export interface ListedFile {
   end: number;
 }
 
-export interface KeptDirectory {
+export interface LogDirectory {
   readonly disk: Disk;
   readonly directory: string;
   readonly logger: Logger;
@@ -40,8 +40,8 @@ export async function fileNumbers(disk: Disk, directory: string): Promise<readon
  * Truncates the files to the checkpoint and lists them, going back from the newest until one is missing or damaged.
  * Throws DamagedLog if the checkpoint's file is missing or shorter than the checkpoint.
  */
-export async function keepFiles(
-  { disk, directory, logger }: KeptDirectory,
+export async function truncateToCheckpoint(
+  { disk, directory, logger }: LogDirectory,
   { file, position }: Checkpoint,
 ): Promise<ListedFile[]> {
   const numbers = new Set(await fileNumbers(disk, directory));

@@ -25,10 +25,10 @@ import {
 } from '../../sql/index.ts';
 import { EVENT_FLAG } from '../format/event-types.ts';
 import type { QueryEvent } from '../format/events.ts';
-import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './definition-text.ts';
+import { hasOnlyExtensions, withoutConditions } from './ddl-extensions.ts';
+import { accountOf, definerOf, dropText, filledTableText, type Place, tableText, viewText } from './ddl-text.ts';
 import { type FollowedSchema, hasTransactions, type TableNames } from './followed-schema.ts';
-import { isNothingToMysql, withoutConditions } from './plain-mysql.ts';
-import { clientCollation, collationId, sessionParts } from './session-parts.ts';
+import { clientCollation, collationId, statusVariablesOf } from './status-variables.ts';
 
 const NO_FOREIGN_KEY_CHECKS = 1 << 26;
 
@@ -40,7 +40,7 @@ export function recordOf({ text, database = '', variables = {}, connectionId = 0
   return { query: text, session: { ...variables, database }, connectionId, database, table: '' };
 }
 
-export interface ToldDefinition {
+export interface DdlEvent {
   /** Undefined if the statement is not logged because it has no effect in MySQL. */
   readonly event: QueryEvent | undefined;
   /** The old and new names if an ALTER TABLE renames its table. */
@@ -63,7 +63,7 @@ const UNNUMBERED: ReadonlySet<Statement['kind']> = new Set([
   'drop-program',
 ]);
 
-export interface Telling {
+export interface DdlEventOptions {
   /** The event format. In older formats, every statement has an XID. */
   readonly eventFormat: number;
   /** False if the statement had nothing to change. */
@@ -77,17 +77,17 @@ export interface Telling {
 }
 
 /** Returns the QUERY event of a DDL statement. `schema` must already include the change. */
-export function tellDefinition(
+export function ddlEvent(
   job: StatementRecord,
   commitTs: Ts,
   schema: FollowedSchema,
-  telling: Telling,
-): ToldDefinition {
+  telling: DdlEventOptions,
+): DdlEvent {
   const { session, query: text } = job;
   const sqlMode = String(session['sql_mode'] ?? '');
   const database = String(session['database'] ?? '');
   const statement = readStatement(text, sqlMode);
-  if (statement?.kind === 'alter-table' && isNothingToMysql(statement))
+  if (statement?.kind === 'alter-table' && hasOnlyExtensions(statement))
     return { event: undefined, renaming: undefined };
   // CREATE TABLE … SELECT on an existing table does nothing and is not logged.
   const isExact = telling.eventFormat >= EXACT_FORMAT;
@@ -120,14 +120,19 @@ export function tellDefinition(
 }
 
 /** Returns whether the statement is about a stored program, for which older formats have no special handling. */
-function isUnknown({ kind }: Statement, { eventFormat }: Telling): boolean {
+function isUnknown({ kind }: Statement, { eventFormat }: DdlEventOptions): boolean {
   return eventFormat < PROGRAM_FORMAT && /^(?:create|alter|drop)-program$/.test(kind);
 }
 
 /** Adjusts the event to match MySQL 9.7 exactly. */
-function exactly(event: QueryEvent, statement: Statement | undefined, place: Place, telling: Telling): QueryEvent {
+function exactly(
+  event: QueryEvent,
+  statement: Statement | undefined,
+  place: Place,
+  telling: DdlEventOptions,
+): QueryEvent {
   const { ddlXid, ...rest } = event;
-  const { options = 0, increments, locale } = sessionParts(place.job.session);
+  const { options = 0, increments, locale } = statusVariablesOf(place.job.session);
   const exact = {
     ...rest,
     ...(place.job.session[OWN_TABLES] === 1 ? { flags: EVENT_FLAG.threadSpecific } : {}),
@@ -153,7 +158,7 @@ function isTransactional(statement: Statement, { job, schema }: Place): boolean 
   return table === undefined || hasTransactions(table);
 }
 
-function renamingOf({ table, actions }: AlterTable, database: string): ToldDefinition['renaming'] {
+function renamingOf({ table, actions }: AlterTable, database: string): DdlEvent['renaming'] {
   const renaming = actions.findLast((action) => action.kind === 'rename-table');
   const namesOf = ({ schema, name }: TableName): TableNames => ({
     database: schema?.name ?? database,
@@ -185,7 +190,7 @@ function readStatement(text: string, sqlMode: string): Statement | undefined {
 }
 
 /** Returns the fields of the event that depend on the kind of statement. */
-function partsOf(statement: Statement, place: Place, { hasChanged }: Telling): Partial<QueryEvent> {
+function partsOf(statement: Statement, place: Place, { hasChanged }: DdlEventOptions): Partial<QueryEvent> {
   const { job, database } = place;
   const timeZone = String(job.session['time_zone'] ?? 'SYSTEM');
   switch (statement.kind) {

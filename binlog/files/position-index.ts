@@ -22,7 +22,7 @@ function isAt(position: number): (place: Place) => boolean {
   return (place) => place.position <= position;
 }
 
-export class Places {
+export class PositionIndex {
   readonly #files = new Map<number, Place[]>();
   #count = 0;
 

@@ -6,8 +6,8 @@
 import { findCharset } from '../../engine/index.ts';
 import type { CreateTable, CreateView, DropTable, TableName } from '../../parser/index.ts';
 import { type DdlJob, quoteIdentifier, showCreateTable } from '../../sql/index.ts';
+import { usesExtensions } from './ddl-extensions.ts';
 import type { FollowedSchema } from './followed-schema.ts';
-import { isBeyondMysql } from './plain-mysql.ts';
 
 export interface Place {
   readonly job: Pick<DdlJob, 'query' | 'session' | 'database' | 'table'>;
@@ -31,7 +31,7 @@ export function dropText({ ifExists, tables }: DropTable, database: string): str
  * logged separately, or clauses that MySQL does not support.
  */
 export function tableText(statement: CreateTable, { job, database, schema }: Place): string {
-  if (statement.as === undefined && !isBeyondMysql(statement)) return job.query;
+  if (statement.as === undefined && !usesExtensions(statement)) return job.query;
   const table = schema.tableNamed(job.database, job.table);
   if (table === undefined) return job.query;
   const shown = showCreateTable(job.database, table, 1n);

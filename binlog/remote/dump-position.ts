@@ -11,7 +11,7 @@ const TYPE_AT = 4;
 const END_AT = 13;
 const ROTATE_NAME_AT = HEADER_BYTES + 8;
 
-export class SentPlace {
+export class DumpPosition {
   readonly #request: DumpRequest;
   #file = '';
   #position = 0;

@@ -7,7 +7,7 @@ import { type Disk, type Logger, physicalMsOf, Rounds, type Timers } from '../..
 import { type Checkpoint, writeCheckpoint } from './checkpoint.ts';
 import { writeIndex } from './log-names.ts';
 
-export interface CheckpointRoundsOptions {
+export interface CheckpointerOptions {
   readonly disk: Disk;
   readonly timers: Timers;
   readonly logger: Logger;
@@ -30,8 +30,8 @@ const INTERVAL_MS = 1000;
 /** An idle binlog advances its checkpoint at this interval, because GC waits for the checkpoint. */
 const IDLE_INTERVAL_MS = 30_000;
 
-export class CheckpointRounds {
-  readonly #options: CheckpointRoundsOptions;
+export class Checkpointer {
+  readonly #options: CheckpointerOptions;
   readonly #log: CheckpointedLog;
   readonly #rounds: Rounds;
   #saved: Checkpoint;
@@ -41,7 +41,7 @@ export class CheckpointRounds {
   #isFailing = false;
   #waiting: (() => void)[] = [];
 
-  constructor(options: CheckpointRoundsOptions, saved: Checkpoint, log: CheckpointedLog) {
+  constructor(options: CheckpointerOptions, saved: Checkpoint, log: CheckpointedLog) {
     this.#options = options;
     this.#saved = saved;
     this.#log = log;

@@ -3,7 +3,7 @@
 import { join } from 'node:path';
 import { realEnv } from '../base/index.ts';
 import { copyToDirectory, type MemoryEngine, refuseForeignDirectory } from '../tikv-lite/index.ts';
-import { guestEnv } from './environment.ts';
+import { embeddedEnv } from './environment.ts';
 
 const { disk } = realEnv;
 
@@ -11,18 +11,19 @@ const { disk } = realEnv;
  * Stages `data` to replace the directory's contents the next time that it is opened, regardless of what the open
  * database does.
  */
-export function replaceIn(dataDir: string, data: MemoryEngine): Promise<void> {
-  return copyToDirectory(guestEnv({ disk, now: undefined, random: undefined }).storage, data, dataDir);
+export function stageReplacement(dataDir: string, data: MemoryEngine): Promise<void> {
+  return copyToDirectory(embeddedEnv({ disk, now: undefined, random: undefined }).storage, data, dataDir);
 }
 
 /** Initializes a directory with `data`, unless it already holds a database. */
-export async function beginIn(dataDir: string, data: MemoryEngine): Promise<void> {
+export async function initializeDirectory(dataDir: string, data: MemoryEngine): Promise<void> {
   await refuseForeignDirectory(disk, dataDir);
   await disk.makeDirectory(dataDir);
   const lock = await disk.lock(join(dataDir, 'LOCK'));
   try {
     const identities = ['STORE', 'next/STORE'].map((path) => disk.readFile(join(dataDir, path)));
-    if ((await Promise.all(identities)).every((identity) => identity === undefined)) await replaceIn(dataDir, data);
+    if ((await Promise.all(identities)).every((identity) => identity === undefined))
+      await stageReplacement(dataDir, data);
   } finally {
     await lock.release();
   }
