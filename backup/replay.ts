@@ -3,13 +3,13 @@
 import { gtidText, LogStatements, MAGIC, type ReadGtid } from '../binlog/index.ts';
 import { GtidSet, SqlError } from '../engine/index.ts';
 import {
+  type ClientSession,
   openOwnSession,
   type RestoreOptions,
   type ResultRow,
   restEvents,
   restoreSettings,
   resultOf,
-  type Session,
   type SqlLayer,
   wakeEvents,
   whyTimeIsUnreliable,
@@ -126,14 +126,14 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
 
 /** Runs statements until the moment has come. */
 class Replay {
-  readonly #session: Session;
+  readonly #session: ClientSession;
   readonly #log: LogToReplay;
   readonly #checkInterrupted: () => void;
   readonly #statements = new LogStatements();
   #current: ReadGtid | undefined;
   #isOver = false;
 
-  constructor(session: Session, log: LogToReplay, checkInterrupted: () => void) {
+  constructor(session: ClientSession, log: LogToReplay, checkInterrupted: () => void) {
     this.#session = session;
     this.#log = log;
     this.#checkInterrupted = checkInterrupted;

@@ -14,12 +14,12 @@ import type {
   SetRole,
   UserOptions,
   UserSpecification,
+  UtilityStatement,
 } from './ast-utility.ts';
 import { DdlParser } from './ddl-parser.ts';
 import type { Keyword } from './keywords.ts';
 import { variableName } from './literal-text.ts';
 import { decodeSource, sourceBytes } from './source.ts';
-import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 type Mutable<T> = { -readonly [K in keyof T]: T[K] };

@@ -635,3 +635,55 @@ export interface OtherStatement extends Span {
   /** The whole statement as written. */
   readonly text: string;
 }
+
+export type UtilityStatement =
+  | AdminStatement
+  | AlterUser
+  | AnalyzeTable
+  | BackupStatement
+  | BinlogStatement
+  | CallStatement
+  | CreateUser
+  | DeallocateStatement
+  | DescribeTable
+  | DoStatement
+  | DropUser
+  | EndTransaction
+  | ExecuteStatement
+  | FlushStatement
+  | GetDiagnostics
+  | GrantPrivileges
+  | GrantRoles
+  | HandlerStatement
+  | HelpStatement
+  | KillStatement
+  | LockControl
+  | LockTables
+  | OtherStatement
+  | PlacementPolicyStatement
+  | PrepareStatement
+  | ProxyStatement
+  | PurgeBinaryLogs
+  | QueryWatchStatement
+  | RenameUser
+  | ReplicationStatement
+  | ResetStatement
+  | ResourceGroupStatement
+  | RevokePrivileges
+  | RevokeRoles
+  | RoleStatement
+  | SavepointStatement
+  | SetConfig
+  | SetDefaultRole
+  | SetPassword
+  | SetResourceGroup
+  | SetRole
+  | SetStatement
+  | SetTransaction
+  | ShowStatement
+  | SignalStatement
+  | SplitStatement
+  | StartTransaction
+  | TableMaintenance
+  | UseDatabase
+  | XaStatement;

@@ -11,10 +11,10 @@ import type {
   ReplicationStatement,
   SplitStatement,
   TableMaintenance,
+  UtilityStatement,
 } from './ast-utility.ts';
 import type { Keyword } from './keywords.ts';
 import { PlacementParser } from './placement-parser.ts';
-import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 const FLUSH_TARGETS: readonly (readonly Keyword[])[] = [

@@ -1,8 +1,7 @@
 /** Parses the resource group statements of MySQL and TiDB, and QUERY WATCH for runaway queries. */
 
-import type { ResourceGroupOption, ResourceGroupStatement } from './ast-utility.ts';
+import type { ResourceGroupOption, ResourceGroupStatement, UtilityStatement } from './ast-utility.ts';
 import { MaintenanceParser } from './maintenance-parser.ts';
-import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 /** The options that have no value. */

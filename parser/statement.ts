@@ -2,7 +2,7 @@
 
 import type { Delete, Expression, Insert, LoadData, QueryExpression, Span, TableName, Update } from './ast.ts';
 import type * as ddl from './ast-ddl.ts';
-import type * as utility from './ast-utility.ts';
+import type { UtilityStatement } from './ast-utility.ts';
 
 export type Statement =
   | QueryExpression
@@ -34,58 +34,6 @@ export type DefinitionStatement =
   | ddl.RenameTable
   | ddl.SequenceStatement
   | ddl.TruncateTable;
-
-export type UtilityStatement =
-  | utility.AdminStatement
-  | utility.AlterUser
-  | utility.AnalyzeTable
-  | utility.BackupStatement
-  | utility.BinlogStatement
-  | utility.CallStatement
-  | utility.CreateUser
-  | utility.DeallocateStatement
-  | utility.DescribeTable
-  | utility.DoStatement
-  | utility.DropUser
-  | utility.EndTransaction
-  | utility.ExecuteStatement
-  | utility.FlushStatement
-  | utility.GetDiagnostics
-  | utility.GrantPrivileges
-  | utility.GrantRoles
-  | utility.HandlerStatement
-  | utility.HelpStatement
-  | utility.KillStatement
-  | utility.LockControl
-  | utility.LockTables
-  | utility.OtherStatement
-  | utility.PlacementPolicyStatement
-  | utility.PrepareStatement
-  | utility.ProxyStatement
-  | utility.PurgeBinaryLogs
-  | utility.QueryWatchStatement
-  | utility.RenameUser
-  | utility.ReplicationStatement
-  | utility.ResetStatement
-  | utility.ResourceGroupStatement
-  | utility.RevokePrivileges
-  | utility.RevokeRoles
-  | utility.RoleStatement
-  | utility.SavepointStatement
-  | utility.SetConfig
-  | utility.SetDefaultRole
-  | utility.SetPassword
-  | utility.SetResourceGroup
-  | utility.SetRole
-  | utility.SetStatement
-  | utility.SetTransaction
-  | utility.ShowStatement
-  | utility.SignalStatement
-  | utility.SplitStatement
-  | utility.StartTransaction
-  | utility.TableMaintenance
-  | utility.UseDatabase
-  | utility.XaStatement;
 
 /** EXPLAIN, DESCRIBE and DESC of a statement; EXPLAIN t is a DescribeTable. */
 export interface ExplainStatement extends Span {

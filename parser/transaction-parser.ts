@@ -8,10 +8,10 @@ import type {
   SetStatement,
   SetTransaction,
   StartTransaction,
+  UtilityStatement,
   XaStatement,
 } from './ast-utility.ts';
 import { ShowParser } from './show-parser.ts';
-import type { UtilityStatement } from './statement.ts';
 import { TOKEN } from './tokens.ts';
 
 const MAX_XID_PART_BYTES = 64;

@@ -55,13 +55,14 @@ const SUBFOLDER_ORDER = {
     'server',
     'variables',
     'files',
-    'replication',
     'monitoring',
+    'replication',
     'cluster',
     'resource-groups',
     'plan-cache',
     'session',
     'commands',
+    'dispatch',
     'offload',
     'columnar',
     'flight',
@@ -72,7 +73,7 @@ const SUBFOLDER_ORDER = {
 const MAX_FILES_IN_FOLDER = 60;
 const MAX_FILES_IN_CYCLE = 10;
 /** Top-level folders whose import cycles are not checked yet. */
-const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'sql', 'binlog', 'embedded', 'cli'];
+const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'binlog', 'embedded', 'cli'];
 
 function subfolderProblem(from, to) {
   const [top, ...fromParts] = from.split('/');

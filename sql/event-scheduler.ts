@@ -11,12 +11,12 @@ import type { Catalog } from './catalog/catalog.ts';
 import { encodeCounter, parseCounter } from './catalog/id-allocator.ts';
 import { eventTimeKey } from './catalog/meta-keys.ts';
 import { runEvent } from './commands/programs/run-event.ts';
+import type { ClientSession } from './dispatch/client-session.ts';
+import { openOwnSession } from './dispatch/internal-session.ts';
+import type { SqlSessionFactory } from './dispatch/session-factory.ts';
 import { quoteIdentifier } from './plan/quoting.ts';
 import { dueAt, isOver } from './program/event-times.ts';
-import { openOwnSession } from './session/internal-session.ts';
 import type { ServerContext } from './session/server-context.ts';
-import type { Session } from './session/session.ts';
-import type { SqlSessionFactory } from './session/session-factory.ts';
 import type { ProgramInfo } from './statement/program-info.ts';
 import { requireVariable } from './variables/variable-definition.ts';
 
@@ -38,7 +38,7 @@ export class EventScheduler {
   readonly #rounds: Rounds;
   /** Since when this server looks: what was due before is not made up for. */
   readonly #openedSeconds: number;
-  readonly #running = new Map<number, { readonly session: Session; readonly done: Promise<void> }>();
+  readonly #running = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
 
   constructor(
     env: Env,
@@ -121,7 +121,7 @@ export class EventScheduler {
       this.#running.delete(info.id);
       await session.close();
     };
-    const done = runEvent(session, info)
+    const done = runEvent(session.session, info)
       .catch((error: unknown) => this.#onFailure?.(`${info.database}.${info.name}`, error))
       .then(end);
     this.#running.set(info.id, { session, done });

@@ -64,6 +64,10 @@ export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
 export type { NodeStatus } from './columnar/nodes/node-status.ts';
 export { showCreateTable } from './ddl/show-create.ts';
 export { OWN_TABLES } from './ddl/statement-job.ts';
+export type { ClientSession } from './dispatch/client-session.ts';
+export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './dispatch/internal-session.ts';
+export type { SessionLayerOptions } from './dispatch/open-server-context.ts';
+export { SqlSessionFactory } from './dispatch/session-factory.ts';
 export { ColumnsUnavailable, packFailure, unpackFailure } from './offload/failure.ts';
 export type { HelperSettings } from './offload/helper-pool.ts';
 export type { Offload } from './offload/offload.ts';
@@ -92,10 +96,7 @@ export type {
   SqlSession,
 } from './server/session-port.ts';
 export { CapturingWriter } from './session/capture.ts';
-export { NO_CLIENT, openOwnSession, type ResultRow, resultOf } from './session/internal-session.ts';
 export type { ServerContext } from './session/server-context.ts';
-export type { Session } from './session/session.ts';
-export { type SessionLayerOptions, SqlSessionFactory } from './session/session-factory.ts';
 export type {
   BackupOptions,
   BackupRecord,

@@ -13,10 +13,10 @@ import { runningJobsOf } from './catalog/job-list.ts';
 import { JobLost, JobNote } from './catalog/job-recorder.ts';
 import { runningJobKey } from './catalog/meta-keys.ts';
 import { takeBack } from './ddl/online-job.ts';
-import { openOwnSession, resultOf } from './session/internal-session.ts';
+import type { ClientSession } from './dispatch/client-session.ts';
+import { openOwnSession, resultOf } from './dispatch/internal-session.ts';
+import type { SqlSessionFactory } from './dispatch/session-factory.ts';
 import { OWN_CONNECTION } from './session/limits.ts';
-import type { Session } from './session/session.ts';
-import type { SqlSessionFactory } from './session/session-factory.ts';
 import { STRICT_COMPATIBILITY } from './statement/compatibility.ts';
 
 const LOOK_MS = 2_000;
@@ -26,7 +26,7 @@ export class JobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
   readonly #rounds: Rounds;
-  #session: Session | undefined;
+  #session: ClientSession | undefined;
 
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory) {
     this.#catalog = catalog;

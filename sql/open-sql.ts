@@ -9,6 +9,8 @@ import { ColumnarQueries } from './columnar/columnar-queries.ts';
 import { ColumnarReplicas, type ColumnarSettings } from './columnar/columnar-replicas.ts';
 import { Columns } from './columnar/columns.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
+import { addressOf, openServerContext, type SessionLayerOptions } from './dispatch/open-server-context.ts';
+import { SqlSessionFactory } from './dispatch/session-factory.ts';
 import { type EventFailureListener, EventScheduler } from './event-scheduler.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import { JobRunner } from './job-runner.ts';
@@ -17,12 +19,6 @@ import { Offload } from './offload/offload.ts';
 import { PlacementKeeper } from './placement/placement-keeper.ts';
 import { SlotKeeper } from './replication/slot-keeper.ts';
 import type { ServerContext } from './session/server-context.ts';
-import {
-  addressOf,
-  openServerContext,
-  type SessionLayerOptions,
-  SqlSessionFactory,
-} from './session/session-factory.ts';
 import { SqlPlanner } from './sql-planner.ts';
 import { StatisticsKeeper } from './statistics/statistics-keeper.ts';
 import { resumeIds } from './table/resume-ids.ts';
@@ -93,7 +89,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const queries = columns && new ColumnarQueries(columns, offload, tableRows);
   const context = await openServerContext(
     { ...shared, columnarStatus: columns },
-    () => new SqlPlanner(catalog, statistics, columns),
+    new SqlPlanner(catalog, statistics, columns),
     sync,
     queries ?? offload,
   );

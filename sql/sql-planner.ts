@@ -4,8 +4,7 @@
  */
 
 import { runToCompletion, type Steps, type TableId, type Ts } from '../base/index.ts';
-import type { TimeZone } from '../engine/index.ts';
-import { type FieldType, sqlErrors, type TableInfo } from '../engine/index.ts';
+import { type FieldType, sqlErrors, type TableInfo, type TimeZone } from '../engine/index.ts';
 import type { LoadData, QueryExpression, Statement } from '../parser/index.ts';
 import type { BindContext, PlanEnvironment } from './binder/bind-context.ts';
 import { bindInsert, bindLoad, type LoadOptions } from './binder/bind-insert.ts';
@@ -37,14 +36,15 @@ import { SelectPlan } from './executor/select-plan.ts';
 import { explainPlan } from './explain/explain.ts';
 import { reportIgnoredHints } from './ignored-hints.ts';
 import { readEngines } from './plan/read-engines.ts';
+import type { PlanRequest } from './plan-cache/plan-settings.ts';
 import { requiredPrivileges } from './privilege/required-privileges.ts';
-import type { CreateText, OlderTransaction, PlanRequest, StatementPlanner } from './session/statement-planner.ts';
+import type { CreateText, OlderTransaction, StatementPlanner } from './session/statement-planner.ts';
 import { type InsertBatch, loadAside } from './shadow-table-load.ts';
 import type { ReplayedRows } from './statement/event-decoder.ts';
 import type { Need } from './statement/required-privileges.ts';
 import type { ResultColumn } from './statement/result.ts';
-import { commitsBefore, isSchemaChange } from './statement/schema-changes.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from './statement/statement-context.ts';
+import { isSchemaChange, traitsOf } from './statement/traits.ts';
 import { GuessedFigures } from './statistics/guessed-figures.ts';
 import type { StatementValues } from './statistics/plan-values.ts';
 import type { StatisticsKeeper } from './statistics/statistics-keeper.ts';
@@ -248,7 +248,7 @@ export class SqlPlanner implements StatementPlanner {
           cacheable: false,
           fixedSlots: [],
           isWrite: false,
-          writesOwnOnly: !commitsBefore(statement),
+          writesOwnOnly: !traitsOf(statement).commitsImplicitly,
           needs: request.needs,
           execute: (context: StatementContext): Promise<StatementOutcome> =>
             runDefinition(statement, {

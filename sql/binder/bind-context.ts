@@ -19,12 +19,12 @@ import {
 import type { QueryExpression, Select } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { Expansion } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../statement/required-privileges.ts';
 import type { TableFigures } from '../statistics/table-figures.ts';
 import { containsNode } from './ast-walk.ts';
 import type { Block, BoundQuery } from './block.ts';
-import { Expansion } from './expansion-limit.ts';
 import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
 

@@ -4,19 +4,20 @@
  * block, or initial subqueries where they refer to nothing outside.
  */
 
-import type { ResolveOptions } from '../../engine/index.ts';
 import {
   binaryCollation,
   coercibilityOf,
   defaultCollation,
   type Expression,
   fieldTypes,
+  type ResolveOptions,
   resolveConvertUsing,
   resolveFunction,
   sqlErrors,
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { columnUids, coveredBy } from '../plan/expressions.ts';
+import type { PendingApply } from '../plan/plan-builders.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
 import { textForBytes } from '../statement/literal-collation.ts';
 import { bindAggregate } from './bind-aggregate.ts';
@@ -27,7 +28,7 @@ import { bindLiteral } from './bind-literal.ts';
 import { bindComparison, bindInList } from './bind-rows.ts';
 import { bindExists, bindInSubquery, bindQuantified, bindScalarSubquery } from './bind-subquery.ts';
 import { bindWindowCall } from './bind-window.ts';
-import type { AggregateCollector, Block, EnclosingClause, PendingApply, WindowCollector } from './block.ts';
+import type { AggregateCollector, Block, EnclosingClause, WindowCollector } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { rowItems } from './compare-rows.ts';
 import { describeOperands, temporalOperands } from './parameter-types.ts';

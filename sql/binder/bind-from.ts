@@ -4,6 +4,7 @@ import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import { namedPartitions } from '../optimizer/partition-access.ts';
 import { columnOf, conjuncts, uidsOf } from '../plan/expressions.ts';
 import {
   type CteDefinition,
@@ -12,7 +13,7 @@ import {
   noIndexHints,
   type PlanColumn,
 } from '../plan/logical-plan.ts';
-import { apply, applyPending, join, keep, oneRow, select } from '../plan/plan-builders.ts';
+import { apply, applyPending, join, keep, oneRow, type PendingApply, select } from '../plan/plan-builders.ts';
 import { type CompatibilityHost, reportIgnored } from '../statement/compatibility.ts';
 import { arrayText } from '../table/array-index.ts';
 import { type BindContext, guardOf } from './bind-context.ts';
@@ -26,12 +27,10 @@ import {
   findCte,
   newBlock,
   type OutputColumn,
-  type PendingApply,
 } from './block.ts';
 import { columnsOfApply } from './block-expressions.ts';
 import { isKeptQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
-import { namedPartitions } from './partition-access.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
 import { FromScope, type IndexedExpression, type Relation, type ScopeColumn } from './scope.ts';

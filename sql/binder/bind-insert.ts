@@ -5,11 +5,11 @@ import { type Expression, type FieldType, type SqlWarning, sqlErrors, type Table
 import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
-import { oneRow } from '../plan/plan-builders.ts';
+import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
 import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
 import { ExpressionBinder, type SpecialReferences } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
-import { newBlock, type PendingApply } from './block.ts';
+import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
 import { type InsertTarget, insertTarget, needBelowView, type WriteTarget } from './insert-target.ts';
 import type { ViewCheck } from './merged-view.ts';

@@ -10,7 +10,7 @@ import type * as ast from '../../parser/index.ts';
 import { isSameUnion } from '../../parser/index.ts';
 import { columnOf, isVolatile } from '../plan/expressions.ts';
 import type { CteDefinition, LogicalPlan, PlanColumn, SetOperation, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, project, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, limit, type PendingApply, project, sort } from '../plan/plan-builders.ts';
 import { columnReferences, containsNode, hasAggregate } from './ast-walk.ts';
 import { bindSortItem } from './bind-aggregate.ts';
 import type { BindContext } from './bind-context.ts';
@@ -18,15 +18,7 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
 import { bindStoredTableQuery } from './bind-table-query.ts';
-import {
-  type Block,
-  type BoundQuery,
-  besides,
-  type CteBinding,
-  type CteScope,
-  type OutputColumn,
-  type PendingApply,
-} from './block.ts';
+import { type Block, type BoundQuery, besides, type CteBinding, type CteScope, type OutputColumn } from './block.ts';
 import { isKeptQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
 import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';

@@ -11,7 +11,7 @@ import { Resolver } from '../optimizer/resolve.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { forEachColumn, touches, uidsOf } from '../plan/expressions.ts';
 import type { DataSource, LogicalPlan, PlanColumn, SortItem } from '../plan/logical-plan.ts';
-import { applyPending, keep, limit, select, sort } from '../plan/plan-builders.ts';
+import { applyPending, keep, limit, type PendingApply, select, sort } from '../plan/plan-builders.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import { needColumn } from '../statement/required-privileges.ts';
 import { bindSortItem } from './bind-aggregate.ts';
@@ -21,7 +21,7 @@ import { bindFrom } from './bind-from.ts';
 import { defaultsOf } from './bind-insert.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindWith } from './bind-query.ts';
-import { type Block, newBlock, type PendingApply } from './block.ts';
+import { type Block, newBlock } from './block.ts';
 import {
   changingWith,
   columnIn,

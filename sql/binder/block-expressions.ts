@@ -3,8 +3,9 @@
 import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
 import type { SortItem } from '../plan/logical-plan.ts';
+import type { PendingApply } from '../plan/plan-builders.ts';
 import { freeUids } from '../plan/plan-walk.ts';
-import type { PendingApply, WindowCollector } from './block.ts';
+import type { WindowCollector } from './block.ts';
 import type { ColumnOrigin } from './scope.ts';
 
 export interface SelectItem {

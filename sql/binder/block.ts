@@ -4,7 +4,6 @@ import type { Expression } from '../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../parser/index.ts';
 import type {
   AggregateCall,
-  ApplyMode,
   CteDefinition,
   LogicalPlan,
   PlanColumn,
@@ -13,6 +12,7 @@ import type {
   WindowCall,
   WindowFrame,
 } from '../plan/logical-plan.ts';
+import type { PendingApply } from '../plan/plan-builders.ts';
 import { type ClauseName, type ColumnOrigin, FromScope } from './scope.ts';
 import { SelectAliases } from './select-aliases.ts';
 
@@ -80,13 +80,6 @@ export function findCte(scope: CteScope | undefined, name: string): CteBinding |
     if (found !== undefined) return found;
   }
   return undefined;
-}
-
-/** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */
-export interface PendingApply {
-  readonly mode: ApplyMode;
-  readonly plan: LogicalPlan;
-  readonly output: readonly PlanColumn[];
 }
 
 export interface OutputColumn {

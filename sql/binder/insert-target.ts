@@ -3,10 +3,10 @@
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
+import { namedPartitions } from '../optimizer/partition-access.ts';
 import { type Need, needColumn } from '../statement/required-privileges.ts';
 import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
 import { columnIn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
-import { namedPartitions } from './partition-access.ts';
 import { newBindContext } from './prepare-query.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
 

@@ -5,10 +5,9 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { rewrite } from '../plan/expressions.ts';
-import { applyPending, oneRow, project } from '../plan/plan-builders.ts';
+import { applyPending, oneRow, type PendingApply, project } from '../plan/plan-builders.ts';
 import { freeUids, mapExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
-import type { PendingApply } from './block.ts';
 
 export interface RowSubquery {
   /** Where its answer goes. It is planned among the initial subqueries, under this slot. */

@@ -6,11 +6,11 @@
 import { type Timers, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
+import { MAX_TOLD_SLOW_STATEMENTS } from '../monitoring/limits.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
 import type { Process, ProcessList } from '../monitoring/process-list.ts';
 import type { RegisteredReplica, ReplicaIdentity, ReplicaList } from '../replication/replica-list.ts';
-import { MAX_TOLD_SLOW_STATEMENTS } from '../session/limits.ts';
 import type { ClusterMembers, MemberReport } from './cluster-members.ts';
 
 const SERVER_SHIFT = 2 ** 21;

@@ -40,8 +40,8 @@ const OVERVIEW_COLUMNS = [
 export async function runAdmin(
   session: Session,
   { action }: AdminStatement,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   switch (action.kind) {
     case 'show-ddl-jobs': {
@@ -49,7 +49,7 @@ export async function runAdmin(
       const condition = where === undefined ? '' : ` WHERE ${source.toString('utf8', where.start, where.end)}`;
       const running = "STATE IN ('synced', 'cancelled', 'rollback done')";
       const text = `SELECT ${JOB_COLUMNS} FROM information_schema.DDL_JOBS${condition} ORDER BY ${running}, JOB_ID DESC LIMIT ${limit}`;
-      return session.runText(text, answer);
+      return session.statements.runText(text, answer);
     }
     case 'show-ddl':
       return showOverview(session, answer);
@@ -71,7 +71,7 @@ export async function runAdmin(
 
 /** Each gateway works at the statements of its own clients: the owner is that of the oldest job, or whoever is asked. */
 async function showOverview(session: Session, answer: Answer): Promise<void> {
-  const { storage, address, gateways, planner } = session.server;
+  const { storage, address, gateways } = session.server;
   const jobs = await runningJobsOf(storage);
   const self = gateways?.gatewayId ?? jobs[0]?.owner ?? address;
   const owner = jobs[0]?.owner ?? self;
@@ -80,6 +80,6 @@ async function showOverview(session: Session, answer: Answer): Promise<void> {
     ({ id, type, state, rowCount }) => `ID:${id}, Type:${type}, State:${state}, RowCount:${rowCount}`,
   );
   const queries = jobs.map(({ query }) => query);
-  const row = [planner.schema().version, owner, ownerAddress, described.join('; '), self, queries.join('\n')];
+  const row = [session.planner.schema().version, owner, ownerAddress, described.join('; '), self, queries.join('\n')];
   answerRows(session, OVERVIEW_COLUMNS, [row], answer);
 }

@@ -14,7 +14,6 @@ export async function runAnalyze(session: Session, statement: AnalyzeTable, answ
   const { histogram, tables, partitions } = statement;
   checkNames(session, tables);
   if (histogram !== undefined) checkHistogram(histogram);
-  await session.transaction.commit();
   const rows: Datum[][] = [];
   if (histogram !== undefined && tables.length > 1) {
     rows.push(['', 'histogram', 'Error', 'Only one table can be specified while modifying histogram statistics.']);
@@ -48,7 +47,7 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
   try {
     if (isVirtual(session, name)) return [['status', 'OK']];
     const table = storedTable(session, name);
-    if (!isTemporaryTable(table)) await session.server.planner.statistics.analyze(table, () => session.checkKilled());
+    if (!isTemporaryTable(table)) await session.planner.statistics.analyze(table, () => session.checkKilled());
     return [['status', 'OK']];
   } catch (error) {
     if (!(error instanceof SqlError) || !TABLE_ERRORS.has(error.errno)) throw error;
@@ -59,12 +58,12 @@ export async function analyzeTable(session: Session, name: TableName): Promise<r
 /** There is no such database or table, or it is a view. */
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
-function isVirtual({ server, state }: Session, { schema, name }: TableName): boolean {
-  return server.planner.schema().virtualTable(schema?.name ?? state.database ?? '', name.name) !== undefined;
+function isVirtual({ planner, state }: Session, { schema, name }: TableName): boolean {
+  return planner.schema().virtualTable(schema?.name ?? state.database ?? '', name.name) !== undefined;
 }
 
 function storedTable(session: Session, { schema, name }: TableName): TableInfo {
-  return session.server.planner.storedTable(schema?.name ?? session.state.database ?? '', name.name);
+  return session.planner.storedTable(schema?.name ?? session.state.database ?? '', name.name);
 }
 
 /* ------------------------------------------------------------------ histograms */
@@ -98,7 +97,7 @@ async function changeHistograms(session: Session, name: TableName, histogram: Hi
     return [['Error', error.errno === 1347 ? 'Cannot create histogram statistics for a view.' : error.message]];
   }
   if (isTemporaryTable(table)) return [['Error', 'Cannot create histogram statistics for a temporary table.']];
-  const { statistics } = session.server.planner;
+  const { statistics } = session.planner;
   const messages = new Map<string, Message>();
   const wanted = new Map<number, string>();
   for (const { name: columnName } of histogram.columns) {

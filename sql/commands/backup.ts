@@ -50,7 +50,7 @@ export async function runBackup(session: Session, statement: BackupStatement, an
     const failed = action === 'restore' ? sqlErrors.restoreFailed : sqlErrors.backupFailed;
     await told(async () => backups.refuseForeignEndpoint(target, action === 'ship-log'), failed);
   }
-  const common = { target, connectionId: session.connectionId, checkInterrupted: () => session.checkKilled() };
+  const common = { target, connectionId: session.process.connectionId, checkInterrupted: () => session.checkKilled() };
   switch (action) {
     case 'ship-log':
       optionsOf(statement);
@@ -69,14 +69,14 @@ export async function runBackup(session: Session, statement: BackupStatement, an
         () => backups.backUp({ ...common, maxBytesPerSecond, concurrency, sinceMs }),
         sqlErrors.backupFailed,
       );
-      return session.runText(`SELECT ${outcomeOf(made)}`, answer);
+      return session.statements.runText(`SELECT ${outcomeOf(made)}`, answer);
     }
     case 'restore': {
       const options = optionsOf(statement, 'concurrency', 'restored_ts', 'restored_gtid');
       const concurrency = countIn(options, 'concurrency', MAX_CONCURRENCY);
       const until = await untilOf(session, options);
       const done = await told(() => backups.restore({ ...common, concurrency, until }), sqlErrors.restoreFailed);
-      return session.runText(`SELECT ${outcomeOf(done)}`, answer);
+      return session.statements.runText(`SELECT ${outcomeOf(done)}`, answer);
     }
   }
 }
@@ -103,7 +103,7 @@ async function untilOf(session: Session, options: Options): Promise<RestoreOptio
 }
 
 async function timeIn(session: Session, text: string): Promise<number> {
-  const { value } = await session.evaluate(`UNIX_TIMESTAMP(CAST(${literal(text)} AS DATETIME(6)))`);
+  const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST(${literal(text)} AS DATETIME(6)))`);
   if (value === null || Number(value) === 0) throw sqlErrors.wrongValue('DATETIME', text);
   return Number(value) * 1000;
 }
@@ -211,5 +211,5 @@ export async function showBackups(
   // An empty answer has columns, too.
   const none = `${kind === 'backup logs status' ? logStatusOf(NO_STATUS, 0) : recordOf(NO_RECORD)} LIMIT 0`;
   const text = rows.length === 0 ? `(SELECT ${none})` : rows.map((row) => `SELECT ${row}`).join(' UNION ALL ');
-  await session.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
+  await session.statements.runText(`SELECT * FROM (${text}) AS shown${where}`, answer);
 }

@@ -27,15 +27,15 @@ const RESTART_POLL_MS = 200;
 export async function purgeBinaryLogs(
   session: Session,
   { to, before }: PurgeBinaryLogs,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   const { binlog } = session.server;
   if (binlog === undefined || (await binlog.status()).file === '') return session.ok(answer);
   if (to !== undefined) await binlog.purge({ file: to });
   if (before !== undefined) {
     const time = source.toString('utf8', before.start, before.end);
-    const { value } = await session.evaluate(`UNIX_TIMESTAMP(CAST((${time}) AS DATETIME(6)))`);
+    const { value } = await session.statements.evaluate(`UNIX_TIMESTAMP(CAST((${time}) AS DATETIME(6)))`);
     await binlog.purge({ beforeMs: Number(value ?? 0) * 1000 });
     const [active, ...others] = await binlog.files();
     if (active !== undefined && others.length === 0) {

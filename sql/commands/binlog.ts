@@ -3,18 +3,22 @@
 import { sqlErrors } from '../../engine/index.ts';
 import type { BinlogStatement } from '../../parser/index.ts';
 import type { Answer, Session } from '../session/session.ts';
-import type { ReplayedRows } from '../statement/event-decoder.ts';
+import type { EventDecoder, ReplayedRows } from '../statement/event-decoder.ts';
 import type { Need } from '../statement/required-privileges.ts';
 
 const BASE64 = /^[A-Za-z0-9+/]*={0,2}$/;
 
+/** A session's decoder remembers the format description and the table maps of its earlier BINLOG statements. */
+const decoders = new WeakMap<Session, EventDecoder>();
+
 /** Throws what is wrong with the events, and what is in the way of their rows; then nothing of them stays. */
 export async function runBinlog(session: Session, { text }: BinlogStatement, answer: Answer): Promise<void> {
-  const { decoder } = session;
+  const decoder = decoders.get(session) ?? session.server.openDecoder?.();
   if (decoder === undefined) throw sqlErrors.notSupportedYet('BINLOG');
+  decoders.set(session, decoder);
   const events = decoder.decode(bytesOf(text));
   if (!session.access.holdsGlobally('SUPER', 'BINLOG_ADMIN')) session.access.check(events.map(changeNeed));
-  if (events.length > 0) await session.planned.replay(events);
+  if (events.length > 0) await session.statements.replay(events);
   session.ok(answer);
 }
 

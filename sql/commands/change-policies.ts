@@ -28,12 +28,11 @@ export async function runPlacementPolicy(
   statement: PlacementPolicyStatement,
   answer: Answer,
 ): Promise<void> {
-  await session.transaction.commit();
   if (String(session.functions.systemVariable('session', 'tidb_placement_mode').value) === 'IGNORE') {
     notePlacementIgnored(session.state);
     return session.ok(answer);
   }
-  const { catalog } = session.server.planner;
+  const { catalog } = session.planner;
   const settings = settingsOf(statement);
   if (statement.action !== 'drop') meaningOf(settings);
   const followed = await catalog.change((schema) => change(session, catalog, schema, statement, settings));

@@ -43,8 +43,7 @@ export async function createInTransaction(
   if (tell !== undefined) state.variables.setByName('sql_log_bin', 0);
   setGtid('AUTOMATIC');
   try {
-    await transaction.commit();
-    await session.runText(withoutLast(text), answer);
+    await session.statements.runText(withoutLast(text), answer);
   } finally {
     state.variables.setByName('sql_log_bin', isLogged);
     setGtid(gtid);

@@ -2,64 +2,19 @@
 
 import { chain, type ValueOrPromise, whateverComes } from '../../base/index.ts';
 import { Decimal, sqlErrors, type TypedValue } from '../../engine/index.ts';
-import type { DoStatement, ExecuteStatement, PrepareStatement, Statement } from '../../parser/index.ts';
+import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../parser/index.ts';
 import { CapturingWriter } from '../session/capture.ts';
-import { describePrepared } from '../session/describe-prepared.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { isDiagnostics } from '../session/statement-kinds.ts';
-
-/** Statements that PREPARE does not take: 1295. */
-const UNPREPARABLE: ReadonlySet<Statement['kind']> = new Set([
-  'prepare',
-  'execute',
-  'deallocate',
-  'comment',
-  'signal',
-  'resignal',
-  'get-diagnostics',
-  'start-transaction',
-  'savepoint',
-  'rollback-to-savepoint',
-  'release-savepoint',
-  'xa',
-  'use',
-  'lock-tables',
-  'unlock-tables',
-  'lock-instance',
-  'unlock-instance',
-  'handler',
-  'help',
-  'load-data',
-  'purge-binary-logs',
-  'alter-database',
-  'create-role',
-]);
-/** Of the commands that Shoal does not have. */
-const UNPREPARABLE_COMMAND = /^(SHUTDOWN|RESTART|IMPORT|LOAD|CREATE SERVER)\b/;
-
-export function isPreparable(statement: Statement): boolean {
-  if (UNPREPARABLE.has(statement.kind) || isDiagnostics(statement)) return false;
-  switch (statement.kind) {
-    case 'create-view':
-      return statement.mode !== 'alter';
-    case 'table-maintenance':
-      return statement.operation !== 'check';
-    case 'explain':
-      return statement.target.kind !== 'connection';
-    case 'other':
-      return !UNPREPARABLE_COMMAND.test(statement.command);
-    default:
-      return !/-program$/.test(statement.kind) || !('type' in statement) || statement.type === 'event';
-  }
-}
+import { traitsOf } from '../statement/traits.ts';
+import { describePrepared } from './describe-prepared.ts';
 
 export function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
   const { name, source } = statement;
   // The former one is gone even if this one cannot be prepared.
   session.prepared.forgetNamed(name.name);
   const text = source.kind === 'text' ? source.text : textOf(session.functions.userVariable(source.name));
-  const prepared = session.parsePrepared(Buffer.from(text, 'utf8'));
-  if (!isPreparable(prepared.statement)) throw sqlErrors.unsupportedPs();
+  const prepared = session.statements.parsePrepared(Buffer.from(text, 'utf8'));
+  if (!traitsOf(prepared.statement).isPreparable) throw sqlErrors.unsupportedPs();
   return chain(describePrepared(session, prepared), () => {
     session.prepared.addNamed(name.name, prepared);
     session.ok(answer, 0, 'Statement prepared');
@@ -82,7 +37,9 @@ export function runExecute(session: Session, statement: ExecuteStatement, answer
   prepared.isRunning = true;
   return whateverComes(
     () =>
-      session.server.runningTrees.hold(prepared.memoryBytes, () => session.runPrepared(prepared, parameters, answer)),
+      session.server.runningTrees.hold(prepared.memoryBytes, () =>
+        session.statements.runPrepared(prepared, parameters, answer),
+      ),
     () => {
       prepared.isRunning = false;
     },
@@ -90,9 +47,9 @@ export function runExecute(session: Session, statement: ExecuteStatement, answer
 }
 
 /** DO evaluates and forgets. */
-export async function runDo(session: Session, statement: DoStatement, source: Buffer, answer: Answer): Promise<void> {
+export async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
-  await session.runText(`SELECT ${texts.join(', ')}`, { writer: new CapturingWriter(), more: false });
+  await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer: new CapturingWriter(), more: false });
   session.ok(answer);
 }
 

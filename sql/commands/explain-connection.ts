@@ -19,17 +19,20 @@ export function explainConnection(
   const connectionId = id === undefined ? 0 : (integerOf(id) ?? 0);
   const target = session.server.processes.find(connectionId);
   if (target === undefined) throw sqlErrors.noSuchThread(connectionId);
-  if (!session.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
-    throw sqlErrors.accessDenied(session.user, session.host, true);
+  if (!session.process.ownsConnectionsOf(target.user) && !session.access.holdsGlobally('PROCESS', 'SUPER')) {
+    throw sqlErrors.accessDenied(session.process.user, session.process.host, true);
   }
   const text = target.statementText();
-  if (text === null || target === session || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
+  if (text === null || target === session.process || !EXPLAINED.test(text)) throw sqlErrors.explainNotSupported();
   const { state } = session;
   const own = state.database;
   const back = (): void => state.useDatabase(own);
   state.useDatabase(target.database());
   try {
-    const done = session.runText(`EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`, answer);
+    const done = session.statements.runText(
+      `EXPLAIN ${format === undefined ? '' : `FORMAT=${format} `}${text}`,
+      answer,
+    );
     return chain(done instanceof Promise ? done.finally(back) : done, back);
   } catch (error) {
     back();

@@ -6,94 +6,25 @@
 import type { ValueOrPromise } from '../../base/index.ts';
 import { type Batch, type Datum, type IndexInfo, SqlError, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { HandlerRead, HandlerStatement } from '../../parser/index.ts';
-import { encodeTable } from '../catalog/meta-json.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
 import { CapturingWriter } from '../session/capture.ts';
+import type { OpenTable, OrderColumn, Position } from '../session/open-handlers.ts';
 import type { Answer, Session } from '../session/session.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import { quoteName } from './quoted.ts';
 
-const MAX_HANDLERS = 1_024;
 const ROW_ID = '_tidb_rowid';
 const UNKNOWN_COLUMN = 1054;
-
-interface OrderColumn {
-  readonly name: string;
-  readonly descending: boolean;
-}
-
-/** The values of the last row, or before the first and behind the last one. */
-type Position = readonly BoundParameter[] | 'start' | 'end';
-
-interface OpenTable {
-  readonly database: string;
-  table: TableInfo;
-  /** Which index the position belongs to; undefined for none yet. */
-  order: readonly OrderColumn[] | undefined;
-  indexId: number | undefined;
-  position: Position;
-}
-
-/** Of one session, by their names in lower case. */
-export class OpenHandlers {
-  readonly #tables = new Map<string, OpenTable>();
-
-  open(name: string, database: string, table: TableInfo): void {
-    const key = name.toLowerCase();
-    if (this.#tables.has(key)) throw sqlErrors.nonUniqTable(name);
-    if (this.#tables.size >= MAX_HANDLERS) throw sqlErrors.outOfResources();
-    this.#tables.set(key, { database, table, order: undefined, indexId: undefined, position: 'start' });
-  }
-
-  /** Throws 1109, for tables that were changed or dropped since, too. */
-  get(name: string, session: Session): OpenTable {
-    const open = this.#tables.get(name.toLowerCase());
-    const now = open && tableNow(session, open);
-    if (open !== undefined && now !== undefined && isSame(open.table, now)) {
-      open.table = now;
-      return open;
-    }
-    this.#tables.delete(name.toLowerCase());
-    throw sqlErrors.unknownTable(name, 'HANDLER');
-  }
-
-  /** FLUSH TABLES: the next step begins anew. */
-  rewind(): void {
-    for (const open of this.#tables.values()) open.order = undefined;
-  }
-
-  close(name: string, session: Session): void {
-    this.get(name, session);
-    this.#tables.delete(name.toLowerCase());
-  }
-
-  clear(): void {
-    this.#tables.clear();
-  }
-}
-
-function tableNow({ server }: Session, { database, table }: OpenTable): TableInfo | undefined {
-  try {
-    return server.planner.storedTable(database, table.name);
-  } catch (error) {
-    if (error instanceof SqlError) return undefined;
-    throw error;
-  }
-}
-
-function isSame(before: TableInfo, now: TableInfo): boolean {
-  return before === now || encodeTable(before).equals(encodeTable(now));
-}
 
 export function runHandler(session: Session, statement: HandlerStatement, answer: Answer): ValueOrPromise<void> {
   const { action, alias, read, table } = statement;
   const name = (alias ?? table.name).name;
-  if (read !== undefined) return readRows(session, session.handlers.get(name, session), { name, read }, answer);
-  if (action === 'close') session.handlers.close(name, session);
+  if (read !== undefined) return readRows(session, session.handlers.get(name, session.planner), { name, read }, answer);
+  if (action === 'close') session.handlers.close(name, session.planner);
   else {
     const database = table.schema?.name ?? session.state.database;
     if (database === null) throw sqlErrors.noDb();
-    session.handlers.open(name, database, session.server.planner.storedTable(database, table.name.name));
+    session.handlers.open(name, database, session.planner.storedTable(database, table.name.name));
   }
   return session.ok(answer);
 }
@@ -120,9 +51,9 @@ async function readRows(
   const sorted = order.map(({ descending }, i) => `${keys[i]}${descending === isBackward ? '' : ' DESC'}`);
   const text = `SELECT ${alias}.*, ${keys.join(', ')} FROM ${quoteName(open.database)}.${quoteName(open.table.name)} AS ${alias}
     WHERE ${conditions.join(' AND ')} ORDER BY ${sorted.join(', ')} LIMIT ${read.limit ?? 1}`;
-  session.unbound = [...condition.parameters, ...session.unbound];
+  session.statements.unbound = [...condition.parameters, ...session.statements.unbound];
   const writer = new HandlerWriter(answer.writer, order.length);
-  await session.runText(text, { writer, more: answer.more });
+  await session.statements.runText(text, { writer, more: answer.more });
   open.position = writer.last ?? (isBackward ? 'start' : 'end');
 }
 
@@ -185,7 +116,7 @@ async function placeOf(
 async function valuesOf(session: Session, texts: readonly string[]): Promise<readonly BoundParameter[]> {
   const writer = new CapturingWriter();
   try {
-    await session.runText(`SELECT ${texts.join(', ')}`, { writer, more: false });
+    await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer, more: false });
   } catch (error) {
     // They are no functions of the row.
     if (error instanceof SqlError && error.errno === UNKNOWN_COLUMN) throw sqlErrors.wrongArguments('HANDLER ... READ');

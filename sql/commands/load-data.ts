@@ -22,12 +22,13 @@ import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../f
 import { FileText } from '../files/file-text.ts';
 import { FixedReader } from '../files/fixed-rows.ts';
 import { clientFile, FilePieces } from '../files/input-file.ts';
+import { wideCharacters } from '../files/multibyte-characters.ts';
 import { type RowSource, type SourceRow, TextSource } from '../files/row-source.ts';
 import { requireFiles } from '../files/server-files.ts';
 import { XmlReader } from '../files/xml-rows.ts';
 import { columnLength } from '../server/protocol/column-definition.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { wideCharacters } from '../session/wide-characters.ts';
+import { StatementRun } from '../session/statement-run.ts';
 
 const ROWS_PER_BATCH = 256;
 /** Where SET has functions that wait: each of them makes its batch run from the start again. */
@@ -184,7 +185,7 @@ class Loader {
     // Where the client sends the file it is too late for errors.
     this.#ignore = duplicates === 'ignore' || (local && duplicates === undefined);
     this.#text = new FileText(statement.charset ?? String(state.variables.getByName('character_set_database')));
-    const { planner } = session.server;
+    const { planner } = session;
     const named = planner.schema().table(database, table.name.name);
     const target = named?.view === undefined ? planner.storedTable(database, table.name.name) : named;
     this.#targets = targetsOf(statement, target);
@@ -217,12 +218,15 @@ class Loader {
   }
 
   async load(file: RowSource): Promise<void> {
-    const { transaction } = this.#session;
+    const { planner, plans, transaction } = this.#session;
     const isLarge = await file.isLongerThan(LARGE_FILE_BYTES);
     if (!transaction.isAutocommit) return this.#loadInside(file);
     const options = { fieldType: this.#text.type, ignore: this.#ignore };
     const fill = (insert: InsertBatch): Promise<void> => this.#takeAll(file, insert);
-    if (isLarge && (await this.#session.loadAside(this.#statement, options, fill))) return;
+    if (isLarge) {
+      const run = new StatementRun(this.#session, [], 'insert', this.#ignore, 0);
+      if (await planner.loadAside(this.#statement, plans.request([]), run, options, fill)) return;
+    }
     await transaction.start({ snapshot: false });
     try {
       await this.#takeAll(file, this.#insert);
@@ -247,7 +251,7 @@ class Loader {
   }
 
   readonly #insert: InsertBatch = async (batch) => {
-    await this.#session.planned.loadRows(this.#statement, this.#ignore, batch);
+    await this.#session.statements.loadRows(this.#statement, this.#ignore, batch);
   };
 
   /** Whole rows wait until they make a batch. */

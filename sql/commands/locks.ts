@@ -6,7 +6,6 @@ import type { FlushStatement, LockControl, LockTables } from '../../parser/index
 import type { Answer, Session } from '../session/session.ts';
 
 export async function runLockTables(session: Session, { tables }: LockTables, answer: Answer): Promise<void> {
-  await session.transaction.commit();
   await session.locks.lockTables(tables);
   session.ok(answer);
 }

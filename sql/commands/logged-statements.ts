@@ -1,13 +1,6 @@
 /** Statements that the binlog has as text, though they change no row and no definition. */
 
-import type { ValueOrPromise } from '../../base/index.ts';
-import {
-  type AnalyzeTable,
-  DefinitionEditor,
-  type FlushStatement,
-  statementSource,
-  type TableMaintenance,
-} from '../../parser/index.ts';
+import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 import { type TextNote, tellText } from '../catalog/binlog-records.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
@@ -20,7 +13,8 @@ export function tellStatement(
   text: string,
   more: Pick<TextNote, 'opensTransaction'> = {},
 ): ((transaction: Transaction) => void) | undefined {
-  const { functions, state, env, connectionId } = session;
+  const { functions, state, env } = session;
+  const { connectionId } = session.identity;
   if (state.changeNotes === undefined) return undefined;
   const fixed = state.number('timestamp');
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
@@ -36,28 +30,11 @@ export function tellStatement(
   });
 }
 
-type Maintenance = AnalyzeTable | FlushStatement | TableMaintenance;
-
-/** Writes the statement down once it has `run`. */
-export async function logged(
-  session: Session,
-  statement: Maintenance,
-  source: Buffer,
-  run: ValueOrPromise<void>,
-): Promise<void> {
-  await run;
-  if (!isLogged(statement)) return;
+/** Writes the text of a statement that has run to the binlog, in a transaction of its own. */
+export async function logStatement(session: Session, statement: Statement, source: Buffer): Promise<void> {
   const { sqlMode } = session.state;
   const text = statementSource(source, statement, sqlMode);
   const editor = new DefinitionEditor(text, sqlMode);
   const tell = tellStatement(session, editor.isEdited ? editor.toString() : text);
   if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
-}
-
-export function isLogged(statement: Maintenance): boolean {
-  if (statement.isLocal) return false;
-  if (statement.kind === 'table-maintenance')
-    return statement.operation === 'optimize' || statement.operation === 'repair';
-  if (statement.kind === 'analyze-table') return true;
-  return statement.lock === undefined && !statement.targets.some((target) => target.endsWith('logs'));
 }

@@ -19,12 +19,12 @@ export function qualifiedName(session: Session, table: TableName): string {
 
 /** What is said of a table that has not the partitions which the statement names; undefined where it has. */
 export function wrongPartitions(
-  { server, state }: Session,
+  { planner, state }: Session,
   table: TableName,
   names: PartitionNames,
 ): readonly (readonly [type: string, text: string])[] | undefined {
   const schema = table.schema?.name ?? state.database ?? '';
-  const partitioning = server.planner.schema().table(schema, table.name.name)?.partitioning;
+  const partitioning = planner.schema().table(schema, table.name.name)?.partitioning;
   const failed = ['status', 'Operation failed'] as const;
   if (partitioning === undefined) return [['Error', sqlErrors.partitionMgmtOnNonpartitioned().message], failed];
   const parts = partitioning.partitions.flatMap((partition) => [partition, ...partition.subpartitions]);

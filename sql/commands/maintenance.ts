@@ -18,11 +18,11 @@ import { checksumTables, checkTable } from './table-checks.ts';
 export async function runKill(
   session: Session,
   statement: KillStatement,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   const { id } = statement;
-  const value = literalValue(session, id) ?? (await session.evaluate(source.subarray(id.start, id.end)));
+  const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
   const connectionId = integerOf(value) ?? 0;
   const { processes, gateways } = session.server;
   const target = processes.find(connectionId);
@@ -30,7 +30,7 @@ export async function runKill(
   if (target !== undefined) target.kill(statement.target);
   else if (gateways !== undefined) await gateways.kill(connectionId, statement.target);
   else throw sqlErrors.noSuchThread(connectionId);
-  if (target === session && statement.target === 'query') session.checkKilled();
+  if (target === session.process && statement.target === 'query') session.checkKilled();
   session.ok(answer);
 }
 
@@ -42,7 +42,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   const found = target ?? (await server.gateways?.processes())?.find(({ id }) => id === connectionId);
   // A connection that no gateway has listed is not killed: its gateway may only have failed to answer.
   if (found === undefined) throw sqlErrors.noSuchThread(connectionId);
-  if (session.ownsConnectionsOf(found.user)) return true;
+  if (session.process.ownsConnectionsOf(found.user)) return true;
   if (!isAdministrator) return false;
   if (target !== undefined) return !target.isSystemUser;
   const account = await server.accounts.match(found.user, found.host);
@@ -50,7 +50,6 @@ async function mayKill(session: Session, connectionId: number, target: Process |
 }
 
 export async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
-  await session.transaction.commit();
   if (statement.targets.includes('tables')) {
     session.handlers.rewind();
     await flushTables(session, statement);
@@ -109,7 +108,6 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly (re
 export async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
   const { operation, tables, options, partitions, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options, answer);
-  await session.transaction.commit();
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);
   const rows: Datum[][] = [];
   for (const table of tables) {
@@ -134,14 +132,14 @@ export async function runMaintenance(session: Session, statement: TableMaintenan
 }
 
 /** Views and system tables have nothing of their own to look at. */
-function isStored({ server, state }: Session, { schema, name }: TableName): boolean {
-  const table = server.planner.schema().table(schema?.name ?? state.database ?? '', name.name);
+function isStored({ planner, state }: Session, { schema, name }: TableName): boolean {
+  const table = planner.schema().table(schema?.name ?? state.database ?? '', name.name);
   return table !== undefined && table.view === undefined;
 }
 
 async function exists(session: Session, table: TableName): Promise<boolean> {
   try {
-    session.server.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
+    session.planner.fieldList(table.schema?.name ?? session.state.database, table.name.name);
     return true;
   } catch {
     return false;

@@ -30,7 +30,6 @@ export async function runResourceGroup(
   const { resources, env } = session.server;
   const isPermanent = groupKey(name) === DEFAULT_GROUP || groupKey(name) === SYSTEM_GROUP;
   if (action === 'drop' && isPermanent) throw sqlErrors.disallowedOperation('Drop operation');
-  await session.transaction.commit();
   await resources.groups.change(name, (group) => {
     const isWrong = action === 'create' ? group !== undefined : group === undefined;
     if (!isWrong)
@@ -63,7 +62,7 @@ export function showCreateGroup(session: Session, name: string, answer: Answer):
 export function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
   requireGroup(session, name.name);
   const { processes } = session.server;
-  const targets = threads.length === 0 ? [session] : threads.map((id) => processes.find(id));
+  const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
   targets.forEach((target, i) => {
     if (target === undefined) throw sqlErrors.noSuchThread(threads[i] ?? 0);
   });
@@ -92,7 +91,7 @@ export async function runQueryWatch(session: Session, statement: QueryWatchState
   const watched = [...options].find(([name]) => WATCHES.has(name));
   if (watched === undefined) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH ADD');
   const [name, given] = watched;
-  const group = requireGroup(session, String(options.get('GROUP') ?? session.groupName));
+  const group = requireGroup(session, String(options.get('GROUP') ?? session.process.groupName));
   const action = actionOf(options.get('ACTION') ?? group.queryLimit?.action ?? 'KILL');
   const isDigest = name === 'EXACT' || name.endsWith('DIGEST');
   const id = await resources.groups.watch({

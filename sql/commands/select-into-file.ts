@@ -29,7 +29,7 @@ export async function selectIntoFile(
   answer: Answer,
 ): Promise<void> {
   // Whoever may not do it learns nothing of files.
-  session.access.check(session.server.planner.needsOf(query, session.state.database));
+  session.access.check(session.planner.needsOf(query, session.state.database));
   const output = into.kind === 'parquet' ? await parquetOutput(session) : asText(textOf(session, into));
   const files = requireFiles(session.server);
   const writer = new FileWriter(files, await files.placeFor(into.file), output);

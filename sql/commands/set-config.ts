@@ -10,8 +10,8 @@ import { askDriver } from './placement.ts';
 export async function runSetConfig(
   session: Session,
   { target, name, value: given }: SetConfig,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   if (target.toLowerCase() !== 'pd') {
     const way = 'change its configuration file and start it again; of pd the settings of scheduling can be changed';
@@ -19,7 +19,9 @@ export async function runSetConfig(
   }
   if (given === 'default') throw sqlErrors.unknownError(`${name} has to be given a value`);
   const isWord = given.kind === 'column' && given.table === undefined;
-  const value = isWord ? given.name.name : (await session.evaluate(source.subarray(given.start, given.end))).value;
+  const value = isWord
+    ? given.name.name
+    : (await session.statements.evaluate(source.subarray(given.start, given.end))).value;
   await askDriver(session, { kind: 'set', name: settingNamed(name), value: String(value ?? '') });
   session.ok(answer);
 }

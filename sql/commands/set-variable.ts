@@ -22,12 +22,12 @@ import { alsoSetGlobally } from '../variables/global-value.ts';
 import { ignoredSetting } from '../variables/ignored-variables.ts';
 import { findLocale } from '../variables/locales.ts';
 import { variableText } from '../variables/persisted-variables.ts';
-import { checkSecuritySetting } from '../variables/security-settings.ts';
 import { normalizeSqlMode, sqlModeFromNumber, sqlModeWarnings } from '../variables/sql-mode.ts';
 import { changedSwitches, SWITCH_LISTS } from '../variables/switches.ts';
 import { typedVariable } from '../variables/typed-variable.ts';
 import { findVariable, type VariableDefinition } from '../variables/variable-definition.ts';
 import { convertForVariable } from '../variables/variable-values.ts';
+import { checkSecuritySetting } from './security-settings.ts';
 
 /** Session values that clients cannot set although they exist per session: 1621. */
 const SESSION_READ_ONLY: ReadonlySet<string> = new Set([
@@ -216,7 +216,7 @@ async function store(
   const { globals, logSettings } = session.server;
   if ((await logSettings?.set(definition.name, value)) === true) return;
   globals.set(definition, value);
-  session.server.logs.settingsChanged(session.log.names);
+  session.server.logs.settingsChanged(session.process.log.names);
   if (definition.name === 'innodb_thread_concurrency') session.server.resources.limitStatements(Number(value));
   if (definition.name === 'mandatory_roles') session.server.accounts.rightsChanged();
   alsoSetGlobally(globals, definition.name, value);

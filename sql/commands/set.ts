@@ -8,7 +8,7 @@ import { literalValue } from './literal-value.ts';
 import { type Assignment, assignSystemVariable, defaultAssignment, expressionAssignment } from './set-variable.ts';
 
 /** All values are computed and checked before the first is assigned: an error leaves everything as it was. */
-export async function runSet(session: Session, statement: SetStatement, source: Buffer, answer: Answer): Promise<void> {
+export async function runSet(session: Session, statement: SetStatement, answer: Answer, source: Buffer): Promise<void> {
   const assignments: Assignment[] = [];
   for (const each of statement.assignments) assignments.push(await assignmentOf(session, each, source));
   for (const assign of assignments) await assign();
@@ -21,7 +21,7 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
       const { name, value: given } = assignment;
       const { value, type } =
         given.kind === 'column'
-          ? await session.evaluate(source.subarray(given.start, given.end))
+          ? await session.statements.evaluate(source.subarray(given.start, given.end))
           : await evaluated(session, given, source);
       return async () => {
         session.state.setUserVariable(name, value === null ? UNSET_USER_VARIABLE : { value, type });
@@ -47,7 +47,7 @@ async function assignmentOf(session: Session, assignment: SetAssignment, source:
 async function evaluated(session: Session, expression: Expression, source: Buffer): Promise<TypedValue> {
   const known = await session.plans.withLog(() => literalValue(session, expression));
   if (known !== undefined) return known;
-  return session.evaluate(source.subarray(expression.start, expression.end));
+  return session.statements.evaluate(source.subarray(expression.start, expression.end));
 }
 
 function namesAssignment(session: Session, given: string | undefined, collation: string | undefined): Assignment {

@@ -33,8 +33,8 @@ const COLUMNS = [
 export async function runSplit(
   session: Session,
   statement: SplitStatement,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   if (statement.partitions.length > 0) throw sqlErrors.notSupportedYet('PARTITION');
   const table = tableOf(session, statement.table);
@@ -135,7 +135,7 @@ async function valuesOf(
   const context = new StatementRun(session, [], 'other', false, 0);
   const values: Datum[] = [];
   for (const [at, expression] of row.entries()) {
-    const { value, type } = await session.evaluate(source.subarray(expression.start, expression.end));
+    const { value, type } = await session.statements.evaluate(source.subarray(expression.start, expression.end));
     const column = target.columns[at];
     if (column !== undefined) values.push(convertForStore(value, type, column, context, 1));
   }

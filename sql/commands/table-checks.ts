@@ -34,8 +34,8 @@ const SLICE_MS = 5;
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
 
 /** Throws 1049, 1146, 1347. */
-function storedTable({ server, state }: Session, { schema, name }: TableName): TableInfo {
-  return server.planner.storedTable(schema?.name ?? state.database ?? '', name.name);
+function storedTable({ planner, state }: Session, { schema, name }: TableName): TableInfo {
+  return planner.storedTable(schema?.name ?? state.database ?? '', name.name);
 }
 
 function hostOf(session: Session, reader: Reader): CheckHost {

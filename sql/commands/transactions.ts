@@ -10,11 +10,11 @@ import type {
 } from '../../parser/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
-import { readOnlyServerError } from '../session/read-only-modes.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { timestampOf } from '../session/stale-reads.ts';
 import type { IsolationLevel, TransactionCharacteristics } from '../session/transaction-control.ts';
 import { transactionFailure } from '../session/transaction-errors.ts';
+import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
 
@@ -24,8 +24,8 @@ const HA_ERR_UNSUPPORTED = 138;
 export function startTransaction(
   session: Session,
   statement: StartTransaction,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): ValueOrPromise<void> {
   if (statement.asOf !== undefined) return startInPast(session, statement.asOf, source, answer);
   return chain(commitAndUnlock(session), () => {
@@ -131,8 +131,8 @@ export function runSavepoint(session: Session, statement: SavepointStatement, an
 export async function setTransaction(
   session: Session,
   statement: SetTransaction,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   const asOf = statement.asOf === undefined ? undefined : await timestampOf(session, statement.asOf, source);
   const isolation = statement.isolation?.replace(' ', '-').toUpperCase() as IsolationLevel | undefined;

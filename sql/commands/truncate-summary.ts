@@ -18,7 +18,7 @@ export function truncatesSummary(session: Session, statement: Statement, answer:
     return truncateLog(session, table, answer);
   }
   if (database?.toLowerCase() !== SCHEMA || !COUNTED.test(table)) return false;
-  if (session.server.planner.schema().virtualTable(SCHEMA, table) === undefined) return false;
+  if (session.planner.schema().virtualTable(SCHEMA, table) === undefined) return false;
   session.access.check([{ kind: 'table', database: SCHEMA, table, privileges: ['DROP'] }]);
   if (table === DIGESTS) session.server.summaries.clear();
   if (STATEMENTS.test(table)) session.server.activities.clearStatements();

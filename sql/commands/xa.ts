@@ -4,23 +4,17 @@
  */
 
 import { type Datum, fieldTypes, sqlErrors } from '../../engine/index.ts';
-import type { Statement, XaStatement } from '../../parser/index.ts';
+import type { XaStatement } from '../../parser/index.ts';
 import { EXACT_FORMAT, type XaNote } from '../catalog/binlog-records.ts';
-import { readOnlyRefusal } from '../privilege/read-only.ts';
 import { type Branch, nameOf, type Xid } from '../session/prepared-xa-transactions.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { isTold, toldBranch } from '../session/xa-rollback.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
-/** The session's branch waits for its end, and the session may name what comes next. */
-export function isPrepared(session: Session): boolean {
-  return session.branch?.phase === 'prepared';
-}
-
 /** Whether the statement commits or rolls back a branch that was prepared. */
 export function endsPrepared(session: Session, { action, xid }: XaStatement): boolean {
   if (xid === undefined || (action !== 'commit' && action !== 'rollback')) return false;
-  return isPrepared(session) || session.server.branches.has(xid);
+  return session.xa.isPrepared || session.server.branches.has(xid);
 }
 
 const RECOVER_COLUMNS = [
@@ -37,16 +31,12 @@ export async function runXa(session: Session, statement: XaStatement, answer: An
     return;
   }
   if (xid === undefined) throw sqlErrors.xaerInval();
-  const branch = session.branch;
+  const branch = session.xa.branch;
   if (action === 'start') await start(session, xid, option, branch);
-  else if (action === 'end') end(xid, option, branch);
+  else if (action === 'end') end(session, xid, option, branch);
   else if (action === 'prepare') prepare(session, xid, branch);
   else await finish(session, statement, xid, branch);
   session.ok(answer);
-}
-
-function failure(branch: Branch | undefined): Error {
-  return sqlErrors.xaerRmfail(branch === undefined ? 'NON-EXISTING' : branch.phase.toUpperCase());
 }
 
 async function start(
@@ -61,32 +51,27 @@ async function start(
     return;
   }
   if (option !== undefined) throw sqlErrors.xaerInval();
-  if (branch !== undefined) throw failure(branch);
+  if (branch !== undefined) throw session.xa.wrongState();
   if (session.transaction.inTransaction) throw sqlErrors.xaerOutside();
   session.server.branches.begin(xid);
-  session.branch = { xid, phase: 'active' };
+  session.xa.branch = { xid, phase: 'active' };
   await session.transaction.start({ snapshot: false });
 }
 
-function end(xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
+function end(session: Session, xid: Xid, option: XaStatement['option'], branch: Branch | undefined): void {
   if (option !== undefined) throw sqlErrors.xaerInval();
-  if (branch?.phase !== 'active') throw failure(branch);
+  if (branch?.phase !== 'active') throw session.xa.wrongState();
   if (nameOf(branch.xid) !== nameOf(xid)) throw sqlErrors.xaerNota();
   branch.phase = 'idle';
 }
 
 function prepare(session: Session, xid: Xid, branch: Branch | undefined): void {
-  if (branch?.phase !== 'idle') throw failure(branch);
+  if (branch?.phase !== 'idle') throw session.xa.wrongState();
   if (nameOf(branch.xid) !== nameOf(xid)) throw sqlErrors.xaerNota();
-  const isKept = session.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
+  const isKept = session.plans.temporary !== undefined || session.state.number('xa_detach_on_prepare') === 0;
   if (!isKept) session.server.branches.checkRoom();
   branch.phase = 'prepared';
-  if (!isKept) detach(session, branch);
-}
-
-function detach(session: Session, { xid }: Branch): void {
-  session.branch = undefined;
-  session.server.branches.add({ xid, transaction: session.transaction.handOver() });
+  if (!isKept) session.xa.detach(branch);
 }
 
 /** COMMIT and ROLLBACK. */
@@ -100,12 +85,12 @@ async function finish(
   let wasPrepared = branch?.phase === 'prepared';
   if (branch !== undefined) {
     const mayEnd = wasPrepared || (branch.phase === 'idle' && (isOnePhase || action === 'rollback'));
-    if (!mayEnd) throw failure(branch);
-    if (nameOf(branch.xid) !== nameOf(xid)) throw failure(branch);
-    session.branch = undefined;
+    if (!mayEnd) throw session.xa.wrongState();
+    if (nameOf(branch.xid) !== nameOf(xid)) throw session.xa.wrongState();
+    session.xa.branch = undefined;
     session.server.branches.forget(xid);
   } else {
-    if (session.transaction.inTransaction) throw failure(branch);
+    if (session.transaction.inTransaction) throw session.xa.wrongState();
     session.transaction.takeOver(session.server.branches.take(xid).transaction);
     wasPrepared = true;
   }
@@ -151,41 +136,8 @@ function noteOf(session: Session, xid: Xid, how: Pick<XaNote, 'isOnePhase' | 'is
   return { kind: 'xa', ...xid, ...how, endedAs, settings };
 }
 
-/** The session ends or begins anew: what is not prepared is rolled back with it. */
-export function leaveBranch(session: Session): void {
-  const branch = session.branch;
-  if (branch === undefined) return;
-  if (branch.phase === 'prepared' && session.temporary === undefined) {
-    detach(session, branch);
-    return;
-  }
-  session.branch = undefined;
-  session.server.branches.forget(branch.xid);
-}
-
-/** Throws 1399 for what a branch has no room for: its own end but by XA, and rows behind XA END. */
-export function refuseInBranch(session: Session, statement: Statement): void {
-  const branch = session.branch;
-  if (branch === undefined || statement.kind === 'xa') return;
-  const { kind } = statement;
-  const ends = kind === 'commit' || kind === 'rollback' || kind === 'start-transaction';
-  const isRefused = ends || readOnlyRefusal(statement).transaction === 'after commit' || kind === 'flush';
-  if (isRefused || (branch.phase === 'idle' && usesTables(statement))) throw failure(branch);
-}
-
-function usesTables(statement: Statement): boolean {
-  const { kind } = statement;
-  if (kind === 'insert' || kind === 'update' || kind === 'delete' || kind === 'load-data') return true;
-  return kind === 'query' && namesTable(statement);
-}
-
-function namesTable(node: unknown): boolean {
-  if (typeof node !== 'object' || node === null || node instanceof Uint8Array) return false;
-  return (node as { readonly kind?: unknown }).kind === 'table' || Object.values(node).some(namesTable);
-}
-
 function recoverable(session: Session): Datum[][] {
-  const own = session.branch;
+  const own = session.xa.branch;
   const all = [...session.server.branches.all].map(({ xid }) => xid);
   return [...all, ...(own?.phase === 'prepared' ? [own.xid] : [])].map(recoverRow);
 }

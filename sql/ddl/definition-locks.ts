@@ -5,8 +5,8 @@ import type { AlterTableAction, TableName } from '../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../catalog/catalog.ts';
 import type { TableWait } from '../catalog/metadata-locks.ts';
 import type { Patience } from '../catalog/server-locks.ts';
-import type { SchemaChange } from '../statement/schema-changes.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
+import type { SchemaChange } from '../statement/traits.ts';
 
 function namesOf(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {

@@ -1,8 +1,8 @@
 /** Runs definition statements. Each is one schema change; data that a change makes unreachable is destroyed behind it. */
 
 import type { TableName } from '../../parser/index.ts';
-import type { SchemaChange } from '../statement/schema-changes.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
+import type { SchemaChange } from '../statement/traits.ts';
 import { alterTable } from './alter-table.ts';
 import { createTableAsSelect, type RowCopier } from './create-table-select.ts';
 import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';

@@ -1,7 +1,7 @@
 /** What TiDB calls the job of a statement. */
 
 import type { AlterTableAction } from '../../parser/index.ts';
-import type { SchemaChange } from '../statement/schema-changes.ts';
+import type { SchemaChange } from '../statement/traits.ts';
 
 const STATEMENTS: Readonly<
   Record<Exclude<SchemaChange['kind'], 'alter-table' | 'create-program' | 'alter-program' | 'drop-program'>, string>

@@ -4,7 +4,7 @@ import type { Datum } from '../../engine/index.ts';
 import { statementSource, withoutVersionedComments } from '../../parser/index.ts';
 import { CLIENT_COLLATION } from '../catalog/interned-settings.ts';
 import { JobNote } from '../catalog/job-recorder.ts';
-import type { SchemaChange } from '../statement/schema-changes.ts';
+import type { SchemaChange } from '../statement/traits.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { jobTypeOf } from './job-types.ts';
 

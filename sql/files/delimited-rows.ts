@@ -5,8 +5,8 @@
  * character set. Lines without escapes and quotes are cut up at once; the others are read character by character.
  */
 
-import type { IsWide } from '../session/wide-characters.ts';
 import type { FileFormat } from './file-format.ts';
+import type { IsWide } from './multibyte-characters.ts';
 
 /** Enclosure and escape have one character or none. */
 export interface DelimitedFormat extends Omit<FileFormat, 'isOptional'> {

@@ -5,10 +5,10 @@
 
 import { type Batch, type Charset, type Datum, type FieldType, isBitString, sqlErrors } from '../../engine/index.ts';
 import { columnLength } from '../server/protocol/column-definition.ts';
-import { type IsWide, wideCharacters } from '../session/wide-characters.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { FileFormat } from './file-format.ts';
 import { type ValueText, valueText, type Warn } from './file-values.ts';
+import { type IsWide, wideCharacters } from './multibyte-characters.ts';
 
 const PIECE_CHARACTERS = 1024 * 1024;
 /** Behind an escape they mean something else. */

@@ -1,9 +1,9 @@
 /** Rows on their way into a table, whatever file they come from. */
 
 import { sqlErrors } from '../../engine/index.ts';
-import { MAX_FILE_ROW_BYTES } from '../session/limits.ts';
 import type { RowReader } from './delimited-rows.ts';
 import type { FilePieces } from './input-file.ts';
+import { MAX_FILE_ROW_BYTES } from './limits.ts';
 
 export interface SourceRow {
   /** Binary strings, or bytes that are no text; null is SQL NULL. Fields that the row lacks are missing. */

@@ -10,7 +10,7 @@ import type { CatalogView } from './catalog-view.ts';
 
 /** What a provider may read. */
 export interface VirtualContext {
-  readonly server: Omit<ServerContext, 'planner'>;
+  readonly server: ServerContext;
   readonly catalog: CatalogView;
   readonly statement: StatementContext;
   readonly mayWant: MayWant;

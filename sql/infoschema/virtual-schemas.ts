@@ -101,7 +101,7 @@ const tablesOf = SCHEMAS.map(([, lines], i) => {
 
 /** `catalog` answers the newest schema each time it is asked, the others speak of stored tables. */
 export function createVirtualSchemas(
-  server: Omit<ServerContext, 'planner'>,
+  server: ServerContext,
   catalog: () => CatalogView,
   tables: Pick<VirtualContext, 'nextId' | 'statistics'>,
 ): readonly ComputedSchema[] {

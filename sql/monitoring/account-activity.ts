@@ -3,7 +3,7 @@
  * account, user and host. Counting is a look-up and a few additions for each statement.
  */
 
-import { MAX_KNOWN_ACCOUNTS } from '../session/limits.ts';
+import { MAX_KNOWN_ACCOUNTS } from './limits.ts';
 
 export class StatementTotals {
   count = 0;

@@ -6,8 +6,8 @@
 
 import type { Clock } from '../../base/index.ts';
 import { digestText, namesPassword, type ParserMode, withoutSecrets } from '../../parser/index.ts';
-import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from '../session/limits.ts';
 import { StatementTotals } from './account-activity.ts';
+import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
 
 /** Durations by classes that are 19 % apart, from a microsecond to half an hour. */

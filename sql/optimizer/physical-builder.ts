@@ -1,7 +1,6 @@
 /** Chooses how each logical node is computed. Children first; orders that an index gives make a Sort disappear. */
 
 import type { Expression } from '../../engine/index.ts';
-import { partitionAccess } from '../binder/partition-access.ts';
 import { columnUids } from '../plan/expressions.ts';
 import { determinedKeys } from '../plan/functional-dependency.ts';
 import { mapRanges } from '../plan/key-ranges.ts';
@@ -22,6 +21,7 @@ import { estimateRows } from './cardinality.ts';
 import { buildAppliedJoin } from './nested-loop-join.ts';
 import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
 import { joinedInOrder } from './ordered-join.ts';
+import { partitionAccess } from './partition-access.ts';
 import { buildApply } from './physical-apply.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { buildJoin } from './physical-join.ts';

@@ -10,7 +10,6 @@
 
 import type { ColumnExpression, Expression } from '../../engine/index.ts';
 import { type DagExecutor, type DagRequest, isPushable, isPushableAggregate } from '../../tikv-lite/index.ts';
-import type { BindContext } from '../binder/bind-context.ts';
 import { isExecutionConstant } from '../plan/expressions.ts';
 import type { PlanColumn, SortItem } from '../plan/logical-plan.ts';
 import {
@@ -22,6 +21,7 @@ import {
   type PhysicalReader,
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
+import type { OptimizerContext } from './optimizer-context.ts';
 import { aggregateHalves } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
 
@@ -30,16 +30,16 @@ const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesc
 const CONDITION_SHARE = 0.5;
 
 /** The rule for the plans of one statement; a plan that is used in several places stays shared. */
-export function pushDown(context: BindContext): (plan: PhysicalPlan) => PhysicalPlan {
+export function pushDown(context: OptimizerContext): (plan: PhysicalPlan) => PhysicalPlan {
   const rule = new PushDown(context);
   return (plan) => settled(rule.place(plan));
 }
 
 class PushDown {
-  readonly #context: BindContext;
+  readonly #context: OptimizerContext;
   readonly #placed = new Map<PhysicalPlan, PhysicalPlan>();
 
-  constructor(context: BindContext) {
+  constructor(context: OptimizerContext) {
     this.#context = context;
   }
 
@@ -182,9 +182,9 @@ class PushDown {
 /** Rewrites expressions for a store, collecting what this side has to compute for them. */
 class Parts {
   readonly computed: { slot: number; expression: Expression }[] = [];
-  readonly #context: BindContext;
+  readonly #context: OptimizerContext;
 
-  constructor(context: BindContext) {
+  constructor(context: OptimizerContext) {
     this.#context = context;
   }
 

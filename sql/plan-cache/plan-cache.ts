@@ -10,8 +10,7 @@
 import { askWhenHeapIsFull } from '../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
 import { type Normalized, type Normalizer, SLOT } from '../../parser/index.ts';
-import type { StatementKind } from '../session/statement-run.ts';
-import type { ExecutablePlan } from '../statement/statement-context.ts';
+import type { ExecutablePlan, StatementKind } from '../statement/statement-context.ts';
 import { type PlanSettings, PlanSettingsPool } from './plan-settings.ts';
 import { SharedPlansPool } from './shared-plans.ts';
 

@@ -6,8 +6,9 @@
  * elsewhere makes the plan one that nobody keeps. So nothing can shape a cached plan without being part of its key.
  */
 
-import type { Collation, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';
-import type { PlanRequest } from '../session/statement-planner.ts';
+import type { Collation, Datum, FieldType, SessionFunctions, SqlMode, TypedValue } from '../../engine/index.ts';
+import type { Need } from '../statement/required-privileges.ts';
+import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
 /**
  * The variables that types, constants, names and access paths may depend on. One that is missing here costs the
@@ -68,6 +69,29 @@ export class PlanSettingsPool {
     }
     return settings;
   }
+}
+
+/** The session as the planner sees it; made by `requestPlan` for one plan. */
+export interface PlanRequest {
+  readonly currentDatabase: string | null;
+  readonly sqlMode: SqlMode;
+  readonly collationConnection: Collation;
+  variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
+  userVariable(name: string): TypedValue;
+  /** Types of `?` markers or of literal slots; undefined where unknown (PREPARE). */
+  readonly parameterTypes: readonly (FieldType | undefined)[];
+  /** What the parameters are in the first execution, where that is known. */
+  readonly parameterValues?: readonly Datum[] | undefined;
+  /** Told the types that markers should have, as far as their uses say it; more than once for some. */
+  describeMarker?(index: number, type: FieldType): void;
+  /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
+  readonly countFoundRows: boolean;
+  /** What the statement needs to be allowed to do: the planner fills it, and plans carry it on. */
+  readonly needs: Need[];
+  /** False once something was asked that is not part of the key of cached plans. */
+  fitsKey(): boolean;
+  /** The session's own tables; the first call makes room for them. */
+  temporaryTables(): Promise<TemporaryTables>;
 }
 
 /** The session as planner and binder see it while they make one plan. */

@@ -2,8 +2,8 @@
 
 import { type Host, type ValueOrPromise, whateverComes } from '../../base/index.ts';
 import type { TypedValue } from '../../engine/index.ts';
-import { MemoryAccount } from '../session/memory-account.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
+import { MemoryAccount } from '../statement/memory-account.ts';
 
 /** Smaller ones do not count: all connections together have little of them. */
 const COUNTED_BYTES = 1 << 20;

@@ -4,9 +4,9 @@
  */
 
 import type { FieldType } from '../../engine/index.ts';
-import { MAX_SHARED_TEXT_BYTES, MAX_SHARED_TEXTS } from '../session/limits.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
+import { MAX_SHARED_TEXT_BYTES, MAX_SHARED_TEXTS } from './limits.ts';
 import type { PlanSettings } from './plan-settings.ts';
 import type { PlanFor } from './prepared-statements.ts';
 

@@ -1,8 +1,6 @@
 /** Small constructors of logical nodes that keep `columns` right. */
 
-import type { Expression } from '../../engine/index.ts';
-import { roundedToDeclaredScale } from '../../engine/index.ts';
-import type { PendingApply } from '../binder/block.ts';
+import { type Expression, roundedToDeclaredScale } from '../../engine/index.ts';
 import type {
   Apply,
   ApplyMode,
@@ -88,4 +86,11 @@ export function sort(child: LogicalPlan, items: readonly SortItem[]): LogicalPla
 
 export function limit(child: LogicalPlan, count: Expression, offset: Expression | undefined): Limit {
   return { kind: 'limit', child, columns: child.columns, count, offset };
+}
+
+/** A subquery to be applied to the block's rows before the expression that uses `column` is evaluated. */
+export interface PendingApply {
+  readonly mode: ApplyMode;
+  readonly plan: LogicalPlan;
+  readonly output: readonly PlanColumn[];
 }

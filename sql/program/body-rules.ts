@@ -2,43 +2,9 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Limit, Statement } from '../../parser/index.ts';
-import { commitsBefore } from '../statement/schema-changes.ts';
+import { checkAllowedInFunction, traitsOf } from '../statement/traits.ts';
 import type { ProgramType } from './body-compiler.ts';
 import { type Names, variableOf } from './variable-names.ts';
-
-/** In no body: 1314 with these words. */
-const NOWHERE: Readonly<Partial<Record<Statement['kind'], string>>> = {
-  use: 'USE',
-  'load-data': 'LOAD DATA',
-  'lock-tables': 'LOCK',
-  'unlock-tables': 'UNLOCK',
-};
-
-/** Besides DDL, these commit, so a function or trigger that has one cannot be created. */
-export const COMMITTING_IN_BODIES: ReadonlySet<Statement['kind']> = new Set([
-  'start-transaction',
-  'commit',
-  'rollback',
-  'create-user',
-  'alter-user',
-  'drop-user',
-  'rename-user',
-  'create-role',
-  'drop-role',
-  'grant',
-  'revoke',
-  'grant-roles',
-  'revoke-roles',
-  'set-password',
-  'analyze-table',
-  'table-maintenance',
-]);
-
-/** Statements that answer rows. */
-function answersRows(statement: Statement): boolean {
-  if (statement.kind === 'query') return statement.into === undefined;
-  return ['show', 'describe-table', 'explain', 'help'].includes(statement.kind);
-}
 
 /** LIMIT takes variables, which have to be whole numbers. Throws 1327 and 1691. */
 export function checkLimits(names: Names, tree: unknown): void {
@@ -58,9 +24,8 @@ export function checkLimits(names: Names, tree: unknown): void {
 /** Throws 1303, 1314, 1336, 1415 and 1422. */
 export function checkAllowed(type: ProgramType, statement: Statement): void {
   const { kind } = statement;
-  const refused = NOWHERE[kind];
-  if (refused !== undefined) throw sqlErrors.spBadStatement(refused);
-  if (kind === 'create-view' && statement.mode === 'alter') throw sqlErrors.spBadStatement('ALTER VIEW');
+  const traits = traitsOf(statement);
+  if (traits.refusedInPrograms !== undefined) throw sqlErrors.spBadStatement(traits.refusedInPrograms);
   if (kind === 'create-program') {
     if (statement.type === 'event') throw sqlErrors.eventRecursionForbidden();
     throw sqlErrors.spNoRecursiveCreate(statement.type.toUpperCase());
@@ -71,10 +36,6 @@ export function checkAllowed(type: ProgramType, statement: Statement): void {
     }
   }
   if (type !== 'function' && type !== 'trigger') return;
-  if (kind === 'prepare' || kind === 'execute' || kind === 'deallocate') {
-    throw sqlErrors.stmtNotAllowedInSfOrTrg('Dynamic SQL');
-  }
-  if (kind === 'flush' || kind === 'reset') throw sqlErrors.stmtNotAllowedInSfOrTrg(kind.toUpperCase());
-  if (commitsBefore(statement) || COMMITTING_IN_BODIES.has(kind)) throw sqlErrors.commitNotAllowedInSfOrTrg();
-  if (answersRows(statement)) throw sqlErrors.spNoRetset(type);
+  if (traits.returnsRows) throw sqlErrors.spNoRetset(type);
+  checkAllowedInFunction(traits);
 }

@@ -1,6 +1,6 @@
 /** Writes down how far those consumers are that read the binary log through this gateway and have a slot. */
 
-import { Rounds } from '../../base/index.ts';
+import { type Env, Rounds } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import {
   type BinlogSlot,
@@ -14,13 +14,20 @@ import {
   slotKey,
 } from '../catalog/binlog-slots.ts';
 import { inTransaction } from '../catalog/change-keys.ts';
-import type { ServerContext } from '../session/server-context.ts';
+import type { ProcessList } from '../monitoring/process-list.ts';
 import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
+import type { GlobalVariables } from '../variables/variable-store.ts';
+import type { ReplicaList } from './replica-list.ts';
 
 const INTERVAL_MS = 10_000;
 
-type KeeperContext = Pick<ServerContext, 'env' | 'globals' | 'processes' | 'replicas'>;
+interface KeeperContext {
+  readonly env: Env;
+  readonly globals: GlobalVariables;
+  readonly processes: ProcessList;
+  readonly replicas: ReplicaList;
+}
 
 export class SlotKeeper {
   readonly #server: KeeperContext;

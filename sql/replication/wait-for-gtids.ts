@@ -1,15 +1,16 @@
 /** WAIT_FOR_EXECUTED_GTID_SET on the server that writes the log itself. */
 
+import type { Env } from '../../base/index.ts';
 import { type GtidSet, sqlErrors } from '../../engine/index.ts';
-import { MAX_WAIT_MS } from '../session/limits.ts';
-import type { ServerContext } from '../session/server-context.ts';
+import type { BinaryLog } from '../statement/binary-log.ts';
+import { MAX_WAIT_MS } from '../statement/limits.ts';
 
 /** How often it looks; those who wait for a transaction of this server rarely look twice. */
 const LOOK_MS = 20;
 
 /** 0, or 1 when the time is up; no time at all for 0 seconds. Ends early when the statement is killed. */
 export async function waitForGtids(
-  { binlog, env }: Pick<ServerContext, 'binlog' | 'env'>,
+  { binlog, env }: { readonly binlog: BinaryLog | undefined; readonly env: Env },
   gtids: GtidSet,
   timeoutSeconds: number,
   signal: AbortSignal,

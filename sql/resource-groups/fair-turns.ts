@@ -7,7 +7,7 @@
 
 import type { Clock, Timers, ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../session/limits.ts';
+import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from './limits.ts';
 import { TokenBucket, unitsOfCpu } from './request-units.ts';
 
 /** Work in one turn of the event loop, before sockets are looked at again. */

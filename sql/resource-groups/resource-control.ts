@@ -5,9 +5,9 @@
 
 import { type Env, Rounds } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { MAX_RUNAWAY_QUERIES } from '../session/limits.ts';
 import { FairTurns, Share } from './fair-turns.ts';
 import type { GroupStore, RunawayWatch } from './group-store.ts';
+import { MAX_RUNAWAY_QUERIES } from './limits.ts';
 import { type Demand, partOf, STALE_SECONDS } from './quota-shares.ts';
 import {
   DEFAULT_GROUP,

@@ -6,7 +6,7 @@
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { MAX_GATED_STATEMENTS } from '../session/limits.ts';
+import { MAX_GATED_STATEMENTS } from './limits.ts';
 
 export class StatementGate {
   /** 0: as many as there are. */

@@ -4,10 +4,8 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { type Account, accountName } from '../privilege/account-store.ts';
 import { type AccountUsage, DAY_MS } from '../privilege/account-usage.ts';
-import { readOnlyRefusal } from '../privilege/read-only.ts';
+import { traitsOf } from '../statement/traits.ts';
 import type { ServerContext } from './server-context.ts';
-
-const CHANGES_OF_ROWS: ReadonlySet<Statement['kind']> = new Set(['insert', 'update', 'delete', 'load-data']);
 
 export function isExpired({ globals, env }: ServerContext, account: Account): boolean {
   const days = account.policy?.lifetimeDays ?? globals.number('default_password_lifetime');
@@ -28,7 +26,7 @@ export function checkConnections({ globals, processes, usage }: ServerContext, a
   usage.use(account, 'max_connections_per_hour');
 }
 
-export class AccountRestraints {
+export class AccountLimits {
   readonly #account: Account;
   readonly #usage: AccountUsage;
   readonly #isCounted: boolean;
@@ -63,7 +61,7 @@ export class AccountRestraints {
   admit(statement: Statement): void {
     this.checkPassword(statement);
     this.#usage.use(this.#account, 'max_queries_per_hour');
-    if (CHANGES_OF_ROWS.has(statement.kind) || readOnlyRefusal(statement).server)
-      this.#usage.use(this.#account, 'max_updates_per_hour');
+    const { logged, refusedOnReadOnlyServer } = traitsOf(statement);
+    if (logged === 'rows' || refusedOnReadOnlyServer) this.#usage.use(this.#account, 'max_updates_per_hour');
   }
 }

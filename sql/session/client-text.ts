@@ -7,7 +7,7 @@
 import { isAscii } from 'node:buffer';
 import { type Charset, findCharset, type SqlMode } from '../../engine/index.ts';
 import type { ParseOptions } from '../../parser/index.ts';
-import { type IsWide, wideCharacters } from './wide-characters.ts';
+import { type IsWide, wideCharacters } from '../files/multibyte-characters.ts';
 
 const BACKSLASH = 0x5c;
 const QUOTE = 0x27;

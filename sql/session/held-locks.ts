@@ -9,9 +9,9 @@ import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { KeptLock, LockWish } from '../catalog/lock-keeper.ts';
 import type { Patience } from '../catalog/server-locks.ts';
-import { readOnlyRefusal } from '../privilege/read-only.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { OwnLocks } from '../statement/statement-context.ts';
+import type { StatementTraits } from '../statement/traits.ts';
 import { asOfNow, checkLocked, type LockedTable, tablesToLock, wishFor } from './locked-tables.ts';
 
 export interface LockingSession {
@@ -74,10 +74,9 @@ export class HeldLocks implements OwnLocks {
   }
 
   /** Throws 1223, 1100, 1099 and 1192 for what the session may not do under its own locks. */
-  check(statement: Statement): void {
-    const { transaction, server } = readOnlyRefusal(statement);
-    if (this.keepsOthersFromWriting && transaction === 'after commit' && server)
-      throw sqlErrors.cantUpdateWithReadLock();
+  check(statement: Statement, traits: StatementTraits): void {
+    const writes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction && traits.refusedOnReadOnlyServer;
+    if (this.keepsOthersFromWriting && writes) throw sqlErrors.cantUpdateWithReadLock();
     if (!this.hasTables || this.innerDepth > 0) return;
     checkLocked(this.#tables, statement, this.#session.needsOf(statement), {
       database: this.#session.currentDatabase(),

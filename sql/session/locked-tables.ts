@@ -8,9 +8,9 @@ import { refuseMerged } from '../catalog/merged-tables.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { tablesOf } from '../ddl/view-references.ts';
 import { reachedTables } from '../dml/guarded-write.ts';
-import { readOnlyRefusal } from '../privilege/read-only.ts';
 import { tableAt, tablesNamed } from '../privilege/read-tables.ts';
 import type { Need } from '../statement/required-privileges.ts';
+import { traitsOf } from '../statement/traits.ts';
 
 /** Views in views. */
 const MAX_DEPTH = 64;
@@ -106,8 +106,9 @@ export function checkLocked(
     }
     return;
   }
-  if (NEEDS_MORE.has(statement.kind) || definesProgram(statement)) throw sqlErrors.lockOrActiveTransaction();
-  const changes = readOnlyRefusal(statement).transaction === 'after commit';
+  const traits = traitsOf(statement);
+  if (!traits.runsUnderLockTables) throw sqlErrors.lockOrActiveTransaction();
+  const changes = traits.commitsImplicitly && traits.refusedInReadOnlyTransaction;
   const written = writtenNames(statement);
   for (const { database: home, table, alias = table } of tablesNamed(statement, database)) {
     if (OPEN_SCHEMAS.has(home.toLowerCase()) || isTemporary(home, table)) continue;
@@ -128,22 +129,6 @@ function newNames(statement: Statement): readonly string[] {
   if (statement.kind !== 'alter-table') return [];
   const names = statement.actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to.name.name] : []));
   return names.filter((name) => name !== statement.table.name.name);
-}
-
-const NEEDS_MORE: ReadonlySet<Statement['kind']> = new Set([
-  'handler',
-  'create-database',
-  'alter-database',
-  'drop-database',
-  'create-view',
-  'drop-view',
-]);
-
-/** Triggers are a matter of their tables. */
-function definesProgram(statement: Statement): boolean {
-  const { kind } = statement;
-  const isDefinition = kind === 'create-program' || kind === 'alter-program' || kind === 'drop-program';
-  return isDefinition && statement.type !== 'trigger';
 }
 
 function requireLock(

@@ -6,13 +6,18 @@
 import { isPromise, type ValueOrPromise, whateverComes } from '../../base/index.ts';
 import { type Batch, type Datum, HeldRows, Limit, StatementSuspended, sliceBatch } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
-import { type ExecutablePlan, SchemaMoved, type StatementOutcome } from '../statement/statement-context.ts';
+import {
+  type ExecutablePlan,
+  SchemaMoved,
+  type StatementKind,
+  type StatementOutcome,
+} from '../statement/statement-context.ts';
 import type { HeldLocks } from './held-locks.ts';
 import { MAX_STATEMENT_ATTEMPTS } from './limits.ts';
 import { drain } from './result-delivery.ts';
 import type { Answer } from './session.ts';
 import type { StatementPlanner } from './statement-planner.ts';
-import { type RunningSession, type StatementKind, StatementRun } from './statement-run.ts';
+import { type RunningSession, StatementRun } from './statement-run.ts';
 import type { StatementWaits } from './statement-waits.ts';
 import type { TransactionControl } from './transaction-control.ts';
 import { transactionFailure } from './transaction-errors.ts';
@@ -29,7 +34,7 @@ const STAGES: Readonly<Partial<Record<StatementKind, string>>> = {
 interface PlanningSession extends RunningSession {
   readonly transaction: TransactionControl;
   readonly locks: Pick<HeldLocks, 'untilReadable'>;
-  readonly server: RunningSession['server'] & { readonly planner: Pick<StatementPlanner, 'schema'> };
+  readonly planner: Pick<StatementPlanner, 'schema'>;
 }
 
 export class PlanRunner {
@@ -119,7 +124,7 @@ export class PlanRunner {
 
   /** The plan holds as long as the schema does. */
   async #runAfter(wait: Promise<void>, run: () => ValueOrPromise<void>): Promise<void> {
-    const { planner } = this.#session.server;
+    const { planner } = this.#session;
     const { version } = planner.schema();
     await wait;
     if (planner.schema().version !== version) throw new SchemaMoved();

@@ -26,11 +26,11 @@ import type { ResourceControl } from '../resource-groups/resource-control.ts';
 import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
+import type { MemoryAccount } from '../statement/memory-account.ts';
 import type { MemoryQuota } from '../temporary/temporary-storage.ts';
 import type { PersistedVariables } from '../variables/persisted-variables.ts';
 import type { GlobalVariables } from '../variables/variable-store.ts';
 import type { ColumnarStatus } from './columnar-status.ts';
-import type { MemoryAccount } from './memory-account.ts';
 import type { PlanOffload } from './plan-offload.ts';
 import type { PreparedBranches } from './prepared-xa-transactions.ts';
 import type { StatementPlanner } from './statement-planner.ts';
@@ -38,7 +38,8 @@ import type { StatementPlanner } from './statement-planner.ts';
 export interface ServerContext {
   readonly env: Env;
   readonly storage: Storage;
-  readonly planner: StatementPlanner;
+  /** It does not see temporary tables. Statements use `Session.planner`. */
+  readonly sharedPlanner: StatementPlanner;
   readonly globals: GlobalVariables;
   readonly persisted: PersistedVariables;
   readonly accounts: AccountStore;
@@ -60,7 +61,7 @@ export interface ServerContext {
   readonly address: string;
   /** The other gateways on the same storage; undefined when there are none. */
   readonly gateways: GatewayGroup | undefined;
-  readonly plans: PlanCache;
+  readonly sharedPlans: PlanCache;
   /** Shared: it is used within one turn of the event loop only. */
   readonly normalizer: Normalizer;
   readonly systemTimeZone: TimeZone;

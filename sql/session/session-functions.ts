@@ -13,8 +13,8 @@ import { INTERNAL_ACCOUNT, type SessionAccess } from '../privilege/account-acces
 import { LOG_SETS, LogBehind } from '../replication/binlog-variables.ts';
 import { waitForGtids } from '../replication/wait-for-gtids.ts';
 import type { ConnectionIdentity } from '../server/session-port.ts';
+import { MAX_WAIT_MS } from '../statement/limits.ts';
 import { findVariable } from '../variables/variable-definition.ts';
-import { MAX_WAIT_MS } from './limits.ts';
 import type { ServerContext } from './server-context.ts';
 import type { SessionState } from './session-state.ts';
 import type { StatementWaits } from './statement-waits.ts';

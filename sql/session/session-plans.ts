@@ -1,16 +1,19 @@
-/** Makes the plans of a session's statements, in its settings and as of the time that its transaction reads. */
+/** Plans the statements of one session: with its settings, its temporary tables and the schema that its transaction reads. */
 
 import { isPromise, relieveHeap, runSteps, type Steps, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
-import type { Statement } from '../../parser/index.ts';
-import { requestPlan } from '../plan-cache/plan-settings.ts';
+import type { ParseOptions, Statement } from '../../parser/index.ts';
+import { PlanCache } from '../plan-cache/plan-cache.ts';
+import { type PlanRequest, requestPlan } from '../plan-cache/plan-settings.ts';
 import { LogBehind } from '../replication/binlog-variables.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
-import { mayEnlargeSchema } from '../statement/schema-changes.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
+import { RoutedStorage } from '../temporary/routed-storage.ts';
+import { TemporaryTables } from '../temporary/temporary-tables.ts';
+import { OWN_PLANS_BYTES } from './limits.ts';
 import type { Session } from './session.ts';
 import { locksRows } from './statement-kinds.ts';
-import type { OlderTransaction, PlanRequest } from './statement-planner.ts';
+import type { OlderTransaction, StatementPlanner } from './statement-planner.ts';
 
 /** Of one statement in a stored program, roughly. */
 const PROGRAM_PLAN_BYTES = 8192;
@@ -18,16 +21,47 @@ const PROGRAM_PLAN_BYTES = 8192;
 /** What the schema leaves of the heap, for statements that use it and for those that make it smaller. */
 const SCHEMA_RESERVE_BYTES = 16 * 1024 * 1024;
 
-type PlanningSession = Pick<Session, 'access' | 'functions' | 'programs' | 'server' | 'state'>;
-
 export class SessionPlans {
-  readonly #session: PlanningSession;
-  readonly #temporaryTables: PlanRequest['temporaryTables'];
+  /** Undefined until the session creates a temporary table. */
+  temporary: TemporaryTables | undefined;
+  /** The server's planner and plan cache, unless temporary tables change what names mean in this session. */
+  planner: StatementPlanner;
+  cache: PlanCache;
+  readonly #session: Session;
 
-  /** `temporaryTables` opens them where there are none yet. */
-  constructor(session: PlanningSession, temporaryTables: PlanRequest['temporaryTables']) {
+  constructor(session: Session) {
     this.#session = session;
-    this.#temporaryTables = temporaryTables;
+    this.planner = session.server.sharedPlanner;
+    this.cache = session.server.sharedPlans;
+  }
+
+  get parsing(): ParseOptions {
+    const { server, state } = this.#session;
+    const maxMemoryBytes = Math.min(server.runningTrees.limitBytes, state.number('parser_max_mem_size'));
+    return { sqlMode: state.sqlMode, maxMemoryBytes };
+  }
+
+  readonly #temporaryTables = async (): Promise<TemporaryTables> => {
+    if (this.temporary === undefined) {
+      const { env, server, transaction } = this.#session;
+      this.temporary = await TemporaryTables.open(server.temporaryMemory, env);
+      transaction.joinTemporary(new RoutedStorage(server.storage, this.temporary.storage));
+      this.planner = server.sharedPlanner.withTemporary(this.temporary);
+      this.cache = new PlanCache(OWN_PLANS_BYTES);
+    }
+    return this.temporary;
+  };
+
+  /** Must be called outside a transaction. */
+  dropTemporaryTables(): ValueOrPromise<void> {
+    const tables = this.temporary;
+    if (tables === undefined) return;
+    const { server, transaction } = this.#session;
+    this.temporary = undefined;
+    this.planner = server.sharedPlanner;
+    this.cache = server.sharedPlans;
+    transaction.leaveTemporary(server.storage);
+    return tables.close();
   }
 
   /** Consistent reads need a plan for their snapshot; what reads the newest data does not. */
@@ -40,13 +74,15 @@ export class SessionPlans {
     const isQuery = statement.kind === 'query' || statement.kind === 'explain';
     if (!isQuery || locksRows(statement)) return this.plan(statement, source, parameterTypes);
     const request = this.request(parameterTypes);
-    return this.made(request, () => this.#session.server.planner.planBehind(statement, source, request, behind));
+    return this.made(request, () => this.planner.planBehind(statement, source, request, behind));
   }
 
   plan(statement: Statement, source: Buffer, types: PlanRequest['parameterTypes']): ValueOrPromise<ExecutablePlan> {
-    if (mayEnlargeSchema(statement)) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
+    // The whole schema is in the heap of every server.
+    const mayGrow = statement.kind.startsWith('create-') || statement.kind === 'alter-table';
+    if (mayGrow) requireHeap(this.#session.server.env.host, SCHEMA_RESERVE_BYTES);
     const request = this.request(types);
-    return this.made(request, () => this.#session.server.planner.plan(statement, source, request));
+    return this.made(request, () => this.planner.plan(statement, source, request));
   }
 
   /** Other sessions are served between the steps. */

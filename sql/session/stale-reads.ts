@@ -93,7 +93,9 @@ export async function snapshotTimestamp(session: Session, value: Datum): Promise
 
 /** Wall clock time in the session's time zone. */
 async function timeOf(session: Session, text: string): Promise<Ts> {
-  const { value } = await session.evaluate(`CAST(UNIX_TIMESTAMP(CAST((${text}) AS DATETIME(6))) * 1000000 AS SIGNED)`);
+  const { value } = await session.statements.evaluate(
+    `CAST(UNIX_TIMESTAMP(CAST((${text}) AS DATETIME(6))) * 1000000 AS SIGNED)`,
+  );
   if (value === null) throw sqlErrors.invalidAsOf('as of timestamp cannot be NULL');
   return session.server.clockHistory.timestampAt(Math.floor(Number(value) / MICROS_PER_MS));
 }

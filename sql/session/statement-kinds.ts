@@ -1,51 +1,19 @@
 /** What the session needs to know of a statement before anybody runs it. */
 
 import type { Statement } from '../../parser/index.ts';
-import { isSchemaChange } from '../statement/schema-changes.ts';
+import type { StatementKind } from '../statement/statement-context.ts';
 import { LONG_STATEMENT_BYTES } from './limits.ts';
-import type { StatementKind } from './statement-run.ts';
-
-/** Statements that planner and executor run. */
-export function isPlanned(statement: Statement): boolean {
-  switch (statement.kind) {
-    case 'query':
-    case 'insert':
-    case 'update':
-    case 'delete':
-      return true;
-    case 'explain':
-      return statement.target.kind === 'statement';
-    default:
-      return isSchemaChange(statement);
-  }
-}
 
 export function statementKindOf(statement: Statement): StatementKind {
-  switch (statement.kind) {
-    case 'query':
-      return 'select';
-    case 'insert':
-    case 'update':
-    case 'delete':
-      return statement.kind;
-    case 'create-table':
-      return statement.as === undefined ? 'other' : 'insert';
-    default:
-      return 'other';
-  }
+  const { kind } = statement;
+  if (kind === 'query') return 'select';
+  if (kind === 'insert' || kind === 'update' || kind === 'delete') return kind;
+  return kind === 'create-table' && statement.as !== undefined ? 'insert' : 'other';
 }
 
 /** INSERT IGNORE and its like. */
 export function isIgnore(statement: Statement): boolean {
   return 'ignore' in statement && statement.ignore === true;
-}
-
-/** Statements that speak about the statement before them and therefore keep its warnings. */
-export function isDiagnostics(statement: Statement): boolean {
-  if (statement.kind === 'get-diagnostics') return true;
-  if (statement.kind !== 'show') return false;
-  const { kind } = statement.what;
-  return kind === 'warnings' || kind === 'errors' || kind === 'warning count' || kind === 'error count';
 }
 
 /** Whether a query, or a subquery of it, locks rows (FOR UPDATE, FOR SHARE): then all of it reads the newest data. */

@@ -1,7 +1,7 @@
 /** What the session asks of planner and catalog; `sql/executor` stands behind it. */
 
 import type { Steps, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Collation, Datum, FieldType, SqlMode, TableInfo, TimeZone, TypedValue } from '../../engine/index.ts';
+import type { TableInfo, TimeZone } from '../../engine/index.ts';
 import type { LoadData, Statement } from '../../parser/index.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { LoadOptions } from '../binder/bind-insert.ts';
@@ -9,35 +9,13 @@ import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
+import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext } from '../statement/statement-context.ts';
 import type { StatisticsKeeper } from '../statistics/statistics-keeper.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
-
-/** The session as the planner sees it; made by `requestPlan` for one plan. */
-export interface PlanRequest {
-  readonly currentDatabase: string | null;
-  readonly sqlMode: SqlMode;
-  readonly collationConnection: Collation;
-  variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
-  userVariable(name: string): TypedValue;
-  /** Types of `?` markers or of literal slots; undefined where unknown (PREPARE). */
-  readonly parameterTypes: readonly (FieldType | undefined)[];
-  /** What the parameters are in the first execution, where that is known. */
-  readonly parameterValues?: readonly Datum[] | undefined;
-  /** Told the types that markers should have, as far as their uses say it; more than once for some. */
-  describeMarker?(index: number, type: FieldType): void;
-  /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
-  readonly countFoundRows: boolean;
-  /** What the statement needs to be allowed to do: the planner fills it, and plans carry it on. */
-  readonly needs: Need[];
-  /** False once something was asked that is not part of the key of cached plans. */
-  fitsKey(): boolean;
-  /** The session's own tables; the first call makes room for them. */
-  temporaryTables(): Promise<TemporaryTables>;
-}
 
 export type CreateText =
   | { readonly kind: 'table'; readonly text: string }

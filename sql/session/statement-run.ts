@@ -37,6 +37,7 @@ import type {
   IdSettings,
   OwnLocks,
   StatementContext,
+  StatementKind,
   StatementTransaction,
   TriggeredRow,
 } from '../statement/statement-context.ts';
@@ -48,8 +49,6 @@ import { StatementSpill } from './statement-spill.ts';
 
 /** Starting a helper is a long call itself: who has waited for the last one is answered first, also after a commit. */
 const BEFORE_HELPER_MS = 10;
-
-export type StatementKind = EvaluationContext['statementKind'];
 
 export interface InnerPrograms {
   /** The innermost last. */

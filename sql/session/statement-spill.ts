@@ -6,9 +6,9 @@
 
 import { defined, type TemporaryFile, type TemporaryFiles } from '../../base/index.ts';
 import type { SpillSpace, SpillUse } from '../../engine/index.ts';
+import type { MemoryAccount } from '../statement/memory-account.ts';
 import { findVariable } from '../variables/variable-definition.ts';
 import type { SessionVariables } from '../variables/variable-store.ts';
-import type { MemoryAccount } from './memory-account.ts';
 
 /** The share of its quota that a statement uses before it goes to disk; the rest is for operators that cannot. */
 const SOFT_SHARE = 0.5;

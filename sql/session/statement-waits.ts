@@ -8,7 +8,7 @@
 import type { Env } from '../../base/index.ts';
 import { StatementSuspended, sqlErrors } from '../../engine/index.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
-import { MAX_WAIT_MS } from './limits.ts';
+import { MAX_WAIT_MS } from '../statement/limits.ts';
 import { Repetition } from './repetition.ts';
 
 /** Of the session whose statement waits. */

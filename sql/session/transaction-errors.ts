@@ -1,7 +1,8 @@
 /** What a TransactionError means to a MySQL client, and how much of the transaction it ends. */
 
-import { type SqlError, sqlErrors } from '../../engine/index.ts';
-import type { TransactionError } from '../../tikv-lite/index.ts';
+import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
+import type { SessionState } from './session-state.ts';
 
 export interface TransactionFailure {
   readonly error: SqlError;
@@ -40,4 +41,12 @@ export function transactionFailure(error: TransactionError, atCommit: boolean): 
     case 'unavailable':
       return { error: sqlErrors.getErrno(168, error.message), endsTransaction: true };
   }
+}
+
+/** Adds a statement's failure to the diagnostics area, and returns the error that the client gets. */
+export function recordFailure(state: SessionState, error: unknown): unknown {
+  const sqlError = error instanceof TransactionError ? transactionFailure(error, true).error : error;
+  if (sqlError instanceof SqlError) state.warnError(sqlError);
+  state.rowCount = -1;
+  return sqlError;
 }

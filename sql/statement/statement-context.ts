@@ -176,3 +176,5 @@ export interface ExecutablePlan {
   isOutdated?: (() => boolean) | undefined;
   execute(context: StatementContext): ValueOrPromise<StatementOutcome>;
 }
+
+export type StatementKind = EvaluationContext['statementKind'];

@@ -51,7 +51,7 @@ test('where nobody else has the log it stops, until RESET MASTER begins another 
     await server.forget();
     const others = { log: { files: gone, dump: gone }, areExpected: () => Promise.resolve(false) };
     const node = await openNode('log', others);
-    const { storage } = server.sql.session.server;
+    const { storage } = server.sql.session.session.server;
     const options = { env: realEnv, storage, binlog: node, version: '0.1.0', systemTimeZone: 'UTC', variables: {} };
     const sql = SqlHarness.over(await openSql(options));
     try {

@@ -38,7 +38,7 @@ function pluginOf(name: string): Plugin {
   return plugin as Plugin;
 }
 
-function isAllowed({ server, user }: Session, password: string): boolean {
+function isAllowed({ server, identity: { user } }: Session, password: string): boolean {
   return isStrongEnough(password, user, (name) => server.globals.get(requireVariable(`validate_password.${name}`)));
 }
 

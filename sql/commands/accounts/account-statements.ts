@@ -44,8 +44,8 @@ type Changes = Map<string, Account | undefined>;
 export async function runAccountStatement(
   session: Session,
   statement: AccountStatement,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): Promise<void> {
   if (statement.kind === 'set-role') {
     setRole(session, statement);
@@ -55,8 +55,7 @@ export async function runAccountStatement(
   reportIgnoredAccountClauses(session, statement);
   const group = 'options' in statement ? statement.options.resourceGroup : undefined;
   if (group !== undefined) requireGroup(session, group);
-  await session.transaction.commit();
-  const { serverLocks } = session.server.planner.locks;
+  const { serverLocks } = session.planner.locks;
   const { complete, made } = withRandomPasswords(session, statement);
   const changes = await serverLocks.define(session.locks.patience, () => changeAccounts(session, complete, source));
   const told = made.filter(({ account }) => changes.has(keyOfAccount(session, account)));
@@ -70,7 +69,7 @@ async function changeAccounts(
   source: Buffer,
 ): Promise<Changes> {
   await session.server.accounts.refresh();
-  if (ownPassword(session, statement) === undefined) session.restraints?.checkPassword();
+  if (ownPassword(session, statement) === undefined) session.login.limits?.checkPassword();
   for (const [operation, name] of namesTakenOrFreed(statement))
     checkDefinerUse(session, operation, resolveAccount(session, name));
   const changes: Changes = new Map();
@@ -103,9 +102,9 @@ async function changeAccounts(
   const tell = tellStatement(session, accountText(session, statement, source, hashOf));
   if (changes.size > 0) await session.server.accounts.change([...changes], tell);
   else if (tell !== undefined) await changeKeys(session.server.storage, [], tell);
-  const own = changes.get(session.account);
+  const own = changes.get(session.login.account);
   const isRenewed = own?.expired === false && ownPassword(session, statement) !== undefined;
-  if (session.restraints !== undefined && isRenewed) session.restraints.isExpired = false;
+  if (session.login.limits !== undefined && isRenewed) session.login.limits.isExpired = false;
   return changes;
 }
 
@@ -203,7 +202,7 @@ function ownPassword(session: Session, statement: AccountStatement): UserSpecifi
   const named = statement.kind === 'alter-user' ? statement.users : [];
   return (statement.kind === 'set-password' ? [specificationOf(statement)] : named).find(
     ({ account, password, authenticationString }) =>
-      (password ?? authenticationString) !== undefined && keyOfAccount(session, account) === session.account,
+      (password ?? authenticationString) !== undefined && keyOfAccount(session, account) === session.login.account,
   );
 }
 
@@ -414,7 +413,7 @@ function grantPrivileges(session: Session, statement: GrantPrivileges, changes: 
 /** Privileges on a table that does not exist are only for its maker. Throws 1054 and 1146. */
 function checkObject(session: Session, level: GrantLevel, privileges: readonly Privilege[]): void {
   if (level.schema === '*' || level.object === '*') return;
-  const { planner } = session.server;
+  const { planner } = session;
   const schema = planner.schema().stored;
   const routine = routineOf(level.object);
   if (routine !== undefined) {

@@ -34,7 +34,7 @@ export function checkDefinerUse(
   operation: string,
   { user, host }: { readonly user: string; readonly host: string },
 ): void {
-  const object = definedObject(session.server.planner.schema(), accountName(user, host));
+  const object = definedObject(session.planner.schema(), accountName(user, host));
   if (object === undefined) return;
   const shown = `'${user}'@'${host}'`;
   if (!session.access.holdsGlobally('SET_USER_ID', 'SUPER')) throw sqlErrors.accountIsDefiner(operation, shown, object);

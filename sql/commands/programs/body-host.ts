@@ -3,7 +3,7 @@
  * them; those of a function or trigger run inside the statement that needs it.
  */
 
-import type { ValueOrPromise } from '../../../base/index.ts';
+import { isPromise, type ValueOrPromise } from '../../../base/index.ts';
 import {
   type Batch,
   type Datum,
@@ -16,17 +16,20 @@ import {
 import type { SetAssignment, Statement, TableName } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../binder/bind-context.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import { argumentValues, compiledProgram, runProcedure } from '../../program/compiled-program.ts';
 import type { Condition } from '../../program/conditions.ts';
 import type { BodySql, CallArgument, KeptRows, ProgramHost } from '../../program/program-host.ts';
 import type { ResultWriter } from '../../server/session-port.ts';
-import type { InnerRunner } from '../../session/inner-runner.ts';
 import type { Session } from '../../session/session.ts';
 import { StatementRun } from '../../session/statement-run.ts';
+import { recordFailure } from '../../session/transaction-errors.ts';
 import type { Diagnostics } from '../../statement/diagnostics.ts';
 import type { Need } from '../../statement/required-privileges.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import { userVariableOf } from '../../variables/typed-variable.ts';
 import { defaultAssignment, expressionAssignment } from '../set-variable.ts';
+import type { InnerRunner } from './inner-runner.ts';
+import { findProcedure, insideProgram } from './program-settings.ts';
 
 /** Takes the rows of a query that the program itself wants. */
 class KeepingWriter implements ResultWriter {
@@ -176,7 +179,7 @@ export class BodyHost implements ProgramHost {
   }
 
   environment(): PlanEnvironment {
-    return this.#session.bindingEnvironment();
+    return this.#session.planner.environmentOf(this.#session.plans.request([]));
   }
 
   checkPrivileges(needs: readonly Need[]): void {
@@ -203,12 +206,23 @@ export class BodyHost implements ProgramHost {
     const { inner } = this.options;
     const prepared = this.#prepared(statement);
     if (inner !== undefined) return inner.runTo(prepared, parameters, writer);
-    return this.#session.programs.run(prepared, parameters, writer);
+    // A procedure's statement runs like one that the client has sent.
+    const { state, statements } = this.#session;
+    const fail = (error: unknown): never => {
+      throw recordFailure(state, error);
+    };
+    statements.begin();
+    try {
+      const done = statements.runPrepared(prepared, parameters, { writer, more: true });
+      return isPromise(done) ? done.catch(fail) : done;
+    } catch (error) {
+      return fail(error);
+    }
   }
 
   /** Plans are kept with the statement, for all sessions; those over temporary tables are their session's own. */
   #prepared(statement: BodySql): PreparedStatement {
-    const { temporary } = this.#session;
+    const { temporary } = this.#session.plans;
     if (temporary === undefined) return statement as PreparedStatement;
     let known = ownStatements.get(temporary);
     if (known === undefined) ownStatements.set(temporary, (known = new WeakMap()));
@@ -235,7 +249,7 @@ export class BodyHost implements ProgramHost {
   }
 
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void> {
-    return this.#session.programs.callProcedure(procedure, args, this.options);
+    return callProcedure(this.#session, procedure, args, this.options);
   }
 
   warn(warning: SqlWarning): void {
@@ -250,7 +264,7 @@ export class BodyHost implements ProgramHost {
     const statement: Statement = { kind: 'set', assignments: [assignment], start: 0, end: 0 };
     if (assignment.kind !== 'system-variable') return this.run({ statement, source: NO_SOURCE, parameterCount: 0 }, []);
     // The program has computed the value, so the statement does not pass through the session, which would check it.
-    this.#session.authorize(statement);
+    this.#session.statements.authorize(statement);
     const { scope, name } = assignment;
     // The calling statement is logged as a whole.
     if (name === 'sql_log_bin' && this.options.inner !== undefined) throw sqlErrors.sqlLogBinInFunction();
@@ -262,3 +276,19 @@ export class BodyHost implements ProgramHost {
 const NO_SOURCE = Buffer.alloc(0);
 
 const ownStatements = new WeakMap<object, WeakMap<BodySql, PreparedStatement>>();
+
+/** The arguments belong to the caller: they are evaluated and assigned outside the procedure. Throws 1046, 1305, 1370 and 1456. */
+export async function callProcedure(
+  session: Session,
+  procedure: TableName,
+  args: readonly CallArgument[],
+  options: HostOptions,
+): Promise<void> {
+  const { info, fullName } = findProcedure(session, procedure);
+  const program = compiledProgram(session.env.host, info);
+  const values = await argumentValues(program, fullName, args);
+  const results = await insideProgram(session, program, () =>
+    runProcedure(program, new BodyHost(session, options), values),
+  );
+  for (const { index, name, value } of results) args[index]?.store?.(value, name);
+}

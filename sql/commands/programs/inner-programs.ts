@@ -8,8 +8,8 @@ import type { StatementRun } from '../../session/statement-run.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import type { TriggeredRow } from '../../statement/statement-context.ts';
 import { BodyHost, RefusingWriter } from './body-host.ts';
-import { checkDepth } from './call-procedure.ts';
-import { enterProgram } from './program-settings.ts';
+import { runInside } from './inner-runner.ts';
+import { checkDepth, enterProgram } from './program-settings.ts';
 
 /** Without a promise as long as the program waits for nothing. */
 function inside<T>(
@@ -29,7 +29,7 @@ function inside<T>(
   const writer = new RefusingWriter(info.kind);
   return whateverComes(
     () =>
-      session.programs.inside(outer, (inner) =>
+      runInside(session, outer, (inner) =>
         body(new BodyHost(session, { inner, outer, writer, handled: () => undefined })),
       ),
     () => {

@@ -3,9 +3,12 @@
  * definition, and with the rights of its definer unless it says INVOKER.
  */
 
+import type { ValueOrPromise } from '../../../base/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
+import type { TableName } from '../../../parser/index.ts';
 import { AccountAccess, type SessionAccess } from '../../privilege/account-access.ts';
 import { splitAccountName } from '../../privilege/account-store.ts';
+import { routineNeed } from '../../privilege/program-needs.ts';
 import type { CompiledProgram } from '../../program/compiled-program.ts';
 import type { Session } from '../../session/session.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
@@ -39,7 +42,7 @@ export function enterProgram(session: Session, { info: program, definerNeeds }: 
   return () => {
     session.access = access;
     if (state.database !== outer) {
-      const isThere = outer === null || session.server.planner.hasDatabase(outer);
+      const isThere = outer === null || session.planner.hasDatabase(outer);
       state.enterDatabase(isThere ? outer : null);
     }
     // What the program itself has set of these ends with it, too.
@@ -67,4 +70,49 @@ function accessOf(session: Session, { kind, definer, routine }: ProgramInfo): Se
   const made = new AccountAccess(server.accounts, account, account.host, roleSettings(server.globals));
   session.programs.definers.set(definer, { generation, access: made });
   return made;
+}
+
+/** Programs inside programs. */
+const MAX_DEPTH = 256;
+
+/** Throws 1046, 1305 and 1370. */
+export function findProcedure(
+  session: Session,
+  { schema, name }: TableName,
+): { readonly info: ProgramInfo; readonly fullName: string } {
+  const database = schema?.name ?? session.state.database;
+  if (database === null) throw sqlErrors.noDb();
+  const info = session.planner.schema().program('procedure', database, name.name);
+  session.access.check([routineNeed({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
+  const fullName = `${database}.${name.name}`;
+  if (info === undefined) throw sqlErrors.spDoesNotExist('PROCEDURE', fullName);
+  return { info, fullName };
+}
+
+/** Runs `body` with the session as the program wants it. Throws 1424, 1436 and 1456. */
+export async function insideProgram<T>(
+  session: Session,
+  program: CompiledProgram,
+  body: () => ValueOrPromise<T>,
+): Promise<T> {
+  const { info } = program;
+  const { running } = session.programs;
+  checkDepth(session, info);
+  const leave = enterProgram(session, program);
+  running.push(info);
+  try {
+    return await body();
+  } finally {
+    running.pop();
+    leave();
+  }
+}
+
+export function checkDepth({ programs: { running }, state }: Session, info: ProgramInfo): void {
+  if (running.length >= MAX_DEPTH) throw sqlErrors.stackOverrunNeedMore(running.length, MAX_DEPTH, 1);
+  const depth = running.filter(({ id }) => id === info.id).length;
+  if (depth === 0) return;
+  if (info.kind !== 'procedure') throw sqlErrors.spNoRecursion();
+  const limit = state.number('max_sp_recursion_depth');
+  if (depth > limit) throw sqlErrors.spRecursionLimit(limit, info.name);
 }

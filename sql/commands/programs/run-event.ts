@@ -5,7 +5,7 @@ import { CapturingWriter } from '../../session/capture.ts';
 import type { Session } from '../../session/session.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
 import { BodyHost } from './body-host.ts';
-import { insideProgram } from './call-procedure.ts';
+import { insideProgram } from './program-settings.ts';
 
 /** What its queries answer nobody sees. */
 class UnseenWriter extends CapturingWriter {

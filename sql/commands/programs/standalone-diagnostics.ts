@@ -6,7 +6,7 @@ import { compileAlone } from '../../program/compiled-program.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { BodyHost, RefusingWriter } from './body-host.ts';
 
-export function runAlone(session: Session, statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+export function runAlone(session: Session, statement: Statement, answer: Answer, source: Buffer): ValueOrPromise<void> {
   const host = new BodyHost(session, {
     inner: undefined,
     outer: undefined,

@@ -112,7 +112,7 @@ function createTable(
 ): ValueOrPromise<void> {
   const database = table.schema?.name ?? session.state.database;
   if (database === null) throw sqlErrors.noDb();
-  const text = session.server.planner.showCreateTable(
+  const text = session.planner.showCreateTable(
     database,
     table.name.name,
     session.state.database,
@@ -161,7 +161,7 @@ function sendView(session: Session, name: string, create: CreateText & { kind: '
 }
 
 function createDatabase(session: Session, name: string, ifNotExists: boolean, answer: Answer): void {
-  const text = session.server.planner.showCreateDatabase(name, ifNotExists);
+  const text = session.planner.showCreateDatabase(name, ifNotExists);
   const columns = [textColumn('Database', 64), textColumn('Create Database', 1024)];
   answerRows(session, columns, [[name, text]], answer);
 }

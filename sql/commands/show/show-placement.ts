@@ -55,7 +55,7 @@ function answerShown(
       `SELECT ${row.map((text, at) => `${quoteText(session, text)} AS ${quoteName(titles[at] ?? '')}`).join(', ')}`,
   );
   const limit = rows.length === 0 ? ' LIMIT 0' : '';
-  return session.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);
+  return session.statements.runText(`SELECT * FROM (${lines.join(' UNION ALL ')}${limit}) AS shown${where}`, answer);
 }
 
 /** The rule that everything has which no policy is for. */
@@ -121,8 +121,8 @@ class Places {
   }
 
   #places(what: PlacementTarget): readonly Place[] {
-    const { access, state, server } = this.#session;
-    const databases = [...server.planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
+    const { access, state, planner } = this.#session;
+    const databases = [...planner.schema().databases].sort(([a], [b]) => (a < b ? -1 : 1));
     switch (what.kind) {
       case 'placement of database': {
         const name = what.database.name;
@@ -135,7 +135,7 @@ class Places {
       case 'placement of table': {
         const database = what.table.schema?.name ?? state.database;
         if (database === null) throw sqlErrors.noDb();
-        const table = server.planner.schema().database(database)?.tables.get(what.table.name.name);
+        const table = planner.schema().database(database)?.tables.get(what.table.name.name);
         if (table === undefined) throw sqlErrors.noSuchTable(database, what.table.name.name);
         return this.#ofTable(database, table, what.partition?.name);
       }
@@ -183,7 +183,7 @@ class Places {
   async #states(places: readonly (readonly HexRange[])[]): Promise<readonly string[]> {
     if (places.length === 0) return [];
     // With one store there is nothing to do.
-    if (this.#session.server.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
+    if (this.#session.planner.catalog.placement?.isEffective !== true) return places.map(() => 'PENDING');
     const states = await askDriver(this.#session, { kind: 'placement-states', ranges: places.flat() });
     let at = 0;
     return places.map((ranges) => {

@@ -25,10 +25,10 @@ function missing(kind: ProgramKind, name: string): Error {
 }
 
 export function showProgram(session: Session, kind: ProgramKind, named: TableName, answer: Answer): void {
-  const { state, server } = session;
+  const { state, planner } = session;
   const database = named.schema?.name ?? state.database;
   if (database === null) throw sqlErrors.noDb();
-  const schema = server.planner.schema();
+  const schema = planner.schema();
   if (kind === 'trigger' && !schema.hasDatabase(database)) throw sqlErrors.badDb(database);
   const program = schema.program(kind, database, named.name.name);
   // The privileges for triggers and events were checked with the statement.
@@ -66,8 +66,8 @@ export function showProgram(session: Session, kind: ProgramKind, named: TableNam
   answerRows(session, columns, [row], answer);
 }
 
-function tableOf({ server }: Session, { database, trigger }: ProgramInfo): string | undefined {
+function tableOf({ planner }: Session, { database, trigger }: ProgramInfo): string | undefined {
   if (trigger === undefined) return undefined;
-  const tables = [...(server.planner.schema().database(database)?.tables.values() ?? [])];
+  const tables = [...(planner.schema().database(database)?.tables.values() ?? [])];
   return tables.find((table) => identityOf(table) === trigger.table)?.name;
 }

@@ -42,7 +42,7 @@ const COLUMNS = [
 export function tableOf(session: Session, { schema, name }: TableName): TableInfo {
   const database = schema?.name ?? session.state.database;
   if (database === null) throw sqlErrors.noDb();
-  return session.server.planner.storedTable(database, name.name);
+  return session.planner.storedTable(database, name.name);
 }
 
 /** Throws 1176. */
@@ -84,7 +84,7 @@ export async function showTableRegions(
   const names = COLUMNS.map(({ name }) => `\`${name}\``).join(', ');
   const literal = (value: Datum): string => (typeof value === 'string' ? `'${value}'` : String(value));
   const values = rows.map((row) => `ROW(${row.map(literal).join(', ')})`).join(', ');
-  await session.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);
+  await session.statements.runText(`SELECT * FROM (VALUES ${values}) AS shown (${names})${where}`, answer);
 }
 
 function rowOf({ region, leader, keys, statistics }: RegionStatus): readonly Datum[] {

@@ -25,8 +25,8 @@ function condition(session: Session, filter: ShowFilter | undefined, firstColumn
 export function runShow(
   session: Session,
   statement: ShowStatement,
-  source: Buffer,
   answer: Answer,
+  source: Buffer,
 ): ValueOrPromise<void> {
   if (statement.what.kind === 'table regions') {
     const where = condition(session, statement.filter, 'REGION_ID', source);
@@ -50,7 +50,7 @@ export function runShow(
   const { what } = statement;
   return what.kind === 'columns' || what.kind === 'index'
     ? describe(session, what.table, text, answer)
-    : chain(readsLog(session, statement, source), () => session.runText(text, answer));
+    : chain(readsLog(session, statement, source), () => session.statements.runText(text, answer));
 }
 
 /** Variables that tell what the binary log holds wait for it only where somebody seems to look for them. */
@@ -70,9 +70,11 @@ function readsLog(
 
 /** Answers `text` about one table. information_schema does not have the temporary ones, but these statements know them. */
 function describe(session: Session, { schema, name }: TableName, text: string, answer: Answer): ValueOrPromise<void> {
-  const { temporary } = session;
+  const { temporary } = session.plans;
   const isTemporary = temporary?.has(schema?.name ?? session.state.database ?? '', name.name) === true;
-  return isTemporary ? session.runTextOver(temporary.catalog.snapshot(), text, answer) : session.runText(text, answer);
+  return isTemporary
+    ? session.statements.runTextOver(temporary.catalog.snapshot(), text, answer)
+    : session.statements.runText(text, answer);
 }
 
 interface ShowQuery {
@@ -128,7 +130,7 @@ function titled(title: string, filter: ShowFilter | undefined): string {
 function requireDatabase(session: Session, given: string | undefined): string {
   const name = given ?? session.state.database;
   if (name === null) throw sqlErrors.noDb();
-  if (!session.server.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
+  if (!session.planner.hasDatabase(name)) throw sqlErrors.badDb(name);
   return name;
 }
 
@@ -161,14 +163,14 @@ function inDatabase(
 /** Throws 1146 for a table that does not exist. */
 function inTable(session: Session, table: TableName, kind: 'index', firstColumn: string): ShowQuery {
   const database = requireDatabase(session, table.schema?.name);
-  session.server.planner.fieldList(database, table.name.name);
+  session.planner.fieldList(database, table.name.name);
   const where = `TABLE_SCHEMA = ${quoteText(session, database)} AND TABLE_NAME = ${quoteText(session, table.name.name)}`;
   return { firstColumn, text: `${SHOW_QUERIES[kind].text} WHERE ${where}` };
 }
 
 function columnsQuery(session: Session, table: TableName, full: boolean): ShowQuery {
   const database = requireDatabase(session, table.schema?.name);
-  session.server.planner.fieldList(database, table.name.name);
+  session.planner.fieldList(database, table.name.name);
   const collation = full ? 'COLLATION_NAME AS `Collation`, ' : '';
   const rest = full ? ', PRIVILEGES AS `Privileges`, COLUMN_COMMENT AS `Comment`' : '';
   return {

@@ -3,7 +3,7 @@
 import { sqlErrors } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { type CompatibilityHost, type Ignored, reportIgnored, warnOfIgnored } from '../../statement/compatibility.ts';
-import type { SchemaChange } from '../../statement/schema-changes.ts';
+import type { SchemaChange } from '../../statement/traits.ts';
 
 const NOT_ENCRYPTED = 'data is stored unencrypted';
 const NO_EXPIRY = 'rows never expire';

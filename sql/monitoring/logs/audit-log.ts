@@ -1,7 +1,7 @@
 /** Who did what: one event a line, as JSON with the names of MySQL Enterprise's audit log. */
 
 import type { Clock } from '../../../base/index.ts';
-import { MAX_AUDIT_TABLE_BYTES } from '../../session/limits.ts';
+import { MAX_AUDIT_TABLE_BYTES } from '../limits.ts';
 import type { LogFile } from './log-file.ts';
 import { type EndedStatement, type LoggedSession, userOf } from './logged-session.ts';
 

@@ -1,7 +1,7 @@
 /** Everything that clients send, in MySQL's format and as records. */
 
 import type { Clock } from '../../../base/index.ts';
-import { MAX_LOG_TABLE_BYTES } from '../../session/limits.ts';
+import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { LogFile } from './log-file.ts';
 import { isoMicros, type LoggedSession } from './logged-session.ts';
 

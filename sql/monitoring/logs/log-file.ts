@@ -4,7 +4,7 @@
  */
 
 import type { Disk, DiskFile } from '../../../base/index.ts';
-import { MAX_UNWRITTEN_LOG_BYTES } from '../../session/limits.ts';
+import { MAX_UNWRITTEN_LOG_BYTES } from '../limits.ts';
 
 const LINE_FEED = 0x0a;
 

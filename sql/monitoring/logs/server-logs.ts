@@ -5,9 +5,9 @@
 
 import { resolve } from 'node:path';
 import { type Disk, type Env, MemoryDisk } from '../../../base/index.ts';
-import { MAX_LOG_FILE_BYTES, MAX_LOG_TABLE_BYTES } from '../../session/limits.ts';
 import { requireVariable } from '../../variables/variable-definition.ts';
 import type { GlobalVariables } from '../../variables/variable-store.ts';
+import { MAX_LOG_FILE_BYTES, MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { ServerStatus } from '../server-status.ts';
 import { AuditFilter } from './audit-filter.ts';
 import { type AuditedConnection, AuditLog } from './audit-log.ts';

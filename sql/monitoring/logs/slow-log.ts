@@ -5,7 +5,7 @@
 
 import { createHash } from 'node:crypto';
 import type { Clock } from '../../../base/index.ts';
-import { MAX_LOG_TABLE_BYTES } from '../../session/limits.ts';
+import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
 import type { LogFile } from './log-file.ts';
 import { type EndedStatement, isoMicros, type LoggedSession, userHost } from './logged-session.ts';
 

@@ -1,8 +1,8 @@
 /** A statement that has just ended: what logs want to know of it is found out when they ask. */
 
+import type { SqlMode } from '../../../engine/index.ts';
 import { digestText, textForLogs } from '../../../parser/index.ts';
-import { MAX_LOGGED_CHARACTERS } from '../../session/limits.ts';
-import type { SessionState } from '../../session/session-state.ts';
+import { MAX_LOGGED_CHARACTERS } from '../limits.ts';
 import { statementEvent } from '../statement-events.ts';
 import type { EndedStatement } from './logged-session.ts';
 
@@ -22,6 +22,14 @@ export interface RunStatement {
   executedText(): string | undefined;
 }
 
+/** The part of a session's state that describes its last statement. */
+interface EndedState {
+  readonly sqlMode: SqlMode;
+  readonly foundRows: number;
+  readonly rowCount: number;
+  readonly lastInsertId: number | bigint;
+}
+
 export interface StatementCourse {
   readonly tookMs: number;
   readonly rowsExamined: number;
@@ -30,18 +38,18 @@ export interface StatementCourse {
 }
 
 /** For texts that have only been cut where the log would cut them, too. */
-export function loggedText(text: string, state: Pick<SessionState, 'sqlMode'>): string {
+export function loggedText(text: string, state: Pick<EndedState, 'sqlMode'>): string {
   return textForLogs(text.slice(0, MAX_LOGGED_CHARACTERS), state.sqlMode);
 }
 
 export class StatementEnd {
   readonly course: StatementCourse;
   readonly #run: RunStatement;
-  readonly #state: SessionState;
+  readonly #state: EndedState;
   #text: string | undefined;
   #kind: { readonly text: string | null; readonly event: string } | undefined;
 
-  constructor(run: RunStatement, course: StatementCourse, state: SessionState) {
+  constructor(run: RunStatement, course: StatementCourse, state: EndedState) {
     this.#run = run;
     this.course = course;
     this.#state = state;

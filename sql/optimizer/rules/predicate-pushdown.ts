@@ -4,7 +4,7 @@
  */
 
 import type { Expression } from '../../../engine/index.ts';
-import { nodeCount } from '../../binder/expansion-limit.ts';
+import { nodeCount } from '../../plan/expansion-limit.ts';
 import {
   columnOf,
   conjuncts,

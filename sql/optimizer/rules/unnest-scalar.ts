@@ -6,7 +6,6 @@
  */
 
 import { type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import type { BindContext } from '../../binder/bind-context.ts';
 import { columnOf, coveredBy, touches, uidsOf } from '../../plan/expressions.ts';
 import { hasOneRowPerKey } from '../../plan/functional-dependency.ts';
 import type { Aggregation, Apply, LogicalPlan, PlanColumn, Projection } from '../../plan/logical-plan.ts';
@@ -15,6 +14,7 @@ import { freeUids, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { readsAnyColumns } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
+import type { OptimizerContext } from '../optimizer-context.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
@@ -22,7 +22,7 @@ import { pushDownPredicates } from './predicate-pushdown.ts';
 /** `conditions`: what rows of `plan` have to pass next. */
 export function unnestScalars(
   plan: LogicalPlan,
-  context: BindContext,
+  context: OptimizerContext,
   conditions: readonly Expression[] = [],
 ): LogicalPlan {
   const next = plan.kind === 'selection' ? plan.conditions : plan.kind === 'apply' ? conditions : [];
@@ -82,7 +82,7 @@ function correlationOf({ left }: Apply, source: LogicalPlan): Correlation | unde
   return { pairs: keys as readonly KeyPair[], child: select(source.child, kept) };
 }
 
-function unnestAggregate(apply: Apply, context: BindContext): Projection | undefined {
+function unnestAggregate(apply: Apply, context: OptimizerContext): Projection | undefined {
   const projection = apply.right.kind === 'projection' ? apply.right : undefined;
   const aggregation = projection?.child ?? apply.right;
   if (aggregation.kind !== 'aggregation' || aggregation.groupBy.length > 0) return undefined;
@@ -99,7 +99,7 @@ function unnestAggregate(apply: Apply, context: BindContext): Projection | undef
   return joined(apply, grouped(found, aggregation, context), value, answer, context);
 }
 
-function unnestRow(apply: Apply, context: BindContext): Projection | undefined {
+function unnestRow(apply: Apply, context: OptimizerContext): Projection | undefined {
   const { right, mode } = apply;
   const [value] = mode.kind === 'scalar' && right.kind === 'projection' ? right.expressions : [];
   if (right.kind !== 'projection' || value?.kind !== 'column') return undefined;
@@ -109,7 +109,11 @@ function unnestRow(apply: Apply, context: BindContext): Projection | undefined {
   return isUnique ? joined(apply, found, value, (column) => column, context) : undefined;
 }
 
-function unnestExists(apply: Apply, conditions: readonly Expression[], context: BindContext): Projection | undefined {
+function unnestExists(
+  apply: Apply,
+  conditions: readonly Expression[],
+  context: OptimizerContext,
+): Projection | undefined {
   if (apply.mode.kind !== 'exists' || findUse(conditions, apply.columns.at(-1)?.uid ?? -1) !== undefined)
     return undefined;
   const found = correlationOf(apply, stripForExists(apply.right));
@@ -148,14 +152,14 @@ function groupsLikeEquality(inner: FieldType, other: FieldType): boolean {
   return inner.class === other.class && inner.collation === other.collation;
 }
 
-function equalities(pairs: readonly KeyPair[], context: BindContext): Expression[] {
+function equalities(pairs: readonly KeyPair[], context: OptimizerContext): Expression[] {
   return pairs.map(({ inner, outer }) => context.call('=', [inner, outer]));
 }
 
 function grouped(
   { pairs, child }: Correlation,
   { columns, aggregates }: Pick<Aggregation, 'columns' | 'aggregates'>,
-  context: BindContext,
+  context: OptimizerContext,
 ): Correlation {
   const groups = pairs.map(({ inner }): PlanColumn => ({ uid: context.nextUid(), type: inner.type, name: inner.name }));
   const over = pairs.map(({ outer }, i) => ({ inner: columnOf(groups[i] as PlanColumn), outer }));
@@ -169,7 +173,7 @@ function joined(
   { pairs, child }: Correlation,
   value: Expression,
   answer: (column: Expression) => Expression,
-  context: BindContext,
+  context: OptimizerContext,
 ): Projection {
   const keys = new Set(pairs.map(({ inner }) => inner.index));
   const kept = child.columns.filter(({ uid }) => keys.has(uid));

@@ -6,6 +6,7 @@ import { EVENT, ROWS_FLAG, readRows, readTableMap } from '../../../binlog/index.
 import { fieldTypes } from '../../../engine/index.ts';
 import { type LoadData, parse } from '../../../parser/index.ts';
 import { LoadTotals } from '../../../sql/dml/load-rows.ts';
+import { StatementRun } from '../../../sql/session/statement-run.ts';
 import { openLoggedServer } from '../statements/logged-server.ts';
 
 const BATCHES = 3;
@@ -24,12 +25,20 @@ test('all rows of a loaded file, and nothing twice', async () => {
       const statement = parse("LOAD DATA LOCAL INFILE 'f' INTO TABLE t") as LoadData;
       const totals = new LoadTotals();
       const options = { fieldType: fieldTypes.varchar(20), ignore: true };
-      const isLoaded = await server.sql.session.loadAside(statement, options, async (insert) => {
-        for (let batch = 0; batch < BATCHES; batch++) {
-          const fields = (row: number): string[] => [`${batch * ROWS + row}`, `row ${row}`];
-          await insert({ count: ROWS, fieldType: fieldTypes.varchar(20), totals, fields });
-        }
-      });
+      const { session } = server.sql.session;
+      const run = new StatementRun(session, [], 'insert', true, 0);
+      const isLoaded = await session.planner.loadAside(
+        statement,
+        session.plans.request([]),
+        run,
+        options,
+        async (insert) => {
+          for (let batch = 0; batch < BATCHES; batch++) {
+            const fields = (row: number): string[] => [`${batch * ROWS + row}`, `row ${row}`];
+            await insert({ count: ROWS, fieldType: fieldTypes.varchar(20), totals, fields });
+          }
+        },
+      );
       assert.ok(isLoaded);
     });
     const types = events.map(({ type }) => type);

@@ -8,7 +8,7 @@
 import { type Key, SeededRandom } from '../../../base/index.ts';
 import { readEvents } from '../../../binlog/index.ts';
 import { encodeIntHandle, recordKey, tablePrefix } from '../../../engine/index.ts';
-import type { CapturingWriter, LogPosition, Session } from '../../../sql/index.ts';
+import type { CapturingWriter, ClientSession, LogPosition } from '../../../sql/index.ts';
 import type { ChangeFeed } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { Churn } from '../cluster/churn.ts';
@@ -267,7 +267,7 @@ class BinlogClusterRun {
 
   /** The tables, and where in the log they are like that. */
   async #snapshot(
-    session: Session,
+    session: ClientSession,
   ): Promise<{ readonly place: LogPosition; readonly tables: readonly CapturingWriter[] }> {
     await query(session, 'START TRANSACTION WITH CONSISTENT SNAPSHOT');
     try {

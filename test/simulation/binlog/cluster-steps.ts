@@ -1,7 +1,7 @@
 /** What clients of a cluster do beside the steps of `tables.ts`: every way in which a transaction can commit. */
 
 import type { Random, TableId } from '../../../base/index.ts';
-import type { Session, SqlLayer } from '../../../sql/index.ts';
+import type { ClientSession, SqlLayer } from '../../../sql/index.ts';
 import type { ClusterStorage } from '../../../tikv-lite/index.ts';
 import { PATTERNS, writePipelined } from './pipelined-rows.ts';
 import { makeTables, query, refusable, step, TABLES } from './tables.ts';
@@ -15,14 +15,14 @@ export const STEP_MARKS = ['large transaction', 'optimistic transaction', 'pipel
 const LARGE_ROWS = 270;
 
 export interface StepContext {
-  readonly session: Session;
+  readonly session: ClientSession;
   readonly sql: SqlLayer;
   readonly storage: ClusterStorage;
   readonly random: Random;
   readonly done: (mark: (typeof STEP_MARKS)[number]) => void;
 }
 
-export async function makeClusterTables(session: Session): Promise<void> {
+export async function makeClusterTables(session: ClientSession): Promise<void> {
   await makeTables(session);
   await query(session, 'CREATE TABLE IF NOT EXISTS large (id INT PRIMARY KEY, n INT, s VARCHAR(300))');
   await query(session, 'CREATE TABLE IF NOT EXISTS piped (id INT PRIMARY KEY, n INT, s VARCHAR(300))');

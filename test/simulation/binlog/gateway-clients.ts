@@ -1,14 +1,14 @@
 /** The clients of SQL gateways: some at each, for as long as it lives, and others when it is back. */
 
 import type { SeededRandom } from '../../../base/index.ts';
-import type { Session } from '../../../sql/index.ts';
+import type { ClientSession } from '../../../sql/index.ts';
 import type { Host } from '../cluster/host.ts';
 import type { ClusterWorld } from '../cluster/world.ts';
 import type { GatewayLife, GatewayProcess } from './gateway-process.ts';
 import { isRefusal, openSession, query } from './tables.ts';
 
 export interface ClientContext extends GatewayLife {
-  readonly session: Session;
+  readonly session: ClientSession;
   readonly random: SeededRandom;
   /** False once the gateway has ended. */
   isAlive(): boolean;
@@ -50,7 +50,7 @@ export class GatewayClients {
     return ![...this.#clients].some(({ host, life }) => host.life === life);
   }
 
-  open({ sql }: GatewayLife): Session {
+  open({ sql }: GatewayLife): ClientSession {
     return openSession(sql, ++this.#sessions);
   }
 

@@ -7,7 +7,7 @@
 import { DiskError, type SeededRandom, SimulatedWorld } from '../../../base/index.ts';
 import { type BinlogNode, MAGIC } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import type { Session } from '../../../sql/index.ts';
+import type { ClientSession } from '../../../sql/index.ts';
 import { type ChangeFeed, MemoryEngine, TransactionError } from '../../../tikv-lite/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
@@ -149,7 +149,7 @@ class BinlogRun {
 
   // ---- clients ----------------------------------------------------------------------------------------------------------
 
-  async #client(life: ServerLife, session: Session): Promise<void> {
+  async #client(life: ServerLife, session: ClientSession): Promise<void> {
     await query(session, 'USE d');
     while (this.#life === life) {
       await new Promise<void>((resolve) => {

@@ -3,7 +3,7 @@
 import { DiskError, type Random } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import { PdError } from '../../../pd/index.ts';
-import { CapturingWriter, type Session, type SqlLayer } from '../../../sql/index.ts';
+import { CapturingWriter, type ClientSession, type SqlLayer } from '../../../sql/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 
 /** Faults explain it: the work fails, nobody else is to blame. */
@@ -14,7 +14,7 @@ export function isRefusal(error: unknown): boolean {
 export const TABLES = ['t0', 't1', 't2'] as const;
 const KEYS = 40;
 
-export function openSession({ sessions }: SqlLayer, id: number): Session {
+export function openSession({ sessions }: SqlLayer, id: number): ClientSession {
   return sessions.openInternal(id, {
     disconnect: () => undefined,
     requestLocalFile: () => {
@@ -25,13 +25,13 @@ export function openSession({ sessions }: SqlLayer, id: number): Session {
 }
 
 /** Throws SqlError. */
-export async function query(session: Session, text: string): Promise<CapturingWriter> {
+export async function query(session: ClientSession, text: string): Promise<CapturingWriter> {
   const writer = new CapturingWriter();
   await session.query(Buffer.from(text), writer);
   return writer;
 }
 
-export async function makeTables(session: Session): Promise<void> {
+export async function makeTables(session: ClientSession): Promise<void> {
   await query(session, 'CREATE DATABASE IF NOT EXISTS d');
   await query(session, 'USE d');
   for (const table of TABLES)
@@ -80,7 +80,7 @@ function definitionOf(random: Random, number: number): readonly string[] {
 }
 
 /** One transaction, or one change of a definition. What the server refuses is part of life. */
-export async function step(session: Session, random: Random, number: number): Promise<void> {
+export async function step(session: ClientSession, random: Random, number: number): Promise<void> {
   if (random.below(25) === 0) {
     for (const text of definitionOf(random, number)) await refusable(session, text);
     return;
@@ -96,7 +96,7 @@ export async function step(session: Session, random: Random, number: number): Pr
   await query(session, random.below(8) === 0 ? 'ROLLBACK' : 'COMMIT');
 }
 
-export async function refusable(session: Session, text: string): Promise<void> {
+export async function refusable(session: ClientSession, text: string): Promise<void> {
   try {
     await query(session, text);
   } catch (error) {

@@ -10,7 +10,7 @@ import { barrierHold } from '../../../backup/garbage-holds.ts';
 import { type GarbageHold, takeBackup } from '../../../backup/take-backup.ts';
 import { type KeyRange, type KvPair, pause, type Random, type Ts } from '../../../base/index.ts';
 import { recordRange, SqlError } from '../../../engine/index.ts';
-import type { Session } from '../../../sql/index.ts';
+import type { ClientSession } from '../../../sql/index.ts';
 import { clusterViewOf, type Snapshot } from '../../../tikv-lite/index.ts';
 import type { ClientContext } from '../binlog/gateway-clients.ts';
 import { query, refusable } from '../binlog/tables.ts';
@@ -25,7 +25,7 @@ const SNAPSHOT_TOO_OLD = 9006;
 /** Longer than it takes to destroy a range that no reader holds: life time, grace period and two schema leases. */
 export const LONG_MS = 36_000;
 
-export async function makeHistoryTables(session: Session): Promise<void> {
+export async function makeHistoryTables(session: ClientSession): Promise<void> {
   await query(session, 'CREATE DATABASE IF NOT EXISTS d');
   await query(session, 'USE d');
   for (const table of HISTORY_TABLES)
@@ -53,7 +53,7 @@ export async function transfer({ session, random, machine }: ClientContext): Pro
 }
 
 /** Returns whether a table was copied. */
-export async function discardRange(session: Session, random: Random): Promise<boolean> {
+export async function discardRange(session: ClientSession, random: Random): Promise<boolean> {
   if (random.below(5) === 0) {
     await refusable(session, 'TRUNCATE TABLE item');
     return false;

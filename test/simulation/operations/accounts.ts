@@ -5,7 +5,7 @@
 
 import type { Random } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import type { Session } from '../../../sql/index.ts';
+import type { ClientSession } from '../../../sql/index.ts';
 import { query, refusable } from '../binlog/tables.ts';
 import { check } from '../support/outcome.ts';
 
@@ -26,7 +26,7 @@ export class Accounts {
     this.#count = areMany ? MANY_ROWS : FEW_ROWS;
   }
 
-  async setUp(session: Session): Promise<void> {
+  async setUp(session: ClientSession): Promise<void> {
     await query(session, 'CREATE DATABASE IF NOT EXISTS d');
     await query(session, 'USE d');
     const accounts = 'id INT PRIMARY KEY, balance INT NOT NULL, owner VARCHAR(20) NOT NULL, KEY by_balance (balance)';
@@ -41,7 +41,7 @@ export class Accounts {
   }
 
   /** Throws what faults explain, and CheckFailed. */
-  async step(session: Session, random: Random): Promise<void> {
+  async step(session: ClientSession, random: Random): Promise<void> {
     const dice = random.below(10);
     if (dice < 5) await this.#transfer(session, random);
     else if (dice === 5) await this.look(session, random.below(3) === 0 ? 'FORCE INDEX (by_balance)' : '');
@@ -53,7 +53,7 @@ export class Accounts {
     }
   }
 
-  async #transfer(session: Session, random: Random): Promise<void> {
+  async #transfer(session: ClientSession, random: Random): Promise<void> {
     const from = random.below(this.#count);
     const to = (from + 1 + random.below(this.#count - 1)) % this.#count;
     const amount = 1 + random.below(9);
@@ -63,14 +63,14 @@ export class Accounts {
     await query(session, 'COMMIT');
   }
 
-  async #enter(session: Session): Promise<void> {
+  async #enter(session: ClientSession): Promise<void> {
     const text = `entry ${++this.#written}`;
     const { okResult } = await query(session, `INSERT INTO entries (s) VALUES ('${text}')`);
     this.#entries.set(text, BigInt(okResult?.lastInsertId ?? 0));
   }
 
   /** The sum that nobody changes, as this session sees it. */
-  async look(session: Session, hint = ''): Promise<void> {
+  async look(session: ClientSession, hint = ''): Promise<void> {
     const sum = `SELECT COUNT(*), CAST(SUM(balance) AS SIGNED) FROM accounts ${hint} WHERE balance > -100000`;
     const [row] = (await query(session, sum)).resultRows;
     const [count, total] = [Number(row?.[0]), Number(row?.[1])];
@@ -81,7 +81,7 @@ export class Accounts {
   }
 
   /** Once nothing changes any more. Throws CheckFailed. */
-  async verify(session: Session): Promise<void> {
+  async verify(session: ClientSession): Promise<void> {
     await query(session, 'USE d');
     await this.look(session);
     const { resultRows } = await query(session, 'SELECT id, s FROM entries');

@@ -8,7 +8,7 @@ import type { Random } from '../../../base/index.ts';
 import { SqlError, sqlErrors } from '../../../engine/index.ts';
 import { hasEnded } from '../../../sql/catalog/ddl-job.ts';
 import { listJobs } from '../../../sql/catalog/job-list.ts';
-import type { DdlJob, Session, SqlLayer } from '../../../sql/index.ts';
+import type { ClientSession, DdlJob, SqlLayer } from '../../../sql/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { query } from '../binlog/tables.ts';
 import { check } from '../support/outcome.ts';
@@ -43,7 +43,7 @@ export class Definitions {
   readonly #all: Definition[] = [];
 
   /** One change, or a few that belong together. What the server refuses is part of life. */
-  async change(session: Session, random: Random): Promise<void> {
+  async change(session: ClientSession, random: Random): Promise<void> {
     const number = this.#all.length;
     const name = `x${number}`;
     switch (random.below(8)) {
@@ -77,7 +77,7 @@ export class Definitions {
   }
 
   /** What is made by the first word of a pair is gone after the second. */
-  async #run(session: Session, verb: string, rest: string, made?: Omit<Effect, 'isThere'>): Promise<void> {
+  async #run(session: ClientSession, verb: string, rest: string, made?: Omit<Effect, 'isThere'>): Promise<void> {
     const text = `${verb} /* ${this.#all.length} */ ${rest}`;
     const effect = made && { ...made, isThere: !rest.includes('DROP') && verb !== 'DROP' };
     const definition: Definition = { text, effect, told: 'unknown' };

@@ -3,8 +3,7 @@
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
-import type { LoadData } from '../../../parser/index.ts';
-import { parse } from '../../../parser/index.ts';
+import { type LoadData, parse } from '../../../parser/index.ts';
 import { LoadTotals } from '../../../sql/dml/load-rows.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 
@@ -24,14 +23,14 @@ after(async () => sql.close());
 type Fields = readonly (Datum | undefined)[];
 
 async function load(text: string, ignore: boolean, batches: readonly (readonly Fields[])[]): Promise<LoadTotals> {
-  const statement = parse(Buffer.from(text), { sqlMode: sql.session.state.sqlMode }) as LoadData;
+  const statement = parse(Buffer.from(text), { sqlMode: sql.session.session.state.sqlMode }) as LoadData;
   const totals = new LoadTotals();
   for (const rows of batches) {
     const fields = (at: number): Fields => {
-      sql.session.state.setUserVariable('extra', { value: at, type: fieldTypes.bigint() });
+      sql.session.session.state.setUserVariable('extra', { value: at, type: fieldTypes.bigint() });
       return rows[at] as Fields;
     };
-    await sql.session.planned.loadRows(statement, ignore, {
+    await sql.session.session.statements.loadRows(statement, ignore, {
       count: rows.length,
       fieldType: fieldTypes.varchar(99),
       totals,

@@ -76,7 +76,7 @@ test('rows of a file take few requests, too, where hardly any is in the way', as
   const fixture = await open();
   const { world, client, session } = fixture;
   const text = Buffer.from("LOAD DATA LOCAL INFILE 'f' INTO TABLE d.t");
-  const statement = parse(text, { sqlMode: session.state.sqlMode }) as LoadData;
+  const statement = parse(text, { sqlMode: session.session.state.sqlMode }) as LoadData;
   const totals = new LoadTotals();
   client.wire.calls.clear();
   const batch: LoadBatch = {
@@ -85,7 +85,7 @@ test('rows of a file take few requests, too, where hardly any is in the way', as
     totals,
     fields: (at) => [String(at), at === 299 ? '1000' : String(at)],
   };
-  await world.settle(Promise.resolve(session.planned.loadRows(statement, true, batch)));
+  await world.settle(Promise.resolve(session.session.statements.loadRows(statement, true, batch)));
   const requests = (client.wire.calls.get('pessimisticLock') ?? 0) + (client.wire.calls.get('pessimisticLockAll') ?? 0);
   assert.ok(requests < 150, `${requests} requests`);
   assert.deepEqual([totals.records, totals.skipped], [300, 1]);

@@ -1,6 +1,6 @@
 /** A SQL gateway on a machine of its own over the stores of a simulated world, with two sessions. */
 
-import { CapturingWriter, openSql, type Session } from '../../../sql/index.ts';
+import { CapturingWriter, type ClientSession, openSql } from '../../../sql/index.ts';
 import type { Client, Stores } from '../../tikv-lite/client/stores.ts';
 
 const CONTROL = {
@@ -12,8 +12,8 @@ const CONTROL = {
 };
 
 export interface TwoSessions {
-  readonly session: Session;
-  readonly other: Session;
+  readonly session: ClientSession;
+  readonly other: ClientSession;
 }
 
 /** Answers once the statements were run by the first session. */
@@ -30,7 +30,7 @@ export async function openGateway(
   return { session, other };
 }
 
-export async function run(session: Session, sql: string): Promise<CapturingWriter> {
+export async function run(session: ClientSession, sql: string): Promise<CapturingWriter> {
   const writer = new CapturingWriter();
   await session.query(Buffer.from(sql, 'utf8'), writer);
   return writer;

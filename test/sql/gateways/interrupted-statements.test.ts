@@ -76,7 +76,7 @@ test('KILL QUERY ends a consistent read inside a transaction, and the transactio
   const fixture = await open(['BEGIN', 'SELECT v FROM d.t WHERE id = 1']);
   const kill = () => fixture.world.settle(run(fixture.other, `KILL QUERY ${fixture.session.connectionId}`));
   await endsWith(fixture, 'SELECT v FROM d.t', 1317, kill);
-  assert.equal(fixture.session.transaction.inTransaction, true);
+  assert.equal(fixture.session.session.transaction.inTransaction, true);
 });
 
 test('a statement whose connection is closed does not go on waiting', async () => {

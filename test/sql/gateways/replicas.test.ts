@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { GtidSet, SqlError } from '../../../engine/index.ts';
-import type { BinaryLog, DumpClient, Session } from '../../../sql/index.ts';
+import type { BinaryLog, ClientSession, DumpClient } from '../../../sql/index.ts';
 import { type Gateway, openTwoGateways } from './two-gateways.ts';
 
 const NOTHING = { file: 'binlog.000001', position: 4, executed: GtidSet.empty, purged: GtidSet.empty };
@@ -19,7 +19,7 @@ const emptyLog: BinaryLog = {
 
 const client: DumpClient = { send: () => undefined, isGone: false, onGone: () => undefined };
 
-function connect({ layer }: Gateway, id: number): Session {
+function connect({ layer }: Gateway, id: number): ClientSession {
   return layer.sessions.openInternal(id, {
     disconnect: () => undefined,
     requestLocalFile: () => {
@@ -31,7 +31,7 @@ function connect({ layer }: Gateway, id: number): Session {
 
 test('a replica that comes again through another gateway takes the place of its old connection', async () => {
   const { world, a, b, close } = await openTwoGateways({ binlog: emptyLog });
-  const read = async (session: Session): Promise<void> => {
+  const read = async (session: ClientSession): Promise<void> => {
     session.registerReplica({ serverId: 9, host: 'here', port: 3306 });
     await session.dumpLog({ serverId: 9, file: '', position: 4, gtids: undefined, waits: true }, () => client);
   };

@@ -84,7 +84,7 @@ test('AS OF translates times since the jump, refuses times in it, and takes earl
   const { clock, storage, jump } = await open();
   const sql = await SqlHarness.open(storage, { ...realEnv, clock });
   t.after(() => sql.close());
-  const { clockHistory } = sql.session.server;
+  const { clockHistory } = sql.session.session.server;
   const pass = async (ms: number): Promise<number> => {
     clock.elapsedMs += ms;
     await clockHistory.observe();
@@ -144,7 +144,7 @@ test('a restore to a time after the jump is refused, and works with the TSO', as
   wall.aheadMs = 0;
   await old.sql.query('INSERT INTO d.t VALUES (2)');
   const [moment] = await old.rows('SELECT NOW(3)');
-  const { storage } = old.sql.session.server;
+  const { storage } = old.sql.session.session.server;
   const committedMs = physicalMsOf(await storage.currentTs());
   let tso = await storage.currentTs();
   while (physicalMsOf(tso) <= committedMs) tso = await storage.currentTs();
@@ -158,5 +158,5 @@ test('a restore to a time after the jump is refused, and works with the TSO', as
   );
   await fresh.sql.query(`RESTORE DATABASE * FROM ${target} RESTORED_TS = '${tso}'`);
   assert.deepEqual(await fresh.rows('SELECT id FROM d.t'), ['1', '2']);
-  assert.ok(physicalMsOf(await fresh.sql.session.server.storage.currentTs()) < realEnv.clock.nowMs() + DAY_MS);
+  assert.ok(physicalMsOf(await fresh.sql.session.session.server.storage.currentTs()) < realEnv.clock.nowMs() + DAY_MS);
 });

@@ -89,7 +89,7 @@ test('reads go to the replicas that the session names, and nothing else does', a
   await sql.query("set tidb_replica_read = 'leader-and-follower'");
   const now = async () => (await sql.query('select now(3)')).rows[0]?.[0] ?? '';
   // As a server does from its start. For an earlier time the recorded clock jumps would be read, too.
-  await sql.session.server.clockHistory.observe();
+  await sql.session.session.server.clockHistory.observe();
   for (const start = await now(); (await now()) === start; );
   const both = { replicaRead: 'leader-and-follower' };
   // The schema of that time comes from the leaders, before the data.

@@ -76,7 +76,7 @@ async function planLines(
   const environment: PlanEnvironment = {
     catalog: catalog.snapshot(),
     currentDatabase: DATABASE,
-    sqlMode: sql.session.state.sqlMode,
+    sqlMode: sql.session.session.state.sqlMode,
     collationConnection: findCollation('utf8mb4_0900_ai_ci')!,
     variable,
     userVariable: () => ({ value: null, type: fieldTypes.null() }),

@@ -4,8 +4,8 @@ import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
 import { defined } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
+import { openOwnSession } from '../../../sql/dispatch/internal-session.ts';
 import { STATEMENT_KINDS } from '../../../sql/privilege/statement-needs.ts';
-import { openOwnSession } from '../../../sql/session/internal-session.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
 import { allContexts } from './contexts.ts';
@@ -24,8 +24,8 @@ describe('privileges of statements in every context', () => {
     const session = openOwnSession(server.sql.sessions);
     try {
       await runEvent(
-        session,
-        defined(session.server.planner.schema().program('event', database, 'context'), 'it was created'),
+        session.session,
+        defined(session.session.planner.schema().program('event', database, 'context'), 'it was created'),
       );
     } finally {
       await session.close();

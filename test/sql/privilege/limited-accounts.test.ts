@@ -5,7 +5,7 @@ import { after, before, test } from 'node:test';
 import type { Connection } from 'mysql2/promise';
 import { defined, MIN_KEY } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
-import { openOwnSession } from '../../../sql/session/internal-session.ts';
+import { openOwnSession } from '../../../sql/dispatch/internal-session.ts';
 import { rowsOf, type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
 
@@ -30,7 +30,10 @@ async function account(...grants: readonly string[]): Promise<{ name: string; co
 async function fire(name: string): Promise<void> {
   const session = openOwnSession(server.sql.sessions);
   try {
-    await runEvent(session, defined(server.sql.catalog.snapshot().program('event', 'own', name), 'it was created'));
+    await runEvent(
+      session.session,
+      defined(server.sql.catalog.snapshot().program('event', 'own', name), 'it was created'),
+    );
   } finally {
     await session.close();
   }

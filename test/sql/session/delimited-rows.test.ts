@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type DelimitedFormat, DelimitedReader, type FileRow } from '../../../sql/files/delimited-rows.ts';
 import { FixedReader } from '../../../sql/files/fixed-rows.ts';
-import { wideCharacters } from '../../../sql/session/wide-characters.ts';
+import { wideCharacters } from '../../../sql/files/multibyte-characters.ts';
 
 const TABS: DelimitedFormat = {
   fieldTerminator: '\t',

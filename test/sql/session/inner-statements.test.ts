@@ -21,7 +21,7 @@ function integer(value: number): TypedValue {
 
 /** Every write of the table `watched` runs `body` before it does anything else, every query once it reads. */
 function withBody(harness: SqlHarness, body: Body): void {
-  const { planner } = harness.session.server;
+  const { planner } = harness.session.session;
   const watching = (plan: ExecutablePlan): ExecutablePlan => ({
     ...plan,
     columns: plan.columns,

@@ -44,7 +44,7 @@ test('rows go in and come out, by text and by prepared statement', async () => {
 });
 
 test('the plan cache never answers with the literals of another text', async () => {
-  const hits = server.sql.context.plans.hits;
+  const hits = server.sql.context.sharedPlans.hits;
   for (const [sql, value] of [
     ['SELECT 1 AS x', 1],
     ['SELECT 2 AS x', 2],
@@ -66,7 +66,7 @@ test('the plan cache never answers with the literals of another text', async () 
     assert.deepEqual(await rowsOf(connection, sql), [{ x: value }], sql);
     assert.deepEqual(await rowsOf(connection, sql), [{ x: value }], sql);
   }
-  assert.ok(server.sql.context.plans.hits >= hits + 8);
+  assert.ok(server.sql.context.sharedPlans.hits >= hits + 8);
 });
 
 test('plans end with the schema they were made for', async () => {

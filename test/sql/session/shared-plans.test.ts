@@ -73,7 +73,7 @@ describe('plans of several sessions', () => {
   }
 
   it('one session plans a prepared statement for all', async () => {
-    const { planner } = server.sql.context;
+    const { sharedPlanner: planner } = server.sql.context;
     const { plan } = planner;
     let made = 0;
     planner.plan = (...request) => {

@@ -3,9 +3,9 @@
 import assert from 'node:assert/strict';
 import mysql, { type Connection, type ConnectionOptions } from 'mysql2/promise';
 import { realEnv } from '../../../base/index.ts';
+import type { SessionLayerOptions } from '../../../sql/index.ts';
 import { openSql, type SqlLayer, type SqlOptions } from '../../../sql/open-sql.ts';
 import { MySqlServer } from '../../../sql/server/mysql-server.ts';
-import type { SessionLayerOptions } from '../../../sql/session/session-factory.ts';
 import { helpersOfTests } from '../support/helpers.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 

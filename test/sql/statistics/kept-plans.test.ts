@@ -30,7 +30,7 @@ after(() => sql.close());
 
 /** Whether a plan was there. */
 async function isKept(query: string): Promise<boolean> {
-  const { plans } = sql.session.server;
+  const plans = sql.session.session.plans.cache;
   const before = plans.hits;
   await sql.query(query);
   return plans.hits > before;
@@ -55,14 +55,14 @@ test('a text has a few plans at most, however different its values are', async (
   const query = (low: number, high: number): string =>
     `SELECT COUNT(*) FROM wide WHERE a < ${low * 60} AND b < ${high * 60} AND c < ${(low + high) * 30}`;
   for (const low of sizes) for (const high of sizes) await sql.query(query(low, high));
-  const { plans } = sql.session.server;
+  const plans = sql.session.session.plans.cache;
   const before = plans.misses;
   for (const low of sizes) for (const high of sizes) await sql.query(query(low, high));
   assert.equal(plans.misses, before);
 });
 
 test('a prepared statement goes back to the plan that it had for such values', async () => {
-  const { planner } = sql.session.server;
+  const { planner } = sql.session.session;
   const { plan } = planner;
   let made = 0;
   planner.plan = (...request) => {

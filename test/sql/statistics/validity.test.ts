@@ -82,7 +82,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
       rowsBetween: next,
       rowsLike: next,
     });
-    layer.context.planner.statistics.figures = (): TableFigures => ({
+    layer.context.sharedPlanner.statistics.figures = (): TableFigures => ({
       rows: next(),
       rowBytes: next(),
       isCollected: true,
@@ -127,7 +127,7 @@ test('invalid statistics that an earlier version stored are repaired, and keep t
     const layer = await openLayer(storage);
     const sql = SqlHarness.over(layer);
     try {
-      const loaded = defined(layer.context.planner.statistics.collected(table), 'the statistics are loaded');
+      const loaded = defined(layer.context.sharedPlanner.statistics.collected(table), 'the statistics are loaded');
       assert.equal(validateCollected(loaded).wasRepaired, false);
       await assertAnswers(sql, runs++);
       const shown = await sql.query("SELECT cardinality FROM information_schema.statistics WHERE table_schema = 'd'");

@@ -4,7 +4,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { realEnv } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import { openSql, type Session } from '../../../sql/index.ts';
+import { type ClientSession, openSql } from '../../../sql/index.ts';
 import {
   type ColumnsMode,
   columnarProgram,
@@ -20,7 +20,7 @@ const ONLY_COLUMNS = 1815;
 const MEGABYTES = 512;
 
 export interface ColumnarSession {
-  readonly session: Session;
+  readonly session: ClientSession;
   readonly run: SqlHarness['run'];
   query(sql: string): Promise<SqlResult>;
   close(): Promise<void>;

@@ -3,8 +3,8 @@
 import { type Env, realEnv } from '../../../base/index.ts';
 import { type Datum, SqlError, textFunction } from '../../../engine/index.ts';
 import { parse } from '../../../parser/index.ts';
-import { isPreparable } from '../../../sql/commands/dynamic-statements.ts';
-import { CapturingWriter, openSql, type Session, type SqlLayer, type SqlOptions } from '../../../sql/index.ts';
+import { CapturingWriter, type ClientSession, openSql, type SqlLayer, type SqlOptions } from '../../../sql/index.ts';
+import { traitsOf } from '../../../sql/statement/traits.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { helpersOfTests } from './helpers.ts';
 import { openTestStorage } from './test-storage.ts';
@@ -26,10 +26,10 @@ const testsPrepare = process.env['SHOAL_TEST_PREPARED'] === '1';
 const variablesOfTests = testsSpill ? SPILLING_VARIABLES : {};
 
 export class SqlHarness {
-  readonly session: Session;
+  readonly session: ClientSession;
   readonly #layer: SqlLayer;
 
-  private constructor(session: Session, layer: SqlLayer) {
+  private constructor(session: ClientSession, layer: SqlLayer) {
     this.session = session;
     this.#layer = layer;
   }
@@ -94,14 +94,14 @@ export class SqlHarness {
 
 function canPrepare(text: Buffer): boolean {
   try {
-    return isPreparable(parse(text, { acceptsParameters: false }));
+    return traitsOf(parse(text, { acceptsParameters: false })).isPreparable;
   } catch (error) {
     if (error instanceof SqlError) return false;
     throw error;
   }
 }
 
-function openSession(layer: SqlLayer, connectionId: number): Session {
+function openSession(layer: SqlLayer, connectionId: number): ClientSession {
   return layer.sessions.openInternal(connectionId, {
     disconnect: () => undefined,
     requestLocalFile: () => {

@@ -79,7 +79,7 @@ test('the batches of a file are one statement', async () => {
   const totals = new LoadTotals();
   for (const id of ['1', '2', '3']) {
     const batch = { count: 1, fieldType: fieldTypes.varchar(9), totals, fields: () => [id] };
-    await sql.session.planned.loadRows(statement, true, batch);
+    await sql.session.session.statements.loadRows(statement, true, batch);
   }
   await run('INSERT INTO filled VALUES (4)', 'COMMIT');
   assert.deepEqual(await lastChanges(), ['1.1 +1', '2.1 +2', '2.2 +3', '3.1 +4']);

@@ -2,12 +2,12 @@
 
 import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { Identifier } from '../../parser/index.ts';
-import { keyFacts } from '../optimizer/column-conditions.ts';
-import { conditionOver } from '../optimizer/index-conditions.ts';
 import { type Chooser, partitionFunction } from '../partition/partition-function.ts';
 import { mapCondition } from '../plan/key-ranges.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
+import { keyFacts } from './column-conditions.ts';
+import { conditionOver } from './index-conditions.ts';
 
 /** The positions of what PARTITION (…) names among the leaves; undefined without one. Throws 1735 and 1747. */
 export function namedPartitions(

@@ -4,9 +4,9 @@ import type { CreateProgram, DropProgram } from '../../parser/index.ts';
 import { type Account, accountName } from '../privilege/account-store.ts';
 import { addGrant, routineObject } from '../privilege/grants.ts';
 import { tableAt } from '../privilege/read-tables.ts';
+import type { Session } from '../session/session.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { RoutineName } from '../statement/required-privileges.ts';
-import type { Session } from './session.ts';
 
 const CREATOR_PRIVILEGES = ['EXECUTE', 'ALTER ROUTINE'];
 
@@ -25,7 +25,7 @@ export async function withCreatorGrants(
   const { access, server } = session;
   const routine = routineOf(session, statement);
   const find = (): ProgramInfo | undefined =>
-    routine && server.planner.schema().program(routine.type, routine.database, routine.name);
+    routine && session.planner.schema().program(routine.type, routine.database, routine.name);
   const before = find();
   await create();
   // IF NOT EXISTS grants nothing on a routine that was there, or that another account has created meanwhile.

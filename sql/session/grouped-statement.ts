@@ -4,24 +4,23 @@ import { createHash } from 'node:crypto';
 import type { ValueOrPromise } from '../../base/index.ts';
 import { digestText } from '../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
-import { trimmedText } from '../session/binlog-metadata.ts';
-import type { SessionState } from '../session/session-state.ts';
-import type { Share } from './fair-turns.ts';
-import { unitsOfCommit, unitsOfRead } from './request-units.ts';
-import type { LimitedProcess, ResourceControl } from './resource-control.ts';
+import type { Share } from '../resource-groups/fair-turns.ts';
+import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
+import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
+import { trimmedText } from './binlog-metadata.ts';
+import type { SessionState } from './session-state.ts';
 
 /** Where the hint stands, if there is one. */
 const HINTED_BYTES = 1024;
 const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 
 export interface GroupedSession {
-  readonly groupName: string;
+  readonly process: { readonly groupName: string; kill(target: 'query'): void };
   readonly state: SessionState;
   readonly env: { readonly clock: { monotonicMs(): number } };
   readonly transaction: { readonly inTransaction: boolean; readonly writtenBytes: number };
   readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
   checkKilled(): void;
-  kill(target: 'query'): void;
 }
 
 export class GroupedStatement implements LimitedProcess {
@@ -43,7 +42,7 @@ export class GroupedStatement implements LimitedProcess {
     this.#text = text;
     this.#writtenBefore = session.transaction.writtenBytes;
     const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
-    this.groupName = hint !== undefined && resources.groups.find(hint) !== undefined ? hint : session.groupName;
+    this.groupName = hint !== undefined && resources.groups.find(hint) !== undefined ? hint : session.process.groupName;
     this.share = resources.shareOf(this.groupName);
   }
 
@@ -113,6 +112,6 @@ export class GroupedStatement implements LimitedProcess {
 
   stopRunaway(): void {
     this.isRunaway = true;
-    this.#session.kill('query');
+    this.#session.process.kill('query');
   }
 }

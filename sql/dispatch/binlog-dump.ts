@@ -3,10 +3,10 @@
 import { type Datum, SqlError, sqlErrors } from '../../engine/index.ts';
 import { LogReader } from '../replication/binlog-reader.ts';
 import type { DumpCommand, ReplicaRegistration } from '../server/session-port.ts';
+import type { Session } from '../session/session.ts';
+import { snapshotTimestamp } from '../session/stale-reads.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../statement/binary-log.ts';
 import type { Need } from '../statement/required-privileges.ts';
-import type { Session } from './session.ts';
-import { snapshotTimestamp } from './stale-reads.ts';
 
 const TO_REGISTER: readonly Need[] = [{ kind: 'everywhere', privileges: ['REPLICATION SLAVE'] }];
 const TO_READ: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
@@ -59,7 +59,7 @@ async function placeOf(session: Session, binlog: BinaryLog, { file, position }: 
 
 export function registerReplica(session: Session, replica: ReplicaRegistration): void {
   session.access.check(TO_REGISTER);
-  session.server.replicas.register(session.connectionId, { ...replica, uuid: uuidOf(session) });
+  session.server.replicas.register(session.process.connectionId, { ...replica, uuid: uuidOf(session) });
 }
 
 export async function dumpLog(session: Session, command: DumpCommand, open: () => DumpClient): Promise<void> {
@@ -76,15 +76,15 @@ export async function dumpLog(session: Session, command: DumpCommand, open: () =
     heartbeatMs: heartbeatMs(session),
   };
   const reader = new LogReader(client, request);
-  session.reader = reader;
+  session.process.reader = reader;
   const identity = { uuid: uuidOf(session), serverId };
-  replicas.startReading(session.connectionId, { ...identity, reader });
+  replicas.startReading(session.process.connectionId, { ...identity, reader });
   // Whoever cannot be asked has no connection that lasts.
   gateways?.tellOfReader(identity).catch(() => undefined);
   try {
     await reader.read(binlog);
   } finally {
-    session.reader = undefined;
-    replicas.leave(session.connectionId);
+    session.process.reader = undefined;
+    replicas.leave(session.process.connectionId);
   }
 }

@@ -3,8 +3,8 @@
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Statement } from '../../parser/index.ts';
 import { noteMissingDefiner } from '../commands/accounts/definer-accounts.ts';
+import type { Session } from '../session/session.ts';
 import { revokeRoutineGrants, withCreatorGrants } from './routine-grants.ts';
-import type { Session } from './session.ts';
 
 /** `run` executes the statement's plan. */
 export function aroundDefinition(

@@ -1,7 +1,7 @@
-/** Opens sessions: the server's entrance into the session layer, and the composition of what sessions share. */
+/** Builds the `ServerContext`: the state that all sessions of a server share. */
 
 import { type Env, memoryShares, type OutsideFiles, TemporaryFiles } from '../../base/index.ts';
-import { type Datum, findTimeZone, type SqlError, sqlErrors } from '../../engine/index.ts';
+import { type Datum, findTimeZone } from '../../engine/index.ts';
 import { Normalizer } from '../../parser/index.ts';
 import type { ClusterView, Storage } from '../../tikv-lite/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
@@ -19,42 +19,28 @@ import { StatementSummaries } from '../monitoring/statement-summaries.ts';
 import { PlanCache } from '../plan-cache/plan-cache.ts';
 import { KeptTrees } from '../plan-cache/prepared-statement-memory.ts';
 import { RunningTrees } from '../plan-cache/running-statement-memory.ts';
-import { AccountAccess, fullAccess } from '../privilege/account-access.ts';
-import type { AccountCredentials } from '../privilege/account-store.ts';
-import { type Account, AccountStore, credentialsOf } from '../privilege/account-store.ts';
+import { AccountStore } from '../privilege/account-store.ts';
 import { AccountUsage } from '../privilege/account-usage.ts';
-import type { RoleSettings } from '../privilege/roles.ts';
 import { computedLogVariables, fixedLogVariables, LogSettings } from '../replication/binlog-variables.ts';
 import { ReplicaList } from '../replication/replica-list.ts';
 import { serverUuid } from '../replication/server-uuid.ts';
 import { GroupStore } from '../resource-groups/group-store.ts';
 import { ResourceControl } from '../resource-groups/resource-control.ts';
 import { serverVersion } from '../server/server-options.ts';
-import type {
-  ConnectionControl,
-  ConnectionIdentity,
-  RefusedLogin,
-  SessionFactory,
-  SqlSession,
-} from '../server/session-port.ts';
-import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
+import type { ColumnarStatus } from '../session/columnar-status.ts';
+import { MAX_TRANSACTION_BYTES } from '../session/limits.ts';
+import type { PlanOffload } from '../session/plan-offload.ts';
+import { PreparedBranches } from '../session/prepared-xa-transactions.ts';
+import type { ServerContext } from '../session/server-context.ts';
+import type { StatementPlanner } from '../session/statement-planner.ts';
 import type { Backups } from '../statement/backups.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import type { EventDecoder } from '../statement/event-decoder.ts';
+import { MemoryAccount } from '../statement/memory-account.ts';
 import { alsoSetGlobally } from '../variables/global-value.ts';
 import { PersistedVariables, variableOfText } from '../variables/persisted-variables.ts';
-import { roleSettings } from '../variables/role-settings.ts';
-import { findVariable, requireVariable } from '../variables/variable-definition.ts';
+import { findVariable } from '../variables/variable-definition.ts';
 import { GlobalVariables } from '../variables/variable-store.ts';
-import { AccountRestraints, checkConnections, isExpired } from './account-limits.ts';
-import type { ColumnarStatus } from './columnar-status.ts';
-import { MAX_TRANSACTION_BYTES, OWN_CONNECTION } from './limits.ts';
-import { MemoryAccount } from './memory-account.ts';
-import type { PlanOffload } from './plan-offload.ts';
-import { PreparedBranches } from './prepared-xa-transactions.ts';
-import type { ServerContext } from './server-context.ts';
-import { Session } from './session.ts';
-import type { StatementPlanner } from './statement-planner.ts';
 
 export interface SessionLayerOptions {
   readonly env: Env;
@@ -101,10 +87,10 @@ export function addressOf({ variables }: Pick<SessionLayerOptions, 'variables'>)
   return `${variables['bind_address'] ?? 'localhost'}:${variables['port'] ?? 0}`;
 }
 
-/** Reads accounts and persisted variables. `planner` is asked for once the context exists, as it reads from it. */
+/** Reads accounts and persisted variables. */
 export async function openServerContext(
   options: SessionLayerOptions,
-  makePlanner: (context: Omit<ServerContext, 'planner'>) => StatementPlanner,
+  sharedPlanner: StatementPlanner,
   sync: SchemaSync | undefined,
   offload?: PlanOffload,
 ): Promise<ServerContext> {
@@ -137,7 +123,8 @@ export async function openServerContext(
   resources.limitStatements(globals.number('innodb_thread_concurrency'));
   const logs = new ServerLogs({ env, globals, status, version, directory });
   const accounts = await AccountStore.open(storage);
-  const context = {
+  return {
+    sharedPlanner,
     env,
     storage,
     globals,
@@ -172,7 +159,7 @@ export async function openServerContext(
           if (name === 'innodb_thread_concurrency') resources.limitStatements(Number(taken));
         },
       }),
-    plans: new PlanCache(shares.keptPlansBytes),
+    sharedPlans: new PlanCache(shares.keptPlansBytes),
     runningTrees: new RunningTrees(shares.planBytes, env.host),
     keptTrees: new KeptTrees(shares.keptPlansBytes),
     normalizer: new Normalizer(),
@@ -201,7 +188,6 @@ export async function openServerContext(
     replicas,
     version,
   };
-  return { ...context, planner: makePlanner(context) };
 }
 
 function serverFilesOf({ outsideFiles, variables }: SessionLayerOptions): ServerFiles | undefined {
@@ -220,109 +206,3 @@ function ownFiles({ disk, host, random }: Env): TemporaryFiles {
 }
 
 const FALLBACK_ZONE = { name: 'UTC', offsetSecondsAt: () => 0, toUtcMicros: (micros: number) => micros };
-
-/** Clients that may use an account without a password: those on this machine. */
-const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
-
-export class SqlSessionFactory implements SessionFactory {
-  readonly #server: ServerContext;
-  readonly #roleSettings: RoleSettings;
-
-  constructor(server: ServerContext) {
-    this.#server = server;
-    this.#roleSettings = roleSettings(server.globals);
-  }
-
-  get newConnectionId(): (() => number) | undefined {
-    const { gateways } = this.#server;
-    return gateways && (() => gateways.newConnectionId());
-  }
-
-  /** One more than the variable says: an administrator's, who may have to make room. */
-  get maxConnections(): number {
-    return this.#server.globals.number('max_connections') + 1;
-  }
-
-  get requiresSecureTransport(): boolean {
-    return this.#server.globals.number('require_secure_transport') === 1;
-  }
-
-  get tlsVersions(): readonly TlsVersion[] {
-    return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
-  }
-
-  /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
-  async holdsGlobally(user: string, host: string, privilege: string): Promise<boolean> {
-    const account = await this.#match(user, host);
-    return (
-      account !== undefined &&
-      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
-    );
-  }
-
-  async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
-    const account = await this.#match(user, host);
-    if (account === undefined) return undefined;
-    const { globals, usage } = this.#server;
-    return {
-      ...credentialsOf(account),
-      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
-      tried: (isRight) => usage.tried(account, isRight),
-    };
-  }
-
-  async #match(user: string, host: string): Promise<Account | undefined> {
-    const account = await this.#server.accounts.match(user, host);
-    return account?.authentication === '' && !LOOPBACK.has(host) ? undefined : account;
-  }
-
-  refused({ user, host, connectionId, database, tls, attributes }: RefusedLogin, { errno, message }: SqlError): void {
-    const session = { connectionId, user, host, account: `${user}@${host}`, database: database ?? null };
-    this.#server.logs.refused(session, { tls, errno, attributes }, message);
-  }
-
-  async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<SqlSession> {
-    const { accounts, activities, planner, processes, status } = this.#server;
-    const account = await this.#match(identity.user, identity.host);
-    if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
-    const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
-    const isNew = processes.find(identity.connectionId) === undefined;
-    const isFull = isNew && processes.size >= this.maxConnections - 1;
-    if (isFull && !access.holdsGlobally('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
-    if (identity.database !== undefined) {
-      access.checkDatabase(identity.database);
-      if (!planner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
-      access.enter(identity.database);
-    }
-    checkConnections(this.#server, account);
-    const session = new Session(this.#server, identity, control, access);
-    session.restraints = new AccountRestraints(this.#server, account);
-    processes.add(session);
-    this.#server.logs.connected(session.log.names, { tls: identity.tls, errno: 0, attributes: identity.attributes });
-    activities.of(identity.user, identity.host).connections++;
-    status.connections++;
-    status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
-    return session;
-  }
-
-  /** A session without a connection: for embedding and for tests. It has all rights of root. */
-  openInternal(connectionId: number, control: ConnectionControl): Session {
-    const identity: ConnectionIdentity = {
-      user: 'root',
-      host: 'localhost',
-      connectionId,
-      database: undefined,
-      collationId: 255,
-      attributes: new Map(),
-      tls: false,
-      capabilities: 0,
-    };
-    const session = new Session(this.#server, identity, control, fullAccess);
-    this.#server.processes.add(session);
-    if (connectionId !== OWN_CONNECTION) {
-      this.#server.logs.connected(session.log.names, { tls: false, errno: 0, attributes: identity.attributes });
-      this.#server.activities.of(identity.user, identity.host).connections++;
-    }
-    return session;
-  }
-}

@@ -9,23 +9,22 @@ import { type LoadData, type MeasuredStatement, parseMeasured, type Statement } 
 import { hasInto, selectInto } from '../commands/select-into.ts';
 import type { LoadBatch } from '../dml/load-rows.ts';
 import type { ReplaySettings } from '../dml/replay-plan.ts';
-import type { StatementSummary } from '../monitoring/statement-summaries.ts';
 import { type LiteralValues, literalValues } from '../plan-cache/plan-cache.ts';
+import type { PlanRequest } from '../plan-cache/plan-settings.ts';
 import { keepPlan, knownPlan, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { BoundParameter, ResultWriter } from '../server/session-port.ts';
+import { CapturingWriter } from '../session/capture.ts';
+import { hasByteFrom } from '../session/client-text.ts';
+import { MAX_REPLANS } from '../session/limits.ts';
+import type { PlanRunner } from '../session/plan-runner.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { namesTime, pastTimestamp } from '../session/stale-reads.ts';
+import { isIgnore, isLong, statementKindOf } from '../session/statement-kinds.ts';
 import type { ReplayedRows } from '../statement/event-decoder.ts';
-import { commitsBefore, isSchemaChange } from '../statement/schema-changes.ts';
 import { type ExecutablePlan, SchemaMoved } from '../statement/statement-context.ts';
+import { isSchemaChange, traitsOf } from '../statement/traits.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
-import { CapturingWriter } from './capture.ts';
-import { hasByteFrom } from './client-text.ts';
 import { aroundDefinition } from './ddl-side-effects.ts';
-import { MAX_REPLANS } from './limits.ts';
-import type { PlanRunner } from './plan-runner.ts';
-import type { Answer, Session } from './session.ts';
-import { namesTime, pastTimestamp } from './stale-reads.ts';
-import { isIgnore, isLong, isPlanned, statementKindOf } from './statement-kinds.ts';
-import type { PlanRequest } from './statement-planner.ts';
 
 const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 
@@ -33,17 +32,15 @@ const TYPE_CONVERSIONS = requireVariable('replica_type_conversions');
 type RunParsed = (text: Buffer, writer: ResultWriter) => ValueOrPromise<void>;
 
 export class PlannedStatements {
-  /** Of the running command, where that was looked up before it ran. */
-  summary: StatementSummary | undefined;
   readonly #session: Session;
   readonly #runner: PlanRunner;
   readonly #runParsed: RunParsed;
   /** Times the running command was planned again because the schema had moved. */
   #replans = 0;
 
-  constructor(session: Session, runner: PlanRunner, runParsed: RunParsed) {
+  constructor(session: Session, runParsed: RunParsed) {
     this.#session = session;
-    this.#runner = runner;
+    this.#runner = session.planRunner;
     this.#runParsed = runParsed;
   }
 
@@ -55,17 +52,20 @@ export class PlannedStatements {
 
   /** A single query or DML statement goes through the plan cache, everything else is parsed. */
   runText(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
-    const { normalizer, plans, planner } = this.#session.server;
+    const { normalizer } = this.#session.server;
+    const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
     const { firstDoubtfulByte } = state.charsets;
     const isDoubtful = firstDoubtfulByte <= 0xff && hasByteFrom(text, firstDoubtfulByte);
-    const isApart = this.#readsPast() || this.#session.transaction.behindSchema !== undefined || this.#session.isApart;
-    if (isDoubtful || isApart) {
-      return this.#runParsed(text, writer);
-    }
+    if (isDoubtful || !this.#mayUsePlanCache()) return this.#runParsed(text, writer);
     const normalized = normalizer.normalize(text, state.sqlMode);
     if (normalized !== undefined) {
-      this.summary = this.#session.server.summaries.ofHash(state.database, normalized.hash, text, state.sqlMode);
+      this.#session.process.summary = this.#session.server.summaries.ofHash(
+        state.database,
+        normalized.hash,
+        text,
+        state.sqlMode,
+      );
     }
     const literals = normalized === undefined || normalized.next < text.length ? undefined : literalValues(normalizer);
     if (normalized === undefined || literals === undefined) return this.#runParsed(text, writer);
@@ -78,17 +78,25 @@ export class PlannedStatements {
     return isPromise(done) ? this.#orAgain(done, () => this.runText(text, writer)) : done;
   }
 
+  /** A cached plan reads the present, and runs without the checks for LOCK TABLES, GTID_NEXT, XA and account limits. */
+  #mayUsePlanCache(): boolean {
+    const { gtidNext, locks, login, transaction, xa } = this.#session;
+    const needsChecks = locks.hasTables || gtidNext.isGiven || xa.branch !== undefined || login.limits?.isWatching;
+    return needsChecks !== true && !this.#readsPast() && transaction.behindSchema === undefined;
+  }
+
   /** Plans a normalised statement with its literals as parameters, and keeps the plan. */
   #planText(text: Buffer, literals: LiteralValues, answer: Answer): ValueOrPromise<void> {
-    const { normalizer, plans, planner } = this.#session.server;
+    const { normalizer } = this.#session.server;
+    const { cache: plans, planner } = this.#session.plans;
     const { state } = this.#session;
-    const { sqlMode, maxMemoryBytes } = this.#session.parsing;
+    const { sqlMode, maxMemoryBytes } = this.#session.plans.parsing;
     const parsed = (): MeasuredStatement =>
       parseMeasured(text, { sqlMode, maxMemoryBytes, acceptsParameters: false, literalSlots: normalizer });
     const { tracer } = this.#session.env;
     const { statement, memoryBytes } =
       tracer === undefined ? parsed() : (tracer.span('parse', {}, parsed) as MeasuredStatement);
-    if (!isPlanned(statement) || hasInto(statement) || namesTime(statement, text)) {
+    if (traitsOf(statement).runsAs === 'command' || hasInto(statement) || namesTime(statement, text)) {
       return this.#runParsed(text, answer.writer);
     }
     const { hash } = normalizer;
@@ -150,8 +158,8 @@ export class PlannedStatements {
     const { statement, source } = prepared;
     const behind = this.#session.transaction.behindSchema;
     // With temporary tables names mean something else.
-    const shared = this.#session.temporary === undefined ? prepared.shared : undefined;
-    const schemaVersion = this.#session.server.planner.schema().version;
+    const shared = this.#session.plans.temporary === undefined ? prepared.shared : undefined;
+    const schemaVersion = this.#session.planner.schema().version;
     const settings = this.#session.state.planSettings;
     const execution = { schemaVersion, settings, parameters, values };
     const known = behind === undefined ? knownPlan(prepared, shared, execution) : undefined;
@@ -163,11 +171,11 @@ export class PlannedStatements {
         keepPlan(prepared, shared, { schemaVersion, settings, plan: ready, types });
       return this.#runStatementPlan(ready, values, statement, answer, prepared.isStrict);
     };
-    const { plans, server } = this.#session;
+    const { plans, planner } = this.#session;
     if (behind !== undefined) return chain(plans.planBehind(statement, source, types, behind), run);
     if (this.#mayRest(statement)) return this.#planWithRests(statement, source, request, run);
     return chain(
-      plans.made(request, () => server.planner.plan(statement, source, request)),
+      plans.made(request, () => planner.plan(statement, source, request)),
       run,
     );
   }
@@ -184,18 +192,18 @@ export class PlannedStatements {
     request: PlanRequest,
     run: (plan: ExecutablePlan) => ValueOrPromise<void>,
   ): ValueOrPromise<void> {
-    const { plans, server } = this.#session;
-    const { version } = server.planner.schema();
-    const plan = plans.made(request, () => plans.runSteps(server.planner.planInSteps(statement, source, request)));
+    const { plans, planner } = this.#session;
+    const { version } = planner.schema();
+    const plan = plans.made(request, () => plans.runSteps(planner.planInSteps(statement, source, request)));
     return chain(plan, (ready) => {
-      if (server.planner.schema().version !== version) throw new SchemaMoved();
+      if (planner.schema().version !== version) throw new SchemaMoved();
       return run(ready);
     });
   }
 
   /** One batch of LOAD DATA, as a statement of the open transaction. `ignore`: what it says, or LOCAL implies. */
   loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
-    const plan = this.#session.server.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
+    const plan = this.#session.planner.planLoad(statement, this.#session.plans.request([]), ignore, batch);
     const done = this.#runner.run(plan, [], 'insert', ignore, { writer: new CapturingWriter(), more: false });
     return isPromise(done) ? this.#orAgain(done, () => this.loadRows(statement, ignore, batch)) : done;
   }
@@ -206,7 +214,7 @@ export class PlannedStatements {
       conversions: new Set(String(this.#session.server.globals.get(TYPE_CONVERSIONS) ?? '').split(',')),
       isIdempotent: this.#session.state.variables.getByName('rbr_exec_mode') === 'IDEMPOTENT',
     };
-    const plan = this.#session.server.planner.planReplay(this.#session.plans.request([]), events, settings);
+    const plan = this.#session.planner.planReplay(this.#session.plans.request([]), events, settings);
     const done = this.#runner.run(plan, [], 'other', false, { writer: new CapturingWriter(), more: false });
     return isPromise(done) ? this.#orAgain(done, () => this.replay(events)) : done;
   }
@@ -229,7 +237,7 @@ export class PlannedStatements {
     const ts = await pastTimestamp(this.#session, statement, source);
     const types = parameters.map(({ type }) => type);
     const request = this.#session.plans.request(types);
-    const { planner } = this.#session.server;
+    const { planner } = this.#session;
     const plan = await this.#session.plans.made(request, () =>
       ts === undefined ? planner.plan(statement, source, request) : planner.planAt(statement, source, request, ts),
     );
@@ -258,7 +266,7 @@ export class PlannedStatements {
     if (!isSchemaChange(statement)) return this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
     const run = (): ValueOrPromise<void> => this.#runner.run(plan, parameters, kind, isIgnore(statement), answer);
     const done = aroundDefinition(this.#session, statement, run);
-    return this.#session.locks.hasTables && commitsBefore(statement)
+    return this.#session.locks.hasTables && traitsOf(statement).commitsImplicitly
       ? chain(done, () => this.#session.locks.follow())
       : done;
   }

@@ -2,13 +2,13 @@
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../../engine/index.ts';
-import { findProcedure } from '../commands/programs/call-procedure.ts';
-import { hasInto } from '../commands/select-into.ts';
 import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
 import type { Description, SharedPlans } from '../plan-cache/shared-plans.ts';
+import type { Session } from '../session/session.ts';
+import { isLong } from '../session/statement-kinds.ts';
 import { lookedUpEarly } from './prepare-validation.ts';
-import type { Session } from './session.ts';
-import { isLong } from './statement-kinds.ts';
+import { findProcedure } from './programs/program-settings.ts';
+import { hasInto } from './select-into.ts';
 
 /** Looks up what the statement names. `shared`: where other sessions find the answer, too. */
 export function describePrepared(
@@ -20,7 +20,7 @@ export function describePrepared(
   const lookedUp = lookedUpEarly(statement);
   if (statement.kind === 'call') findProcedure(session, statement.procedure);
   if (lookedUp === undefined) return { parameterTypes: types, columns: [] };
-  const { version } = session.server.planner.schema();
+  const { version } = session.planner.schema();
   if (shared?.description?.schemaVersion === version) {
     session.access.check(shared.description.needs);
     return shared.description;
@@ -28,7 +28,7 @@ export function describePrepared(
   const unknown = new Array<undefined>(parameterCount).fill(undefined);
   const request = session.plans.request(unknown);
   const describeMarker = (index: number, type: FieldType): void => void (types[index] ??= type);
-  const { planner } = session.server;
+  const { planner } = session;
   const describing = { ...request, describeMarker };
   const plan = session.plans.withLog(() =>
     isLong(statement)

@@ -2,9 +2,9 @@
 
 import type { Datum } from '../../engine/index.ts';
 import type { ConnectionControl, SqlSession } from '../server/session-port.ts';
-import { CapturingWriter } from './capture.ts';
-import { OWN_CONNECTION } from './limits.ts';
-import type { Session } from './session.ts';
+import { CapturingWriter } from '../session/capture.ts';
+import { OWN_CONNECTION } from '../session/limits.ts';
+import type { ClientSession } from './client-session.ts';
 import type { SqlSessionFactory } from './session-factory.ts';
 
 export const NO_CLIENT: ConnectionControl = {
@@ -15,7 +15,7 @@ export const NO_CLIENT: ConnectionControl = {
   tlsDetails: () => undefined,
 };
 
-export function openOwnSession(sessions: SqlSessionFactory): Session {
+export function openOwnSession(sessions: SqlSessionFactory): ClientSession {
   return sessions.openInternal(OWN_CONNECTION, NO_CLIENT);
 }
 

@@ -1,37 +1,15 @@
 /** Runs statements inside the running one: see `InnerStatements`. */
 
-import { isPromise, type ValueOrPromise, whateverComes } from '../../base/index.ts';
-import {
-  type Batch,
-  batchBytes,
-  type MemoryTracker,
-  SqlError,
-  sqlErrors,
-  type TypedValue,
-} from '../../engine/index.ts';
-import type { Statement } from '../../parser/index.ts';
-import { countParameters, type PreparedStatement } from '../plan-cache/prepared-statements.ts';
-import { COMMITTING_IN_BODIES } from '../program/body-rules.ts';
-import type { ResultWriter } from '../server/session-port.ts';
-import { Diagnostics } from '../statement/diagnostics.ts';
-import type { InnerResult, InnerStatement, InnerStatements } from '../statement/inner-statements.ts';
-import { commitsBefore } from '../statement/schema-changes.ts';
-import { CapturingWriter } from './capture.ts';
-import type { Session } from './session.ts';
-
-/** Statements that end the transaction, or begin another one. */
-const COMMITTING: ReadonlySet<Statement['kind']> = new Set([
-  ...COMMITTING_IN_BODIES,
-  'set-default-role',
-  'grant-proxy',
-  'revoke-proxy',
-  'resource-group',
-  'lock-tables',
-  'unlock-tables',
-  'load-data',
-  'placement-policy',
-  'xa',
-]);
+import { isPromise, type ValueOrPromise, whateverComes } from '../../../base/index.ts';
+import { type Batch, batchBytes, type MemoryTracker, SqlError, type TypedValue } from '../../../engine/index.ts';
+import type { Statement } from '../../../parser/index.ts';
+import { countParameters, type PreparedStatement } from '../../plan-cache/prepared-statements.ts';
+import type { ResultWriter } from '../../server/session-port.ts';
+import { CapturingWriter } from '../../session/capture.ts';
+import type { Session } from '../../session/session.ts';
+import { Diagnostics } from '../../statement/diagnostics.ts';
+import type { InnerResult, InnerStatement, InnerStatements } from '../../statement/inner-statements.ts';
+import { checkAllowedInFunction, traitsOf } from '../../statement/traits.ts';
 
 /** Rows count as memory of the running statement, which gives it back when it ends. */
 class ChargedWriter extends CapturingWriter {
@@ -74,17 +52,13 @@ export class InnerRunner implements InnerStatements {
 
   /** The same with the result going to `writer`. */
   runTo(prepared: PreparedStatement, parameters: readonly TypedValue[], writer: ResultWriter): ValueOrPromise<void> {
-    const { statement } = prepared;
-    if (commitsBefore(statement) || COMMITTING.has(statement.kind)) throw sqlErrors.commitNotAllowedInSfOrTrg();
-    if (statement.kind === 'flush' || statement.kind === 'reset') {
-      throw sqlErrors.stmtNotAllowedInSfOrTrg(statement.kind.toUpperCase());
-    }
+    checkAllowedInFunction(traitsOf(prepared.statement));
     const fail = (error: unknown): never => {
       if (error instanceof SqlError) this.#session.state.warnError(error);
       throw error;
     };
     try {
-      const done = this.#session.runPrepared(prepared, parameters, { writer, more: false });
+      const done = this.#session.statements.runPrepared(prepared, parameters, { writer, more: false });
       return isPromise(done) ? done.catch(fail) : done;
     } catch (error) {
       return fail(error);

@@ -1,0 +1,129 @@
+/** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
+
+import { type SqlError, sqlErrors } from '../../engine/index.ts';
+import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../privilege/account-access.ts';
+import { type Account, type AccountCredentials, credentialsOf } from '../privilege/account-store.ts';
+import type { RoleSettings } from '../privilege/roles.ts';
+import type {
+  ConnectionControl,
+  ConnectionIdentity,
+  RefusedLogin,
+  SessionFactory,
+  SqlSession,
+} from '../server/session-port.ts';
+import { type TlsVersion, tlsVersionsOf } from '../server/tls-versions.ts';
+import { AccountLimits, checkConnections, isExpired } from '../session/account-limits.ts';
+import { OWN_CONNECTION } from '../session/limits.ts';
+import type { ServerContext } from '../session/server-context.ts';
+import { roleSettings } from '../variables/role-settings.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
+import { ClientSession } from './client-session.ts';
+
+/** Clients that may use an account without a password: those on this machine. */
+const LOOPBACK: ReadonlySet<string> = new Set(['localhost', '127.0.0.1', '::1']);
+
+export class SqlSessionFactory implements SessionFactory {
+  readonly #server: ServerContext;
+  readonly #roleSettings: RoleSettings;
+
+  constructor(server: ServerContext) {
+    this.#server = server;
+    this.#roleSettings = roleSettings(server.globals);
+  }
+
+  get newConnectionId(): (() => number) | undefined {
+    const { gateways } = this.#server;
+    return gateways && (() => gateways.newConnectionId());
+  }
+
+  /** One more than the variable says: an administrator's, who may have to make room. */
+  get maxConnections(): number {
+    return this.#server.globals.number('max_connections') + 1;
+  }
+
+  get requiresSecureTransport(): boolean {
+    return this.#server.globals.number('require_secure_transport') === 1;
+  }
+
+  get tlsVersions(): readonly TlsVersion[] {
+    return tlsVersionsOf(String(this.#server.globals.get(requireVariable('tls_version')) ?? ''));
+  }
+
+  /** Whether a client of this name and address would hold the privilege on *.* after logging in. No password is checked. */
+  async holdsGlobally(user: string, host: string, privilege: string): Promise<boolean> {
+    const account = await this.#match(user, host);
+    return (
+      account !== undefined &&
+      new AccountAccess(this.#server.accounts, account, host, this.#roleSettings).holdsGlobally(privilege)
+    );
+  }
+
+  async findAccount(user: string, host: string): Promise<AccountCredentials | undefined> {
+    const account = await this.#match(user, host);
+    if (account === undefined) return undefined;
+    const { globals, usage } = this.#server;
+    return {
+      ...credentialsOf(account),
+      isExpired: globals.number('disconnect_on_expired_password') === 1 && isExpired(this.#server, account),
+      tried: (isRight) => usage.tried(account, isRight),
+    };
+  }
+
+  async #match(user: string, host: string): Promise<Account | undefined> {
+    const account = await this.#server.accounts.match(user, host);
+    return account?.authentication === '' && !LOOPBACK.has(host) ? undefined : account;
+  }
+
+  refused({ user, host, connectionId, database, tls, attributes }: RefusedLogin, { errno, message }: SqlError): void {
+    const session = { connectionId, user, host, account: `${user}@${host}`, database: database ?? null };
+    this.#server.logs.refused(session, { tls, errno, attributes }, message);
+  }
+
+  async open(identity: ConnectionIdentity, control: ConnectionControl): Promise<SqlSession> {
+    const { accounts, activities, sharedPlanner, processes, status } = this.#server;
+    const account = await this.#match(identity.user, identity.host);
+    if (account === undefined) throw sqlErrors.accessDenied(identity.user, identity.host, true);
+    const access = new AccountAccess(accounts, account, identity.host, this.#roleSettings);
+    const isNew = processes.find(identity.connectionId) === undefined;
+    const isFull = isNew && processes.size >= this.maxConnections - 1;
+    if (isFull && !access.holdsGlobally('CONNECTION_ADMIN', 'SUPER')) throw sqlErrors.conCountError();
+    if (identity.database !== undefined) {
+      access.checkDatabase(identity.database);
+      if (!sharedPlanner.hasDatabase(identity.database)) throw sqlErrors.badDb(identity.database);
+      access.enter(identity.database);
+    }
+    checkConnections(this.#server, account);
+    const login = { account: access.account, access, limits: new AccountLimits(this.#server, account) };
+    const session = new ClientSession(this.#server, { identity, control, login });
+    const { process } = session.session;
+    processes.add(process);
+    this.#server.logs.connected(process.log.names, { tls: identity.tls, errno: 0, attributes: identity.attributes });
+    activities.of(identity.user, identity.host).connections++;
+    status.connections++;
+    status.maxUsedConnections = Math.max(status.maxUsedConnections, processes.size);
+    return session;
+  }
+
+  /** A session without a connection: for embedding and for tests. It has all rights of root. */
+  openInternal(connectionId: number, control: ConnectionControl): ClientSession {
+    const identity: ConnectionIdentity = {
+      user: 'root',
+      host: 'localhost',
+      connectionId,
+      database: undefined,
+      collationId: 255,
+      attributes: new Map(),
+      tls: false,
+      capabilities: 0,
+    };
+    const login = { account: INTERNAL_ACCOUNT, access: fullAccess, limits: undefined };
+    const session = new ClientSession(this.#server, { identity, control, login });
+    const { process } = session.session;
+    this.#server.processes.add(process);
+    if (connectionId !== OWN_CONNECTION) {
+      this.#server.logs.connected(process.log.names, { tls: false, errno: 0, attributes: identity.attributes });
+      this.#server.activities.of(identity.user, identity.host).connections++;
+    }
+    return session;
+  }
+}

@@ -1,0 +1,263 @@
+/**
+ * Runs the statements of one session. Every statement takes the same path, whether it comes from a client, a prepared
+ * statement or a stored program: the checks that its traits require, the implicit commit, and then its plan or its
+ * command handler. Only a plan cache hit skips the checks, and only while none of them can apply.
+ */
+
+import { chain, isPromise, type ValueOrPromise, whateverComes, yieldNow, yieldToSockets } from '../../base/index.ts';
+import { sqlErrors, type TypedValue } from '../../engine/index.ts';
+import {
+  type LoadData,
+  type MeasuredStatement,
+  type ParseOptions,
+  parse,
+  parseMeasured,
+  type Statement,
+  StatementText,
+} from '../../parser/index.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { createInTransaction, startsTransaction } from '../commands/create-in-transaction.ts';
+import { describePrepared } from '../commands/describe-prepared.ts';
+import { isPlannedEarly } from '../commands/prepare-validation.ts';
+import { truncatesSummary } from '../commands/truncate-summary.ts';
+import type { LoadBatch } from '../dml/load-rows.ts';
+import { KeptStatement } from '../plan-cache/prepared-statement-memory.ts';
+import type { PreparedStatement } from '../plan-cache/prepared-statements.ts';
+import type { BoundParameter, PreparedStatementInfo, ResultWriter } from '../server/session-port.ts';
+import { textWithValues, trimmedText } from '../session/binlog-metadata.ts';
+import { CapturingWriter } from '../session/capture.ts';
+import { textOptions } from '../session/client-text.ts';
+import type { StatementRunner } from '../session/runners.ts';
+import type { Answer, Session } from '../session/session.ts';
+import { isLong } from '../session/statement-kinds.ts';
+import type { ReplayedRows } from '../statement/event-decoder.ts';
+import { type StatementTraits, traitsOf } from '../statement/traits.ts';
+import { readOnlyServerError } from '../variables/read-only.ts';
+import { runCommand } from './command-handlers.ts';
+import { PlannedStatements } from './planned-statements.ts';
+import { runUnderGtid } from './run-under-gtid.ts';
+
+/** The number of statements of a multi-statement text that run before the session yields. */
+const STATEMENTS_PER_SLICE = 64;
+
+interface StartedStatement {
+  readonly done: ValueOrPromise<void>;
+  /** The offset of the next statement in the text. */
+  readonly next: number;
+}
+
+export class StatementDispatcher implements StatementRunner {
+  unbound: readonly BoundParameter[] = [];
+  described: CatalogSnapshot | undefined;
+  acceptsMultipleStatements = false;
+  readonly #session: Session;
+  readonly #planned: PlannedStatements;
+
+  constructor(session: Session) {
+    this.#session = session;
+    this.#planned = new PlannedStatements(session, (text, writer) => this.#parseAndRun(text, writer));
+  }
+
+  begin(): void {
+    this.#planned.begin();
+  }
+
+  /** COM_QUERY. */
+  runQuery(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    return this.#planned.runText(text, writer);
+  }
+
+  #parseAndRun(text: Buffer, writer: ResultWriter): ValueOrPromise<void> {
+    if (!this.acceptsMultipleStatements) {
+      return this.#runParsed(parseMeasured(text, this.#textOptions()), text, { writer, more: false });
+    }
+    const statements = new StatementText(text);
+    const first = this.#runNext(statements, 0, text, writer);
+    return first.next < text.length ? this.#runOthers(first, statements, text, writer) : first.done;
+  }
+
+  #textOptions(): ParseOptions {
+    return textOptions(this.#session.plans.parsing);
+  }
+
+  #runNext(statements: StatementText, from: number, text: Buffer, writer: ResultWriter): StartedStatement {
+    const { statement, next, memoryBytes } = statements.next(from, this.#textOptions());
+    if (statement === undefined) throw sqlErrors.emptyQuery();
+    const { process } = this.#session;
+    process.log.piece = text.subarray(from, next);
+    process.ownText = () => trimmedText(text.subarray(from, next));
+    return { done: this.#runParsed({ statement, memoryBytes }, text, { writer, more: next < text.length }), next };
+  }
+
+  async #runOthers(
+    first: StartedStatement,
+    statements: StatementText,
+    text: Buffer,
+    writer: ResultWriter,
+  ): Promise<void> {
+    const { env, planRunner, process, server } = this.#session;
+    let started = first;
+    for (let count = 1; ; count++) {
+      if (isPromise(started.done)) await started.done;
+      if (started.next >= text.length) return;
+      if (server.logs.watchesEnds) {
+        process.logEnd(env.clock.monotonicMs());
+        planRunner.begin();
+      }
+      if (count % STATEMENTS_PER_SLICE === 0) await yieldNow(env.timers);
+      started = this.#runNext(statements, started.next, text, writer);
+    }
+  }
+
+  #runParsed({ statement, memoryBytes }: MeasuredStatement, text: Buffer, answer: Answer): ValueOrPromise<void> {
+    const run = (): ValueOrPromise<void> => this.#run(statement, text, answer);
+    return this.#session.server.runningTrees.hold(memoryBytes, () => chain(this.#yieldAfterParsing(statement), run));
+  }
+
+  #yieldAfterParsing(statement: Statement): Promise<void> | undefined {
+    return isLong(statement) ? yieldToSockets(this.#session.env.timers) : undefined;
+  }
+
+  #run(statement: Statement, source: Buffer, answer: Answer): ValueOrPromise<void> {
+    const session = this.#session;
+    const traits = traitsOf(statement);
+    return this.#checkAndRun(statement, traits, answer, () => {
+      if (startsTransaction(statement)) return createInTransaction(session, statement, source, answer);
+      const truncated = truncatesSummary(session, statement, answer);
+      if (truncated !== false) return truncated === true ? undefined : truncated;
+      if (traits.runsAs !== 'command') return this.#planned.runStatement(statement, source, answer);
+      this.authorize(statement);
+      return runCommand(session, statement, source, answer);
+    });
+  }
+
+  #checkAndRun(
+    statement: Statement,
+    traits: StatementTraits,
+    answer: Answer,
+    run: () => ValueOrPromise<void>,
+  ): ValueOrPromise<void> {
+    const session = this.#session;
+    const { limits } = session.login;
+    session.server.status.queries++;
+    const isCounted = limits?.isWatching === true && session.programs.running.length === 0;
+    if (isCounted && statement.kind !== 'execute') limits.admit(statement);
+    if (traits.keepsDiagnostics) return run();
+    session.state.startDiagnostics();
+    // CREATE TABLE ... START TRANSACTION passes its GTID on to the rows that follow it.
+    if (!session.gtidNext.isGiven || startsTransaction(statement)) return chain(this.#admit(statement, traits), run);
+    return runUnderGtid(session, statement, answer, () => chain(this.#admit(statement, traits), run));
+  }
+
+  /** Refuses a statement that the session's locks, XA state or read-only modes forbid, and does the implicit commit. */
+  #admit(statement: Statement, traits: StatementTraits): ValueOrPromise<void> {
+    const { access, locks, server, state, transaction, xa } = this.#session;
+    if (!locks.isEmpty) locks.check(statement, traits);
+    xa.check(statement, traits);
+    const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
+    if (error !== undefined) throw error;
+    const refuseIf = (isReadOnly: boolean): void => {
+      if (isReadOnly && traits.refusedInReadOnlyTransaction) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+    };
+    if (!traits.commitsImplicitly) return refuseIf(transaction.isReadOnly);
+    // The commit ends a READ ONLY transaction, so only the session's default can still refuse the statement.
+    return chain(transaction.commit(), () => refuseIf(state.variables.getByName('transaction_read_only') === 1));
+  }
+
+  authorize(statement: Statement): void {
+    const { access, planner, state } = this.#session;
+    const needs = planner.needsOf(statement, state.database);
+    for (const need of needs) {
+      if (need.kind === 'table' && need.isLookedUp === true) planner.fieldList(need.database, need.table);
+      if (need.kind === 'presence' && need.isLookedUp === true && !planner.hasDatabase(need.database)) {
+        throw sqlErrors.badDb(need.database);
+      }
+    }
+    if (needs.length > 0) access.check(needs);
+  }
+
+  /** COM_STMT_PREPARE. The prepared statement keeps a reference to `text`. */
+  prepare(text: Buffer): ValueOrPromise<PreparedStatementInfo> {
+    const session = this.#session;
+    const { server, state } = session;
+    state.startDiagnostics();
+    const prepared = this.parsePrepared(text);
+    const isShared = session.plans.temporary === undefined && isPlannedEarly(prepared.statement);
+    const shared = isShared ? server.sharedPlans.prepared.get(text, state.planSettings) : undefined;
+    const described = server.runningTrees.hold(prepared.memoryBytes, () =>
+      chain(this.#yieldAfterParsing(prepared.statement), () => describePrepared(session, prepared, shared)),
+    );
+    return chain(described, ({ parameterTypes, columns }) => ({
+      statementId: session.prepared.add(prepared, shared),
+      parameterTypes,
+      columns,
+      warnings: state.warningCount,
+    }));
+  }
+
+  parsePrepared(text: Buffer): KeptStatement {
+    const { login, plans, server } = this.#session;
+    const { parsing } = plans;
+    server.runningTrees.admit(text.length);
+    const prepared = new KeptStatement(text, () => parseMeasured(text, parsing), server.keptTrees);
+    const { statement } = prepared;
+    login.limits?.checkPassword(statement);
+    if (traitsOf(statement).runsAs !== 'command') this.authorize(statement);
+    return prepared;
+  }
+
+  runPrepared(
+    prepared: PreparedStatement,
+    parameters: readonly BoundParameter[],
+    answer: Answer,
+  ): ValueOrPromise<void> {
+    if (parameters.length !== prepared.parameterCount) throw sqlErrors.wrongArguments('EXECUTE');
+    const { statement, source } = prepared;
+    const { process, server } = this.#session;
+    process.ownText = () => textWithValues(source, statement, parameters);
+    if (server.logs.hearsCommands) process.log.heard('Execute', process.ownText());
+    const traits = traitsOf(statement);
+    if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
+      this.unbound = parameters;
+      return this.#run(statement, source, answer);
+    }
+    return this.#checkAndRun(statement, traits, answer, () => this.#planned.runPrepared(prepared, parameters, answer));
+  }
+
+  runText(sql: string | Buffer, answer: Answer): ValueOrPromise<void> {
+    this.#session.planRunner.ignoreTimeLimit();
+    const source = Buffer.from(sql);
+    if (this.unbound.length === 0)
+      return this.#planned.runStatement(parse(source, this.#textOptions()), source, answer);
+    const prepared = this.parsePrepared(source);
+    const parameters = this.unbound.slice(0, prepared.parameterCount);
+    this.unbound = this.unbound.slice(prepared.parameterCount);
+    return this.#planned.runPrepared(prepared, parameters, answer);
+  }
+
+  runTextOver(schema: CatalogSnapshot, sql: string, answer: Answer): ValueOrPromise<void> {
+    this.described = schema;
+    return whateverComes(
+      () => this.runText(sql, answer),
+      () => {
+        this.described = undefined;
+      },
+    );
+  }
+
+  async evaluate(expression: string | Buffer): Promise<TypedValue> {
+    const writer = new CapturingWriter();
+    await this.runText(Buffer.concat([Buffer.from('SELECT '), Buffer.from(expression)]), { writer, more: false });
+    const type = writer.resultColumns[0]?.type;
+    if (type === undefined || writer.resultColumns.length !== 1) throw sqlErrors.operandColumns(1);
+    return { value: writer.resultRows[0]?.[0] ?? null, type };
+  }
+
+  loadRows(statement: LoadData, ignore: boolean, batch: LoadBatch): ValueOrPromise<void> {
+    return this.#planned.loadRows(statement, ignore, batch);
+  }
+
+  replay(events: readonly ReplayedRows[]): ValueOrPromise<void> {
+    return this.#planned.replay(events);
+  }
+}

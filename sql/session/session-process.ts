@@ -1,0 +1,222 @@
+/**
+ * The command that a session is running, as others see it: the process list, KILL, resource groups, tracing, statement
+ * summaries and the server's logs.
+ */
+
+import type { ValueOrPromise } from '../../base/index.ts';
+import { type SqlError, sqlErrors } from '../../engine/index.ts';
+import { textForLists } from '../../parser/index.ts';
+import type { AccountActivity } from '../monitoring/account-activity.ts';
+import type { OpenTransaction, Process, ProcessCommand } from '../monitoring/process-list.ts';
+import type { StatementSummary } from '../monitoring/statement-summaries.ts';
+import { tracedStatement } from '../monitoring/traced-statement.ts';
+import { splitAccountName } from '../privilege/account-store.ts';
+import type { LogReader } from '../replication/binlog-reader.ts';
+import { DEFAULT_GROUP } from '../resource-groups/resource-group.ts';
+import type { ConnectionIdentity } from '../server/session-port.ts';
+import { Capability } from '../server/wire/constants.ts';
+import { trimmedText } from './binlog-metadata.ts';
+import { GroupedStatement } from './grouped-statement.ts';
+import { MAX_SHOWN_STATEMENT_CHARACTERS, OWN_CONNECTION } from './limits.ts';
+import type { Session } from './session.ts';
+import { SessionLog } from './session-log.ts';
+
+const NO_TEXT = Buffer.alloc(0);
+
+export class SessionProcess implements Process {
+  readonly connectionId: number;
+  readonly user: string;
+  readonly host: string;
+  readonly account: string;
+  readonly identity: ConnectionIdentity;
+  readonly transaction: OpenTransaction;
+  readonly log: SessionLog;
+  sinceMs: number;
+  resourceGroup: string | undefined;
+  /** The running statement's share of its resource group. Undefined while no resource group is in use. */
+  turn: GroupedStatement | undefined;
+  /** Set while the client reads the binlog. */
+  reader: LogReader | undefined;
+  /** The summary of the running command, if it was looked up before the command ran. */
+  summary: StatementSummary | undefined;
+  /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
+  ownText: (() => string) | undefined;
+  readonly #session: Session;
+  readonly #activity: AccountActivity;
+  #command: ProcessCommand = 'Sleep';
+  #text: Buffer | undefined;
+  #killed: 'query' | 'connection' | undefined;
+  /** The client has disconnected without being killed. */
+  #hasLeft = false;
+
+  constructor(session: Session) {
+    const { identity, server } = session;
+    this.#session = session;
+    this.identity = identity;
+    this.connectionId = identity.connectionId;
+    this.user = identity.user;
+    this.host = identity.host;
+    this.account = session.login.account;
+    this.transaction = session.transaction;
+    this.sinceMs = server.env.clock.monotonicMs();
+    this.log = new SessionLog(this, session.state, server.logs);
+    this.#activity = server.activities.of(identity.user, identity.host);
+  }
+
+  database(): string | null {
+    return this.#session.state.database;
+  }
+
+  get isSystemUser(): boolean {
+    return this.#session.login.access.holdsGlobally('SYSTEM_USER');
+  }
+
+  /** The resource group of the session's statements, chosen by SET RESOURCE GROUP or by the account. */
+  get groupName(): string {
+    return this.resourceGroup ?? this.#session.server.accounts.named(this.account)?.resourceGroup ?? DEFAULT_GROUP;
+  }
+
+  /** Whether the connections of `user` count as the current account's own, for KILL and EXPLAIN FOR CONNECTION. */
+  ownsConnectionsOf(user: string): boolean {
+    const { access, login, currentAccount } = this.#session;
+    return user === (access === login.access ? this.user : splitAccountName(currentAccount)[0]);
+  }
+
+  command(): ProcessCommand {
+    return this.#command;
+  }
+
+  stage(): string {
+    const { locks, planRunner, server, transaction } = this.#session;
+    if (this.#command === 'Sleep') return '';
+    if (this.turn?.isWaiting === true) return 'Waiting for its resource group';
+    if (locks.stage !== undefined) return locks.stage;
+    if (this.reader !== undefined && server.binlog !== undefined) return this.reader.stage(server.binlog);
+    return transaction.isCommitting ? 'waiting for handler commit' : (planRunner.stage ?? 'executing');
+  }
+
+  info(): string | null {
+    const text = this.statementText();
+    return text === null ? null : textForLists(text, this.#session.state.sqlMode);
+  }
+
+  statementText(): string | null {
+    return this.#text?.toString('utf8', 0, MAX_SHOWN_STATEMENT_CHARACTERS) ?? null;
+  }
+
+  /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
+  runningText(): string {
+    return this.ownText?.() ?? trimmedText(this.#text ?? NO_TEXT);
+  }
+
+  isCompressed(): boolean {
+    return (this.identity.capabilities & Capability.COMPRESS) !== 0;
+  }
+
+  tlsDetails(): { readonly version: string; readonly cipher: string } | undefined {
+    return this.#session.control.tlsDetails();
+  }
+
+  kill(target: 'connection' | 'query'): void {
+    if (target === 'connection') {
+      this.#killed = 'connection';
+      this.#session.control.disconnect();
+    } else if (this.#command !== 'Sleep') {
+      this.#killed ??= 'query';
+    }
+    this.reader?.stop('killed');
+    this.#interruptWaits();
+  }
+
+  /** Ends the running statement because the client has disconnected. */
+  clientLeft(): void {
+    if (this.#killed === undefined) this.#hasLeft = true;
+    this.#killed = 'connection';
+    this.#interruptWaits();
+  }
+
+  #interruptWaits(): void {
+    this.turn?.interrupt();
+    this.#session.planRunner.waits.interrupt();
+  }
+
+  /** Marks a KILL QUERY as carried out, so that it does not end the next statement. */
+  clearQueryKill(): void {
+    if (this.#killed === 'query') this.#killed = undefined;
+  }
+
+  /** Throws 1317 if the statement or its connection was killed. */
+  checkKilled(): void {
+    // A commit that the client has requested completes, even if the client does not wait for the result.
+    if (this.#killed === undefined || (this.#hasLeft && this.#session.transaction.isCommitting)) return;
+    throw this.turn?.isRunaway ? sqlErrors.runawayInterrupted() : sqlErrors.queryInterrupted();
+  }
+
+  begin(command: ProcessCommand, text: Buffer | undefined): void {
+    const { env, logs, status } = this.#session.server;
+    this.#command = command;
+    this.#text = text;
+    this.ownText = undefined;
+    this.log.piece = undefined;
+    this.sinceMs = env.clock.monotonicMs();
+    this.clearQueryKill();
+    status.questions++;
+    if (logs.hearsCommands && (command === 'Query' || command === 'Prepare')) {
+      this.log.heard(command, trimmedText(text ?? NO_TEXT));
+    }
+  }
+
+  /** Runs a client's statement under its resource group and inside a trace span, where those are enabled. */
+  run(text: Buffer, work: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const { env, resources } = this.#session.server;
+    if ((!resources.isOn && env.tracer === undefined) || this.connectionId === OWN_CONNECTION) return work();
+    const scheduled = (): ValueOrPromise<void> => {
+      if (!resources.isOn) return work();
+      this.turn = new GroupedStatement(this.#session, resources, text);
+      return this.turn.run(work);
+    };
+    if (env.tracer === undefined) return scheduled();
+    const traced = { user: this.user, connectionId: this.connectionId, state: this.#session.state };
+    return tracedStatement(env.tracer, traced, text, scheduled);
+  }
+
+  end(error?: SqlError): void {
+    this.turn?.end(this.#session.planRunner);
+    this.turn = undefined;
+    const endedMs = this.#session.env.clock.monotonicMs();
+    const isStatement = this.#command === 'Query' || this.#command === 'Execute';
+    if (isStatement && this.connectionId !== OWN_CONNECTION) this.#summarize(endedMs, error);
+    this.#command = 'Sleep';
+    this.#text = undefined;
+    this.summary = undefined;
+    this.sinceMs = endedMs;
+  }
+
+  #summarize(endedMs: number, error: SqlError | undefined): void {
+    const { server, state, planRunner } = this.#session;
+    const { database, foundRows, rowCount, sqlMode, warningCount } = state;
+    const summary = this.summary ?? server.summaries.ofText(database, this.#text ?? NO_TEXT, sqlMode);
+    const hasRows = rowCount < 0 && error === undefined;
+    const own = this.#activity.statementsOf(summary.event);
+    const tookMs = endedMs - this.sinceMs;
+    summary.addWith(own, endedMs, tookMs, Math.max(0, rowCount), hasRows ? foundRows : 0, warningCount);
+    if (planRunner.readsWholeTable) summary.scanWith(own);
+    if (error !== undefined) summary.failWith(own, error, this.statementText() ?? '');
+    if (server.logs.watchesEnds || tookMs > state.longQueryMs) this.logEnd(endedMs, summary, error);
+  }
+
+  /** Reports the end of a statement to the slow log and the audit log. */
+  logEnd(endedMs: number, summary?: StatementSummary, error?: SqlError): void {
+    const isPrepared = this.#command === 'Execute';
+    const executedText = (): string | undefined => this.ownText?.();
+    const text = this.#text ?? NO_TEXT;
+    this.log.ended({ isPrepared, summary, executedText, text, endedMs, error }, this.#session.planRunner);
+  }
+
+  close(): void {
+    const { logs, processes, replicas } = this.#session.server;
+    if (this.connectionId !== OWN_CONNECTION) logs.disconnected(this.log.names);
+    processes.remove(this);
+    replicas.leave(this.connectionId);
+  }
+}
