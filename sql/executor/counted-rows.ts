@@ -13,12 +13,12 @@ export function compileCountedRows(plan: PhysicalAggregate, counting: OperatorFa
   return (context) => {
     const count = context.reader.countRecords?.(table);
     if (count === undefined) return counting(context);
-    if (count.kind === 'wanted') return new DdlEventOptions(counting(context), count.tell);
+    if (count.kind === 'wanted') return new ReportingOperator(counting(context), count.tell);
     return new Values(output, [output.map(() => count.records)]);
   };
 }
 
-class DdlEventOptions implements Operator {
+class ReportingOperator implements Operator {
   readonly output: readonly FieldType[];
   readonly #counting: Operator;
   readonly #tell: (records: number) => void;
