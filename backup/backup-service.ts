@@ -39,8 +39,6 @@ export interface BackupServiceOptions {
 }
 
 const CONCURRENCY = 4;
-/** A copy gives way to statements until they have run so long. */
-const SHORT_STATEMENT_MS = 20;
 const MAX_RECORDS = 100;
 /** Locks belong to connections, and the server's own ones share a number. No client has this one. */
 const LOCK_CONNECTION = 0xffff_ffff;
@@ -100,7 +98,6 @@ export class BackupService implements Backups {
           sinceMs: options.sinceMs,
           concurrency: options.concurrency ?? CONCURRENCY,
           maxBytesPerSecond: options.maxBytesPerSecond ?? Number.POSITIVE_INFINITY,
-          areOthersServed: () => this.#sql?.context.processes.hasYoungStatement(SHORT_STATEMENT_MS) === true,
           checkInterrupted: () => options.checkInterrupted(),
           progress: (bytes, share) => Object.assign(record, { bytes, progress: share }),
         });

@@ -3,13 +3,12 @@
  * the same timestamp, as long as that can still be read.
  */
 
-import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, type Timers, type Ts } from '../base/index.ts';
+import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, Task, type Timers, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
 import { type BinaryLog, binlogStartKey, decodeBinlogStart, MAX_SKEW_MS } from '../sql/index.ts';
 import { type ClusterView, PACKED_PAIRS, type Snapshot, type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { BlockReader, BlockWriter } from './block-file.ts';
 import { baseBlocksIn, type FileIndex, readIndex, writeIndex } from './block-index.ts';
-import { GivingWay } from './giving-way.ts';
 import {
   type CopiedFile,
   type CopyPlan,
@@ -59,8 +58,6 @@ export interface CopyOptions {
   readonly concurrency: number;
   readonly maxBytesPerSecond: number;
   checkInterrupted(): void;
-  /** Whether a short statement of a client is under way. */
-  areOthersServed(): boolean;
   /** `share` of the whole, as far as its size is known. */
   progress(bytes: number, share: number): void;
 }
@@ -167,7 +164,7 @@ class Copying {
   readonly #snapshot: Snapshot;
   readonly #sinceMs: number;
   readonly #workers = new SideBySide();
-  readonly #way: GivingWay;
+  readonly #task: Task;
   #heldMs: number;
   #bytes = 0;
   #done = 0;
@@ -188,7 +185,7 @@ class Copying {
     this.#snapshot = source.storage.snapshot(BigInt(plan.ts) as Ts, { checkInterrupted });
     this.#sinceMs = source.clock.monotonicMs();
     this.#heldMs = this.#sinceMs;
-    this.#way = new GivingWay(source.timers, options.areOthersServed);
+    this.#task = new Task(source, { priority: 'low' });
   }
 
   async run(): Promise<readonly CopiedFile[]> {
@@ -286,6 +283,6 @@ class Copying {
       await garbage.hold(this.#snapshot.ts);
     }
     const aheadMs = (this.#bytes / maxBytesPerSecond) * 1000 - (nowMs - this.#sinceMs);
-    await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#way.turn());
+    await (aheadMs >= 1 ? pause(timers, aheadMs) : this.#task.yield());
   }
 }

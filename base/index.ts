@@ -50,7 +50,7 @@ export {
   type PlacedFile,
   type SourceFile,
 } from './env/outside-files.ts';
-export { pause, within, yieldNow, yieldToSockets } from './env/pauses.ts';
+export { pause, within } from './env/pauses.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
@@ -95,9 +95,23 @@ export { Opened } from './opened.ts';
 export { ownText } from './own-text.ts';
 export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
+export { BatchSizer } from './scheduler/batch-sizer.ts';
+export { SchedulingGroup } from './scheduler/fair-queue.ts';
+export { withScheduler } from './scheduler/scheduler.ts';
 export { mapInSteps, runSteps, runToCompletion, type Steps } from './scheduler/steps.ts';
+export {
+  type Deadline,
+  isKilled,
+  type Priority,
+  Task,
+  type TaskEnv,
+  type TaskOwner,
+  type YieldPoint,
+  yieldNow,
+  yieldToSockets,
+} from './scheduler/task.ts';
 export { SoftMap } from './soft-map.ts';
-export { cooperativeSort, type YieldPoint } from './sort/cooperative-sort.ts';
+export { cooperativeSort } from './sort/cooperative-sort.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';

@@ -3,7 +3,7 @@
  * events, and appends them to the files. It yields to the event loop between transactions.
  */
 
-import { type Clock, chain, isPromise, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
+import { type Clock, chain, isPromise, Task, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
 import type { BinlogStart } from '../sql/index.ts';
 import type { CommittedChange } from '../tikv-lite/index.ts';
 import type { LogFiles } from './files/log-files.ts';
@@ -11,7 +11,6 @@ import type { CommittedTransaction } from './merge/committed-transaction.ts';
 import type { TransactionMerge } from './merge/transaction-merge.ts';
 import type { Translation } from './translate/log-entry.ts';
 import type { Translator } from './translate/translator.ts';
-import { Turns } from './turns.ts';
 
 export interface EmitterParts {
   /** The start record of the binlog being written. */
@@ -68,7 +67,7 @@ export class Emitter {
   /** Writes all transactions up to the latest resolved ts. */
   async #write(): Promise<void> {
     const { merge, files } = this.#parts;
-    const turns = new Turns(this.#parts);
+    const task = new Task(this.#parts);
     while (!this.#isClosed) {
       const ts = this.#resolvedTs;
       const next = merge.next(ts);
@@ -79,7 +78,7 @@ export class Emitter {
       }
       const written = this.#append(transaction);
       if (isPromise(written)) await written;
-      const pause = turns.next();
+      const pause = task.yieldIfDue();
       if (pause !== undefined) await pause;
     }
   }

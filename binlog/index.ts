@@ -44,4 +44,3 @@ export type { OtherWriters } from './take-over.ts';
 export { type DefinitionChange, definitionChange, FollowedSchema } from './translate/followed-schema.ts';
 export type { LogEntry, Translation } from './translate/log-entry.ts';
 export { Translator, type TranslatorOptions } from './translate/translator.ts';
-export { Turns } from './turns.ts';

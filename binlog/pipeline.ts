@@ -3,7 +3,7 @@
  * the files end and runs until one stage fails.
  */
 
-import { type Env, type Logger, MIN_KEY, type TemporaryFiles, type Ts } from '../base/index.ts';
+import { type Env, type Logger, MIN_KEY, Task, type TemporaryFiles, type Ts } from '../base/index.ts';
 import {
   type BinlogSettings,
   type BinlogStart,
@@ -23,7 +23,6 @@ import { Emitter } from './emitter.ts';
 import { LogFiles } from './files/log-files.ts';
 import { TransactionMerge } from './merge/transaction-merge.ts';
 import { type LogForm, Translator } from './translate/translator.ts';
-import { Turns } from './turns.ts';
 
 export interface PipelineOptions {
   readonly env: Pick<Env, 'clock' | 'disk' | 'timers'>;
@@ -134,7 +133,7 @@ export class Pipeline {
         settings: files.settings,
         temporaryFiles,
         storage,
-        turns: new Turns(env),
+        task: new Task(env),
         form,
       });
       return new Pipeline(files, start, translator, options);

@@ -14,23 +14,28 @@ import {
   type Env,
   type Random,
   realEnv,
-  type Timers,
+  Task,
   type ValueOrPromise,
   wallClock,
+  withScheduler,
 } from '../base/index.ts';
 
 const monotonicMs = performance.now.bind(performance);
 const genuineNow = Date.now;
 const startedMs = genuineNow() - monotonicMs();
 
-export const unfakedTimers: Timers = {
-  after(delayMs, callback) {
-    const timer = setTimeout(callback, delayMs);
-    timer.unref();
-    return { cancel: () => clearTimeout(timer) };
+export const unfakedTimers = withScheduler(
+  { monotonicMs },
+  {
+    after(delayMs, callback) {
+      const timer = setTimeout(callback, delayMs);
+      timer.unref();
+      return { cancel: () => clearTimeout(timer) };
+    },
+    nextTurn: (callback) => void setImmediate(callback),
   },
-  nextTurn: (callback) => void setImmediate(callback),
-};
+  () => performance.nodeTiming.idleTime,
+);
 
 /** Storage orders its data by a clock that never jumps. */
 const storageClock: Clock = {
@@ -67,23 +72,11 @@ export function embeddedEnv({ disk, now, random = realEnv.random }: EmbeddedEnvO
   return { storage, sql: { ...storage, random, clock: { ...storageClock, nowMicros: microsOf(now) } } };
 }
 
-/** The longest time for which statements that complete without I/O may block the event loop. */
-const MAX_TURN_MS = 10;
-let turnBeganMs = monotonicMs();
-
 /**
- * Returns a promise that yields to the event loop once the time slice is used up, or undefined before that. Otherwise,
- * a loop of statements without I/O would starve timers and I/O that it may be waiting for.
+ * All statements of the host program count as one task. A loop of statements that are served from memory would otherwise never
+ * return to the event loop, and whatever it waits for would never happen.
  */
-export function turnForOthers(): Promise<void> | undefined {
-  if (monotonicMs() - turnBeganMs < MAX_TURN_MS) return undefined;
-  return new Promise((resolve) => {
-    setImmediate(() => {
-      turnBeganMs = monotonicMs();
-      resolve();
-    });
-  });
-}
+export const hostProgram = new Task({ clock: storageClock, timers: unfakedTimers }, { priority: 'high' });
 
 const FOREVER_MS = 2 ** 31 - 1;
 

@@ -5,7 +5,7 @@
 
 import { isPromise, type ValueOrPromise } from '../base/index.ts';
 import type { ResultWriter, SessionFactory, SqlSession } from '../sql/index.ts';
-import { keepAlive, turnForOthers } from './environment.ts';
+import { hostProgram, keepAlive } from './environment.ts';
 import { errorOf, type Faults } from './faults.ts';
 
 /** The error that mysql2 reports for a lost connection, for sessions that have no socket. */
@@ -48,7 +48,7 @@ function wrapSession(session: SqlSession, lose: () => void, faults: Faults): Sql
   const texts = new Map<number, string>();
 
   const run = (text: () => string, statement: () => ValueOrPromise<void>): ValueOrPromise<void> => {
-    const pause = turnForOthers();
+    const pause = hostProgram.yieldIfDue();
     if (pause !== undefined) return awaited(pause.then(() => run(text, statement)));
     return awaited(faults.isPlanned ? runFaulty(text(), statement) : statement());
   };

@@ -77,7 +77,7 @@ export { quoteIdentifier } from './plan/quoting.ts';
 export type { AccountCredentials } from './privilege/account-store.ts';
 export type { LogReader } from './replication/binlog-reader.ts';
 export { serverUuid } from './replication/server-uuid.ts';
-export type { Share as ResourceShare } from './resource-groups/fair-turns.ts';
+export type { Share as ResourceShare } from './resource-groups/share.ts';
 export { makePasswordKey } from './server/auth/authenticator.ts';
 export { hashCachingSha2Password } from './server/auth/caching-sha2-password.ts';
 export { hashNativePassword } from './server/auth/native-password.ts';

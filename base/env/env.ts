@@ -3,6 +3,7 @@
  * a seeded virtual world; nothing else in the tree may touch the clock, timers, randomness, disk or network.
  */
 
+import type { Scheduler } from '../scheduler/scheduler.ts';
 import type { Tracer } from './trace.ts';
 
 export interface Env {
@@ -33,8 +34,6 @@ export interface Host {
   readonly variables: Readonly<Record<string, string | undefined>>;
   /** Returns a hexadecimal id that is equal for processes that can see each other's process ids. */
   processSpaceId?(): string;
-  /** How long the event loop has had nothing to do, since the start; absent where nobody knows. */
-  idleMs?(): number;
 }
 
 export interface Clock {
@@ -55,15 +54,8 @@ export interface Timers {
   after(delayMs: number, callback: () => void): TimerHandle;
   /** Runs `callback` in a later turn of the event loop, after pending I/O was seen. */
   nextTurn(callback: () => void): void;
-  /**
-   * The same for a slice of long work, in a turn that no other slice has: however many are at work, a small write waits for one
-   * slice in each of its turns. Without it `nextTurn` serves.
-   */
-  ownTurn?(callback: () => void): void;
-  /** Of work that somebody waits for: slices pause while it is late. What is answered is called once, at its end. */
-  beginShortWork?(): () => void;
-  /** This turn goes without a slice, unless many before it did: for what comes one at a turn. */
-  freeTurn?(): void;
+  /** Divides this event loop's time among long tasks. */
+  readonly scheduler: Scheduler;
 }
 
 export interface Random {

@@ -24,17 +24,3 @@ export async function within<T>(timers: Timers, limitMs: number, awaited: Promis
     timer?.cancel();
   }
 }
-
-/** Ends a slice of long work: resolves in a later turn of the event loop, behind the slices of others. */
-export function yieldNow(timers: Timers): Promise<void> {
-  return new Promise((resolve) => {
-    if (timers.ownTurn === undefined) timers.nextTurn(resolve);
-    else timers.ownTurn(resolve);
-  });
-}
-
-/** Between two long calls: resolves once the sockets have been looked at, which the next turn may come before. */
-export async function yieldToSockets(timers: Timers): Promise<void> {
-  await yieldNow(timers);
-  await yieldNow(timers);
-}

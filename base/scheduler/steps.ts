@@ -1,19 +1,19 @@
-/** Pure work that may be interrupted where it says so. Whoever runs it decides whether it is. */
+/**
+ * Pure work written as a generator that yields between its steps. The code that does the work needs no clock or promise, and its
+ * caller decides whether to run it to completion or to let other work run in between.
+ */
 
-import type { Env } from '../env/env.ts';
 import { pause } from '../env/pauses.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
+import { CLIENTS_ACTIVE_MS } from './scheduler.ts';
+import type { TaskEnv } from './task.ts';
 
 export type Steps<T> = Generator<void, T, void>;
 
-type RestEnv = Pick<Env, 'clock' | 'timers'>;
-
-/** Steps follow each other for so long. */
+/** A single step can take tens of milliseconds, so ordinary time slices would not bound the delay of other work. */
 const WORK_MS = 50;
-/** Long enough for the commit of somebody else. */
-const ROUND_MS = 5;
-/** Of the time that the steps before it took, a rest takes so much at most. */
-const REST_SHARE = 1 / 4;
+/** The longest pause, as a fraction of the work before it. */
+const PAUSE_FRACTION = 1 / 4;
 const ITEMS_PER_STEP = 64;
 
 export function* mapInSteps<T, R>(items: readonly T[], map: (item: T, at: number) => R): Steps<R[]> {
@@ -29,20 +29,17 @@ export function runToCompletion<T>(steps: Steps<T>): T {
   }
 }
 
-/** `served` counts what others get done: a rest goes on while they catch up. A promise only where the work takes long. */
-export function runSteps<T>(steps: Steps<T>, env: RestEnv, served: () => number): ValueOrPromise<T> {
-  const beganAtMs = env.clock.monotonicMs();
+/** After each 50 ms of work, pauses so that the requests that arrived meanwhile are served. Short work returns no promise. */
+export function runSteps<T>(steps: Steps<T>, env: TaskEnv): ValueOrPromise<T> {
+  const { clock, timers } = env;
+  const startMs = clock.monotonicMs();
   for (;;) {
     const next = steps.next();
     if (next.done === true) return next.value;
-    const tookMs = env.clock.monotonicMs() - beganAtMs;
-    if (tookMs >= WORK_MS) return rest(env, tookMs * REST_SHARE, served).then(() => runSteps(steps, env, served));
-  }
-}
-
-async function rest({ timers }: RestEnv, mostMs: number, served: () => number): Promise<void> {
-  for (let restedMs = 0, before = -1; restedMs < mostMs && served() !== before; restedMs += ROUND_MS) {
-    before = served();
-    await pause(timers, ROUND_MS);
+    const workMs = clock.monotonicMs() - startMs;
+    if (workMs < WORK_MS) continue;
+    return pause(timers, CLIENTS_ACTIVE_MS)
+      .then(() => timers.scheduler.waitWhileClientsAreActive(workMs * PAUSE_FRACTION - CLIENTS_ACTIVE_MS))
+      .then(() => runSteps(steps, env));
   }
 }

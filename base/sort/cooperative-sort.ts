@@ -1,11 +1,10 @@
-/** A merge sort beside which others get their turns. Equal items stay in their order. */
+/** A stable in-memory merge sort that yields regularly. */
 
-/** Items that are sorted, and merged, in one turn. */
+import type { YieldPoint } from '../scheduler/task.ts';
+
+/** The items that are sorted, and that are merged, between two yield points. */
 const RUN_ITEMS = 2048;
 const MERGED_ITEMS = 8192;
-
-/** Lets others have their turn; throws when the work shall end. */
-export type YieldPoint = () => Promise<void> | undefined;
 
 type Compare<T> = (left: T, right: T) => number;
 

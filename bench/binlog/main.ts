@@ -19,6 +19,7 @@ import {
   isPromise,
   realEnv,
   type TableId,
+  Task,
   TemporaryFiles,
   type Ts,
 } from '../../base/index.ts';
@@ -28,7 +29,6 @@ import {
   type TransactionItem,
   TransactionMerge,
   Translator,
-  Turns,
 } from '../../binlog/index.ts';
 import {
   DateTime,
@@ -236,7 +236,7 @@ export async function runBinlog(argv: readonly string[]): Promise<number> {
     settings,
     temporaryFiles,
     storage: await openTestStorage(),
-    turns: new Turns(realEnv),
+    task: new Task(realEnv),
   });
   if (values['transaction-mb'] !== undefined) {
     await runLarge(translator, temporaryFiles, Number(values['transaction-mb']) * 2 ** 20);

@@ -5,10 +5,10 @@
  */
 
 import type { Ts } from '../../base/index.ts';
+import { type Task } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import { ChangesGone, type Storage } from '../../tikv-lite/index.ts';
-import type { Turns } from '../turns.ts';
 import type { DefinitionChange, FollowedSchema, FollowedTable } from './followed-schema.ts';
 import type { TransactionEvents } from './transaction-events.ts';
 
@@ -38,7 +38,7 @@ export function filledTable(
 export async function writeRows(
   events: TransactionEvents,
   table: FollowedTable,
-  { storage, turns }: { readonly storage: Pick<Storage, 'snapshot' | 'garbage'>; readonly turns: Turns },
+  { storage, task }: { readonly storage: Pick<Storage, 'snapshot' | 'garbage'>; readonly task: Task },
   commitTs: Ts,
 ): Promise<void> {
   for (const range of recordRanges(table.info)) {
@@ -47,7 +47,7 @@ export async function writeRows(
       for (let page = await scanner.next(PAGE_ROWS); page.length > 0; page = await scanner.next(PAGE_ROWS)) {
         for (const { key, value } of page)
           events.change(FILLING_ORDER, table, { beforeKey: key, before: undefined, afterKey: key, after: value });
-        await (events.whenWritten() ?? turns.next());
+        await (events.whenWritten() ?? task.yieldIfDue());
       }
     } finally {
       scanner.close();

@@ -4,7 +4,7 @@
  * only on the starting state and the history, so every node writes identical bytes.
  */
 
-import { type Key, physicalMsOf, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, physicalMsOf, type Task, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 import { identityOf, isRecordKey, tableIdOfKey } from '../../engine/index.ts';
 import {
   type BinlogNote,
@@ -33,7 +33,6 @@ import { EventBuffer } from '../format/event-buffer.ts';
 import { type Origin, type QueryEvent, query } from '../format/events.ts';
 import { isOmittedForMariaDb, mariaDbQuery } from '../format/mariadb.ts';
 import type { CommittedTransaction, KeyChange, TransactionItem } from '../merge/committed-transaction.ts';
-import type { Turns } from '../turns.ts';
 import { ddlEvent, noteOf, recordOf, type StatementRecord } from './ddl-event.ts';
 import { EntryPieces } from './entry-pieces.ts';
 import { FILLING_ORDER, filledTable, writeRows } from './filled-table.ts';
@@ -61,7 +60,7 @@ export interface TranslatorOptions {
   readonly temporaryFiles: TemporaryFiles;
   /** Used to read the rows of bulk-filled tables. */
   readonly storage: Pick<Storage, 'snapshot' | 'garbage'>;
-  readonly turns: Turns;
+  readonly task: Task;
   readonly form?: LogForm | undefined;
 }
 
@@ -81,21 +80,21 @@ export class Translator {
   readonly #sessions: SessionFrames;
   readonly #temporaryFiles: TemporaryFiles;
   readonly #storage: Pick<Storage, 'snapshot' | 'garbage'>;
-  readonly #turns: Turns;
+  readonly #task: Task;
   readonly #form: LogForm | undefined;
   #settings: BinlogSettings;
   /** The buffer is reused for one transaction at a time. */
   readonly #out = new EventBuffer();
 
   private constructor(options: TranslatorOptions) {
-    const { databases, sessionKinds = [], settings, temporaryFiles, storage, turns, form } = options;
+    const { databases, sessionKinds = [], settings, temporaryFiles, storage, task, form } = options;
     this.#form = form;
     this.#schema = new FollowedSchema(databases, form?.isForMariaDb);
     this.#sessions = new SessionFrames(sessionKinds, form?.isForMariaDb === true);
     this.#settings = settings;
     this.#temporaryFiles = temporaryFiles;
     this.#storage = storage;
-    this.#turns = turns;
+    this.#task = task;
   }
 
   static open(options: TranslatorOptions): Translator {
@@ -140,7 +139,7 @@ export class Translator {
     for (let at = first; at < items.length; at += ITEMS_PER_LOOK) {
       const next = at + ITEMS_PER_LOOK;
       reading.take(items, at, Math.min(next, items.length));
-      const pause = reading.whenWritten() ?? (items.length > ITEMS_PER_LOOK ? this.#turns.next() : undefined);
+      const pause = reading.whenWritten() ?? (items.length > ITEMS_PER_LOOK ? this.#task.yieldIfDue() : undefined);
       if (pause !== undefined) return pause.then(() => this.#take(reading, items, next));
     }
     return undefined;
@@ -159,7 +158,7 @@ export class Translator {
         const written = writeRows(
           reading.events,
           filled,
-          { storage: this.#storage, turns: this.#turns },
+          { storage: this.#storage, task: this.#task },
           reading.transaction.commitTs,
         );
         return written.then(() => ({ entries: reading.finish(), isLogged: true, settings, rotates, start }));

@@ -3,7 +3,7 @@
  * Whoever computes those takes rows in pieces: one at first, then as many as take a few milliseconds.
  */
 
-import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
+import { BatchSizer, chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledPredicate, Selection } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -11,14 +11,15 @@ import type { Batch } from '../vector/batch.ts';
 import { sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 
-/** So many slow rows behind fast ones are computed without a pause. */
-const MAX_PIECE_ROWS = 32;
-/** Long enough for what each piece costs by itself in a wide expression. */
-const PIECE_MICROS = 3000;
+/**
+ * The maximum bounds how many slow rows can follow fast ones without a yield. Three slices are long enough to outweigh the fixed
+ * cost of a batch in a wide expression.
+ */
+const ROW_BATCHES = { firstSize: 0, maxSize: 32, slices: 3 };
 
 export class Pace {
   readonly #context: EvaluationContext;
-  #rows = 0;
+  readonly #batches = new BatchSizer(ROW_BATCHES);
   #sinceMicros = 0;
 
   constructor(context: EvaluationContext) {
@@ -28,10 +29,9 @@ export class Pace {
   /** Of the next piece, by the time since the last one began. */
   nextRows(): number {
     const nowMicros = this.#context.currentMicros();
-    const pieces = Math.max(0.5, (nowMicros - this.#sinceMicros) / PIECE_MICROS);
+    this.#batches.record((nowMicros - this.#sinceMicros) / 1000);
     this.#sinceMicros = nowMicros;
-    this.#rows = Math.max(1, Math.min(MAX_PIECE_ROWS, Math.floor(this.#rows / pieces)));
-    return this.#rows;
+    return this.#batches.size;
   }
 
   /** Between two pieces. Throws when the statement shall end. */

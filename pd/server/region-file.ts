@@ -14,6 +14,7 @@ import {
   type StoreId,
   type TimerHandle,
   type Timers,
+  yieldNow,
 } from '../../base/index.ts';
 import { type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
@@ -108,7 +109,7 @@ export class RegionFile {
       const text = infos.map((info) => JSON.stringify(recordOf(info))).join();
       if (infos.length > 0) pieces.push(Buffer.from(pieces.length === 0 ? text : `,${text}`));
       start = infos.length < REGIONS_PER_SLICE ? undefined : infos.at(-1)?.region.range.end;
-      if (start !== undefined) await new Promise<void>((resolve) => this.#timers.nextTurn(resolve));
+      if (start !== undefined) await yieldNow(this.#timers);
     }
     await this.#disk.replaceFile(this.#path, Buffer.concat([Buffer.from('['), ...pieces, Buffer.from(']')]));
   }

@@ -1,6 +1,6 @@
 /** What reads tables from end to end: CHECK TABLE and CHECKSUM TABLE, TiDB's ADMIN CHECK TABLE and ADMIN CHECKSUM TABLE. */
 
-import { defined, type Key, keyToBytes, yieldNow } from '../../base/index.ts';
+import { defined, type Key, keyToBytes, Task } from '../../base/index.ts';
 import {
   type Datum,
   fieldTypes,
@@ -27,8 +27,6 @@ import { answerRows, resultColumn, textColumn } from './rows.ts';
 
 /** TIMESTAMP values are read as they are stored. */
 const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
-/** Others get their turn after so long. */
-const SLICE_MS = 5;
 
 /** There is no such database or table, or it is a view. */
 const TABLE_ERRORS: ReadonlySet<number> = new Set([1049, 1146, 1347]);
@@ -39,15 +37,7 @@ function storedTable({ planner, state }: Session, { schema, name }: TableName): 
 }
 
 function hostOf(session: Session, reader: Reader): CheckHost {
-  const { clock, timers } = session.env;
-  let sinceMs = clock.monotonicMs();
-  const yieldPoint = async (): Promise<void> => {
-    if (clock.monotonicMs() - sinceMs < SLICE_MS) return;
-    await yieldNow(timers);
-    session.checkKilled();
-    sinceMs = clock.monotonicMs();
-  };
-  return { reader, zone: UTC, yieldPoint };
+  return { reader, zone: UTC, yieldPoint: new Task(session.env, session).yieldPoint() };
 }
 
 /** Of what is committed; however long the work takes, it stays. */

@@ -9,7 +9,7 @@
  * unique key is a duplicate.
  */
 
-import { type Key, keyFromBytes, keyToBytes, nextKey, type Ts } from '../../base/index.ts';
+import { type Key, keyFromBytes, keyToBytes, nextKey, type Ts, type YieldPoint } from '../../base/index.ts';
 import {
   type Datum,
   type Handle,
@@ -34,7 +34,7 @@ export interface FillHost {
   readonly storage: Storage;
   readonly zone: TimeZone;
   /** Between pages: gives way, throws when the statement was killed. */
-  yieldPoint(): Promise<void> | undefined;
+  readonly yieldPoint: YieldPoint;
   /** Rows below `position` are in the index; called after each window. */
   reached(position: string, rows: number): Promise<void> | undefined;
 }

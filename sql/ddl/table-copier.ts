@@ -16,6 +16,7 @@ import {
   nextKey,
   type TableId,
   type Ts,
+  type YieldPoint,
 } from '../../base/index.ts';
 import {
   type Datum,
@@ -51,7 +52,7 @@ export interface CopyOptions {
   readonly zone: TimeZone;
   /** `number`: of a row that was not copied before, whose warnings are told; else undefined. */
   map(row: readonly Datum[], number: number | undefined): Datum[];
-  yieldPoint(): Promise<void> | undefined;
+  readonly yieldPoint: YieldPoint;
 }
 
 export class TableCopier {

@@ -77,15 +77,6 @@ export class ProcessList {
     return [...this.#processes.values()].sort((left, right) => left.connectionId - right.connectionId);
   }
 
-  /** Whether one runs that began less than `ms` ago. */
-  hasYoungStatement(ms: number): boolean {
-    const afterMs = this.#clock.monotonicMs() - ms;
-    for (const process of this.#processes.values()) {
-      if (process.sinceMs > afterMs && process.command() !== 'Sleep') return true;
-    }
-    return false;
-  }
-
   /** Whole seconds the process has been in its state. */
   seconds(process: Process): number {
     return Math.max(0, Math.floor((this.#clock.monotonicMs() - process.sinceMs) / 1000));

@@ -5,7 +5,6 @@
 
 import { type Env, Rounds } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
-import { FairTurns, Share } from './fair-turns.ts';
 import type { GroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
 import { type Demand, partOf, STALE_SECONDS } from './quota-shares.ts';
@@ -17,6 +16,7 @@ import {
   type RunawayAction,
   weightOf,
 } from './resource-group.ts';
+import { Share } from './share.ts';
 import { StatementGate } from './statement-gate.ts';
 
 const QUOTA_MS = 1000;
@@ -55,7 +55,6 @@ export interface ResourceControlOptions {
 
 export class ResourceControl {
   readonly groups: GroupStore;
-  readonly turns: FairTurns;
   readonly gate = new StatementGate();
   isOn = false;
   /** Newest last. */
@@ -72,11 +71,6 @@ export class ResourceControl {
     const { env, groups } = options;
     this.#options = options;
     this.groups = groups;
-    this.turns = new FairTurns({
-      clock: env.clock,
-      timers: env.timers,
-      idleMs: () => env.host.idleMs?.() ?? 0,
-    });
     this.#quotas = new Rounds({ timers: env.timers, intervalMs: QUOTA_MS, round: () => this.#shareQuotas() });
     this.groupsChanged();
   }
@@ -114,7 +108,7 @@ export class ResourceControl {
     const key = group === undefined || !group.isEnabled ? DEFAULT_GROUP : groupKey(name);
     let share = this.#shares.get(key);
     if (share === undefined) {
-      share = new Share(key, 1);
+      share = new Share(key, 1, this.#options.env.clock);
       this.#set(share, this.groups.find(key)!);
       this.#shares.set(key, share);
     }
@@ -178,7 +172,7 @@ export class ResourceControl {
     else if (action === 'SWITCH_GROUP') process.moveTo(this.shareOf(switchTo ?? DEFAULT_GROUP));
     else if (action === 'COOLDOWN') {
       const { name, weight, bucket } = this.shareOf(group.name);
-      process.moveTo(new Share(name, weight * COOLED_WEIGHT, bucket));
+      process.moveTo(new Share(name, weight * COOLED_WEIGHT, this.#options.env.clock, bucket));
     }
   }
 

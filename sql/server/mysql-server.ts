@@ -94,7 +94,7 @@ export class MySqlServer {
     };
     this.#server = createServer({ noDelay: true }, (socket) => {
       // libuv accepts one client in a turn, and thousands may wait.
-      env.timers.freeTurn?.();
+      env.timers.scheduler.skipNextSlice();
       this.accept(socket);
     });
   }

@@ -1,12 +1,14 @@
 /** A running statement where there are resource groups: which group it counts for, and what it takes of it. */
 
 import { createHash } from 'node:crypto';
-import type { ValueOrPromise } from '../../base/index.ts';
+import { isKilled, type TaskEnv, type ValueOrPromise } from '../../base/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
 import { digestText } from '../../parser/index.ts';
 import { loggedText } from '../monitoring/logs/statement-end.ts';
-import type { Share } from '../resource-groups/fair-turns.ts';
+import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
 import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
 import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
+import type { Share } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
 
@@ -17,7 +19,7 @@ const HINT = /\/\*\+[^*]*\bRESOURCE_GROUP\s*\(\s*`?([^\s`)]+)`?\s*\)/i;
 export interface GroupedSession {
   readonly process: { readonly groupName: string; kill(target: 'query'): void };
   readonly state: SessionState;
-  readonly env: { readonly clock: { monotonicMs(): number } };
+  readonly env: TaskEnv;
   readonly transaction: { readonly inTransaction: boolean; readonly writtenBytes: number };
   readonly access: { holdsGlobally(...anyOf: readonly string[]): boolean };
   checkKilled(): void;
@@ -55,12 +57,12 @@ export class GroupedStatement implements LimitedProcess {
       this.#session.checkKilled();
       return work();
     };
-    const { gate, turns } = this.#resources;
-    const inTurn = (): ValueOrPromise<void> => turns.run(this.share, this.#isOver, begin);
-    if (gate.limit === 0) return inTurn();
+    const { gate } = this.#resources;
+    const start = (): ValueOrPromise<void> => this.#start(begin);
+    if (gate.limit === 0) return start();
     const { transaction, access } = this.#session;
     const passes = transaction.inTransaction || access.holdsGlobally('CONNECTION_ADMIN', 'SUPER');
-    return gate.enter(passes, inTurn, (leave) => {
+    return gate.enter(passes, start, (leave) => {
       this.#leaveGate = leave;
     });
   }
@@ -70,21 +72,18 @@ export class GroupedStatement implements LimitedProcess {
     if (this.isWaiting) this.#leaveGate?.();
   }
 
-  next(): Promise<void> {
-    return this.#resources.turns.pause(this.share, this.#isOver);
+  /** Throws 8252 if the group is far beyond its quota, and 1226 if too many of its statements wait. */
+  #start(begin: () => ValueOrPromise<void>): ValueOrPromise<void> {
+    const { share } = this;
+    if (!share.isBurstable && share.throttledForMs() > MAX_THROTTLED_MS) throw sqlErrors.resourceGroupThrottled();
+    if (share.waiting.length >= MAX_WAITING_STATEMENTS) {
+      throw sqlErrors.userLimitReached(share.name, 'waiting_statements', share.waiting.length);
+    }
+    return this.#session.env.timers.scheduler.startInGroup(share, () => isKilled(this.#session), begin);
   }
 
-  readonly #isOver = (): boolean => {
-    try {
-      this.#session.checkKilled();
-      return false;
-    } catch {
-      return true;
-    }
-  };
-
   end({ bytesExamined }: { readonly bytesExamined: number }): void {
-    this.#resources.turns.charge(this.share);
+    this.#session.env.timers.scheduler.charge(this.share);
     const writtenBytes = this.#session.transaction.writtenBytes - this.#writtenBefore;
     this.share.take(unitsOfRead(bytesExamined) + unitsOfCommit(writtenBytes));
     this.#resources.end(this);

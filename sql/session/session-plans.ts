@@ -87,8 +87,7 @@ export class SessionPlans {
 
   /** Other sessions are served between the steps. */
   runSteps(steps: Steps<ExecutablePlan>): ValueOrPromise<ExecutablePlan> {
-    const { env, status } = this.#session.server;
-    return runSteps(steps, env, () => status.queries);
+    return runSteps(steps, this.#session.server.env);
   }
 
   /** Why a plan cannot be made is told only to those who may do what the statement does. */

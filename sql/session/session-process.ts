@@ -161,6 +161,7 @@ export class SessionProcess implements Process {
     this.sinceMs = env.clock.monotonicMs();
     this.clearQueryKill();
     status.questions++;
+    env.timers.scheduler.noteRequest();
     if (logs.hearsCommands && (command === 'Query' || command === 'Prepare')) {
       this.log.heard(command, trimmedText(text ?? NO_TEXT));
     }

@@ -3,7 +3,7 @@
  * programs work on this object. `sql/dispatch` decodes the client's requests and runs statements in it.
  */
 
-import { chain, type Env, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type Env, type SchedulingGroup, type ValueOrPromise } from '../../base/index.ts';
 import { type FieldType, HeldRows, inTurn, sqlErrors } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
@@ -83,7 +83,11 @@ export class Session implements RunningSession {
     this.transaction = openTransactionControl(this);
     this.xa = new XaState(server.branches, this.transaction);
     this.process = new SessionProcess(this);
-    const waiting = { checkKilled: () => this.checkKilled(), record: () => this.state.record() };
+    const waiting = {
+      checkKilled: () => this.checkKilled(),
+      schedulingGroup: () => this.schedulingGroup(),
+      record: () => this.state.record(),
+    };
     this.planRunner = new PlanRunner(this, new StatementWaits(server.env, waiting));
     this.functions = new SessionFunctionsView(server, this.state, identity, this, () => this.planRunner.waits);
     ({ statements: this.statements, programs: this.programs } = makeRunners(this));
@@ -120,8 +124,8 @@ export class Session implements RunningSession {
     this.process.clearQueryKill();
   }
 
-  nextTurn(): Promise<void> | undefined {
-    return this.process.turn?.next();
+  schedulingGroup(): SchedulingGroup | undefined {
+    return this.process.turn?.share;
   }
 
   useDatabase(name: string): void {

@@ -5,14 +5,15 @@
  * of the statement did to the session is undone before it does it again.
  */
 
-import type { Env } from '../../base/index.ts';
-import { StatementSuspended, sqlErrors } from '../../engine/index.ts';
+import { type Env, Task, type TaskOwner } from '../../base/index.ts';
+import { StatementSuspended } from '../../engine/index.ts';
 import type { UserLocks } from '../cluster/user-locks.ts';
+import { statementDeadline } from '../statement/frame.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
-import { Repetition } from './repetition.ts';
+import { RepeatedCalls } from './repeated-calls.ts';
 
 /** Of the session whose statement waits. */
-export interface WaitingSession {
+export interface WaitingSession extends TaskOwner {
   /** Throws 1317 when the statement was killed. */
   checkKilled(): void;
   /** Writes down what happens to the session until the answer is called; what that answers does it again. */
@@ -112,15 +113,17 @@ export class StatementWaits {
       return;
     }
     this.#answer(0);
+    const task = new Task(this.#env, this.#session, statementDeadline(this.#deadlineMs));
     // What is waited for inside a call has the numbers behind, and is of no use to the next call.
-    const calls = new Repetition(
+    const calls = new RepeatedCalls(
       times,
       () => {
         this.#cursor = own + 1;
         action();
         if (this.#answers.length > own + 1) this.#answers.length = own + 1;
       },
-      this.#env,
+      task,
+      this.#env.clock,
     );
     const stop = this.#session.record();
     const isOver = (): void => {
@@ -130,21 +133,20 @@ export class StatementWaits {
     };
     let pending: Promise<void> | undefined;
     try {
-      pending = calls.goOn();
+      pending = calls.runSlice();
     } catch (error) {
       isOver();
       throw error;
     }
-    if (pending !== undefined) throw new StatementSuspended(this.#finish(calls, pending).finally(isOver));
+    if (pending !== undefined) throw new StatementSuspended(this.#finish(calls, task, pending).finally(isOver));
     isOver();
     this.#effects?.get(own)?.();
   }
 
-  async #finish(calls: Repetition, first: Promise<void>): Promise<void> {
-    for (let pending: Promise<void> | undefined = first; pending !== undefined; pending = calls.goOn()) {
+  async #finish(calls: RepeatedCalls, task: Task, first: Promise<void>): Promise<void> {
+    for (let pending: Promise<void> | undefined = first; pending !== undefined; pending = calls.runSlice()) {
       await pending;
-      this.#session.checkKilled();
-      if (this.#deadlineMs !== 0 && this.#env.clock.monotonicMs() >= this.#deadlineMs) throw sqlErrors.queryTimeout();
+      task.checkInterrupted();
     }
   }
 

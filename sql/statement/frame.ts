@@ -3,12 +3,9 @@
  * inside another one has that one's frame for a parent: what it takes counts for both, and what ends the outer one ends it.
  */
 
-import { type Env, yieldNow } from '../../base/index.ts';
+import { type Deadline, type Env, Task, type TaskOwner } from '../../base/index.ts';
 import { type Datum, type MemoryTracker, sqlErrors } from '../../engine/index.ts';
 import { requireHeap } from './heap-headroom.ts';
-
-/** How long a statement may hold the event loop before others get a turn. */
-const SLICE_MS = 1;
 
 /** The heap is asked for room each time a statement has taken so much more, or has run for so long: not all that it holds is charged. */
 const HEAP_LOOK_BYTES = 1024 * 1024;
@@ -19,13 +16,16 @@ const MAX_DEPTH = 128;
 const DEPTH_BYTES = 8192;
 
 /** The session, as far as a frame needs it. */
-export interface FrameHost {
+export interface FrameHost extends TaskOwner {
   readonly env: Env;
   /** Throws 1317 when the statement or its connection was killed. */
   checkKilled(): void;
-  /** Where groups of statements share the event loop: the turn of this one's. */
-  nextTurn?(): Promise<void> | undefined;
   readonly server: { readonly memory: MemoryTracker; readonly statementMemoryBytes: number };
+}
+
+/** `atMs` is on the monotonic clock, or 0 for a statement without a time limit. */
+export function statementDeadline(atMs: number): Deadline | undefined {
+  return atMs === 0 ? undefined : { atMs, error: () => sqlErrors.queryTimeout() };
 }
 
 export class Frame implements MemoryTracker {
@@ -39,18 +39,16 @@ export class Frame implements MemoryTracker {
   /** What these take, as they are stored. */
   bytesExamined = 0;
   readonly #host: FrameHost;
-  /** Monotonic milliseconds; 0 for none. */
-  #deadlineMs: number;
+  /** Has this frame's deadline. Only the outermost frame's task yields. */
+  readonly #task: Task;
   #memoryBytes = 0;
-  #sliceStartMs = 0;
-  #slices = 0;
   #slicesAtHeapLook = 0;
 
   /** Throws 1436. */
   constructor(host: FrameHost, parameters: readonly Datum[], deadlineMs: number, parent?: Frame) {
     this.#host = host;
     this.parameters = parameters;
-    this.#deadlineMs = deadlineMs;
+    this.#task = new Task(host.env, host, statementDeadline(deadlineMs));
     this.parent = parent;
     this.depth = parent === undefined ? 0 : parent.depth + 1;
     if (this.depth > MAX_DEPTH)
@@ -60,38 +58,25 @@ export class Frame implements MemoryTracker {
   // ---- time -----------------------------------------------------------------------------------------------------------
 
   yieldIfDue(): Promise<void> | undefined {
-    if (this.parent !== undefined) return this.parent.yieldIfDue();
-    const { clock, timers } = this.#host.env;
-    const nowMs = clock.monotonicMs();
-    if (this.#sliceStartMs === 0) this.#sliceStartMs = nowMs;
-    if (nowMs - this.#sliceStartMs < SLICE_MS) return undefined;
-    this.#slices++;
-    return (this.#host.nextTurn?.() ?? yieldNow(timers)).then(() => {
-      this.#sliceStartMs = clock.monotonicMs();
-    });
+    return (this.parent ?? this.#task).yieldIfDue();
   }
 
   checkInterrupted(): void {
     this.#host.checkKilled();
     for (let frame: Frame | undefined = this; frame !== undefined; frame = frame.parent) {
-      frame.#checkTime();
-      if (frame.#slices - frame.#slicesAtHeapLook >= HEAP_LOOK_SLICES) frame.#checkHeap();
+      frame.#task.checkDeadline();
+      if (frame.#task.slices - frame.#slicesAtHeapLook >= HEAP_LOOK_SLICES) frame.#checkHeap();
     }
   }
 
   #checkHeap(): void {
-    this.#slicesAtHeapLook = this.#slices;
+    this.#slicesAtHeapLook = this.#task.slices;
     requireHeap(this.#host.env.host, HEAP_LOOK_BYTES);
-  }
-
-  #checkTime(): void {
-    if (this.#deadlineMs !== 0 && this.#host.env.clock.monotonicMs() >= this.#deadlineMs)
-      throw sqlErrors.queryTimeout();
   }
 
   /** The time is up, whatever the clock says: timers may be early. */
   expire(): void {
-    if (this.#deadlineMs !== 0) this.#deadlineMs = Number.NEGATIVE_INFINITY;
+    this.#task.expire();
   }
 
   // ---- MemoryTracker --------------------------------------------------------------------------------------------------

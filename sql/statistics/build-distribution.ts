@@ -1,6 +1,6 @@
 /** From the values of a sample to a distribution. */
 
-import { cooperativeSort } from '../../base/index.ts';
+import { cooperativeSort, type YieldPoint } from '../../base/index.ts';
 import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
 import type { Distribution, FrequentValue } from './distribution.ts';
 
@@ -20,7 +20,7 @@ export interface ColumnSample {
   readonly fraction: number;
 }
 
-export async function buildDistribution(sample: ColumnSample, yieldPoint: () => Promise<void>): Promise<Distribution> {
+export async function buildDistribution(sample: ColumnSample, yieldPoint: YieldPoint): Promise<Distribution> {
   const { values, nulls, rows, fraction } = sample;
   const { counts } = values;
   const nullShare = rows === 0 ? 0 : nulls / rows;

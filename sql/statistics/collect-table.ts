@@ -3,7 +3,7 @@
  * one of them at a time are in memory.
  */
 
-import { cooperativeSort, defined, type KvPair, type Random } from '../../base/index.ts';
+import { cooperativeSort, defined, type KvPair, type Random, type YieldPoint } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -35,7 +35,7 @@ export interface CollectOptions {
   /** Buckets of the histograms that are wanted, by column id. */
   readonly histograms?: ReadonlyMap<number, number> | undefined;
   /** Called after every millisecond or so of work. What it throws ends the collection. */
-  yieldPoint(): Promise<void>;
+  readonly yieldPoint: YieldPoint;
 }
 
 /** TIMESTAMP values are compared as they are stored. */

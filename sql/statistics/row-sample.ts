@@ -5,7 +5,15 @@
  * lie between. Other keys tell nothing of what lies between them, and the table is read once from end to end.
  */
 
-import { bytesOfPairs, type Key, type KeyRange, type KvPair, nextKey, type Random } from '../../base/index.ts';
+import {
+  bytesOfPairs,
+  type Key,
+  type KeyRange,
+  type KvPair,
+  nextKey,
+  type Random,
+  type YieldPoint,
+} from '../../base/index.ts';
 import { PACKED_PAIRS, type Reader } from '../../tikv-lite/index.ts';
 import { commonLength, distance, keyAlong } from './key-space.ts';
 import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
@@ -44,7 +52,7 @@ export interface Sampling {
   /** What others have counted. */
   readonly expectedRows?: number | undefined;
   /** Called between reads: others get their turn. What it throws ends the sampling. */
-  yieldPoint(): Promise<void>;
+  readonly yieldPoint: YieldPoint;
 }
 
 export async function sampleRows(sampling: Sampling): Promise<RowSample> {

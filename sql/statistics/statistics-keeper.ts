@@ -4,7 +4,15 @@
  * A server that nobody writes to does nothing here.
  */
 
-import { defined, type Env, pause, type TimerHandle, type ValueOrPromise, yieldNow } from '../../base/index.ts';
+import {
+  defined,
+  type Env,
+  type Priority,
+  pause,
+  Task,
+  type TimerHandle,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 import { type Datum, identityOf, isOrderedIndex, type SqlMode, type TableInfo } from '../../engine/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
@@ -39,14 +47,9 @@ const LOOK_MS = 50;
 /** Statistics of such a table wait for so long at most. */
 const FILLING_SECONDS = 60;
 const CLAIM_SECONDS = 300;
-const SLICE_MS = 1;
-/** In the background, for each millisecond of work. */
-const REST = 9;
 /** Rows that a collection looks at: as many as for ANALYZE TABLE would cost writers more than better estimates are worth. */
 const ANALYZED_ROWS = 30_000;
 const WATCHED_ROWS = 10_000;
-/** A slice in which the machine was busy with others is not paid for, and closing waits for a rest. */
-const MAX_REST_MS = 100;
 const PAGE = 256;
 
 export interface KeeperOptions {
@@ -66,8 +69,7 @@ interface PlanRequest {
 }
 
 interface CollectingRules {
-  /** Milliseconds of quiet for one of work. */
-  readonly rest: number;
+  readonly priority: Priority;
   readonly wantedRows: number;
   checkInterrupted(): void;
   readonly histograms?: ReadonlyMap<number, number> | undefined;
@@ -220,7 +222,7 @@ export class StatisticsKeeper {
 
   /** ANALYZE TABLE, with buckets by column id for UPDATE HISTOGRAM. */
   analyze(table: TableInfo, checkInterrupted: () => void, histograms?: ReadonlyMap<number, number>): Promise<void> {
-    return this.#collect(table, { rest: 0, wantedRows: ANALYZED_ROWS, checkInterrupted, histograms });
+    return this.#collect(table, { priority: 'normal', wantedRows: ANALYZED_ROWS, checkInterrupted, histograms });
   }
 
   /** Answers the ids of the columns that had one. */
@@ -258,15 +260,14 @@ export class StatisticsKeeper {
   }
 
   async #collect(table: TableInfo, rules: CollectingRules): Promise<void> {
-    const { rest, wantedRows, checkInterrupted, histograms } = rules;
+    const { priority, wantedRows, checkInterrupted, histograms } = rules;
     const { env, catalog } = this.#options;
     const { storage, statistics } = catalog;
     const counted = statistics.rows(table.id);
     const mark = statistics.mark(table.id);
     const snapshot = storage.snapshot(await storage.currentTs());
     const release = snapshot.hold();
-    let sinceMs = env.clock.monotonicMs();
-    let workMs = 0;
+    const task = new Task(env, { priority, checkKilled: checkInterrupted });
     try {
       const fresh = await collectTable(table, {
         reader: snapshot,
@@ -275,22 +276,13 @@ export class StatisticsKeeper {
         wantedRows,
         expectedRows: counted,
         histograms,
-        yieldPoint: async () => {
-          const worked = env.clock.monotonicMs() - sinceMs;
-          if (worked < SLICE_MS) return;
-          workMs += worked;
-          await (rest === 0
-            ? yieldNow(env.timers)
-            : pause(env.timers, Math.min(MAX_REST_MS, Math.ceil(worked * rest))));
-          checkInterrupted();
-          sinceMs = env.clock.monotonicMs();
-        },
+        yieldPoint: task.yieldPoint(),
       });
       const counts = validateCollected({ ...fresh, rows: trueRows(fresh, counted) }).value;
       const collected = withHistograms(counts, await this.#loaded(table), table);
       statistics.recounted(table.id, collected.rows, mark);
       await this.save(table, collected);
-      this.#workMs.set(table.id, workMs);
+      this.#workMs.set(table.id, task.workMs);
     } finally {
       release();
     }
@@ -473,7 +465,11 @@ export class StatisticsKeeper {
       if (table !== undefined && (await this.#isFilling(tableId, nowSeconds))) continue;
       this.#suspects.delete(tableId);
       if (table === undefined || !(await this.#claim(table, nowSeconds))) continue;
-      await this.#collect(table, { rest: REST, wantedRows: WATCHED_ROWS, checkInterrupted: () => this.#checkOpen() });
+      await this.#collect(table, {
+        priority: 'background',
+        wantedRows: WATCHED_ROWS,
+        checkInterrupted: () => this.#checkOpen(),
+      });
     }
   }
 

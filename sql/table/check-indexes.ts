@@ -4,7 +4,7 @@
  * the table. Only where a bucket is not zero in the end, both sides are read again for the entries in it.
  */
 
-import { type Key, type KeyRange, nextKey } from '../../base/index.ts';
+import { type Key, type KeyRange, nextKey, type YieldPoint } from '../../base/index.ts';
 import {
   type Datum,
   decodeIntHandle,
@@ -23,7 +23,7 @@ export interface CheckHost {
   readonly reader: Reader;
   readonly zone: TimeZone;
   /** Between pages: gives way, throws when the statement was killed. */
-  yieldPoint(): Promise<void>;
+  readonly yieldPoint: YieldPoint;
 }
 
 export interface IndexCheck {

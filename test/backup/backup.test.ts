@@ -107,7 +107,9 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   const shown = 'SELECT QUERY_SAMPLE_TEXT FROM performance_schema.events_statements_summary_by_digest';
   assert.doesNotMatch((await old.rows(shown)).join(), /hush/);
 
-  await run(old, ...SCHEMA, "BACKUP LOGS TO 'local:///backup'", 'FLUSH BINARY LOGS');
+  await run(old, ...SCHEMA, "BACKUP LOGS TO 'local:///backup'");
+  // The first file is needed only if something is committed in it after the order.
+  await run(old, 'CREATE DATABASE scratch', 'DROP DATABASE scratch', 'FLUSH BINARY LOGS');
   await run(old, "BACKUP DATABASE * TO 'local:///backup'", ...LATER);
   const wanted: (readonly string[])[] = [];
   for (const sql of CHECKS) wanted.push(await old.rows(sql));

@@ -3,6 +3,7 @@
 import { realEnv, type TimerHandle, type Timers } from '../../base/index.ts';
 
 export class HandTimers implements Timers {
+  readonly scheduler = realEnv.timers.scheduler;
   #waiting = new Set<() => void>();
 
   after(_delayMs: number, callback: () => void): TimerHandle {

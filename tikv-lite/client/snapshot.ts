@@ -12,9 +12,10 @@ import {
   MAX_TS,
   optional,
   type TableId,
+  Task,
   type Ts,
   type ValueOrPromise,
-  yieldNow,
+  type YieldPoint,
 } from '../../base/index.ts';
 import { type PackedRows, recordRange } from '../../engine/index.ts';
 import type { CoprocessorReply } from '../coprocessor/request.ts';
@@ -41,8 +42,6 @@ import {
 const MAX_BYPASSED = 1024;
 /** Batch gets under way at once for one reader. */
 const PARALLEL_BATCHES = 8;
-/** Callers give way between the pages that they get: among deleted keys a scanner has to do so itself. */
-const EMPTY_SLICE_MS = 2;
 
 export class SnapshotReader implements Snapshot {
   readonly #context: ClientContext;
@@ -306,14 +305,8 @@ export class SnapshotReader implements Snapshot {
     return settle(this.#context, { locate, attempt, settleLock, checkInterrupted: this.#checkInterrupted }, first);
   }
 
-  nowMs(): number {
-    return this.#context.clock.monotonicMs();
-  }
-
-  /** To others, and to a KILL. */
-  async yieldPoint(): Promise<void> {
-    await yieldNow(this.#context.timers);
-    this.#checkInterrupted?.();
+  newYieldPoint(): YieldPoint {
+    return new Task(this.#context, { checkKilled: () => this.#checkInterrupted?.() }).yieldPoint();
   }
 
   /** Ends early when the read is not wanted any more. */
@@ -423,16 +416,17 @@ class SnapshotScanner implements Scanner {
     const ahead = this.#ahead;
     this.#ahead = undefined;
     if (ahead !== undefined && ahead.limit <= maxPairs) return chain(ahead.page, (page) => this.#take(page, maxPairs));
-    for (let emptySinceMs: number | undefined; this.#rest !== undefined; ) {
+    for (let yieldPoint: YieldPoint | undefined; this.#rest !== undefined; ) {
       const limit = this.#wanted > 0 ? Math.min(maxPairs, this.#wanted) : maxPairs;
       const page = this.#snapshot.page(this.#rest, limit, this.#reverse);
       if (isPromise(page)) return chain(page, (late) => this.#take(late, maxPairs));
       this.#rest = page.rest;
       this.#wanted -= page.pairs.length;
       if (page.pairs.length > 0 || page.rest === undefined) return page.pairs;
-      const nowMs = this.#snapshot.nowMs();
-      emptySinceMs ??= nowMs;
-      if (nowMs - emptySinceMs >= EMPTY_SLICE_MS) return this.#snapshot.yieldPoint().then(() => this.next(maxPairs));
+      // Callers yield between the pages that they get. Among deleted keys they get none, so the scanner yields itself.
+      yieldPoint ??= this.#snapshot.newYieldPoint();
+      const pause = yieldPoint();
+      if (pause !== undefined) return pause.then(() => this.next(maxPairs));
     }
     return [];
   }

@@ -238,7 +238,9 @@ export class LeaderWrites {
     this.#inFlight++;
     this.newest.note(ticket.keys, changes.newestTs);
     const ended =
-      ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES ? timers.beginShortWork?.() : undefined;
+      ticket.keys.length <= MANY_KEYS && changes.sizeBytes <= SHORT_BYTES
+        ? timers.scheduler.beginUrgentWork()
+        : undefined;
     return this.#proposeAll(changes, ticket, onApplied).then(
       () => {
         ended?.();

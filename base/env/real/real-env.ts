@@ -1,8 +1,8 @@
 /** Node's clock, timers, randomness, disk and network behind the `Env` interfaces. */
 
 import { randomBytes, randomInt } from 'node:crypto';
-import type { Clock, Env, Random, TimerHandle, Timers } from '../env.ts';
-import { OwnTurns } from '../own-turns.ts';
+import { type LoopTimers, withScheduler } from '../../scheduler/scheduler.ts';
+import type { Clock, Env, Random, TimerHandle } from '../env.ts';
 import { realDisk } from './real-disk.ts';
 import { realHost } from './real-host.ts';
 import { realNetwork } from './real-network.ts';
@@ -17,7 +17,7 @@ const realClock: Clock = {
   monotonicMs: () => performance.now(),
 };
 
-const nodeTimers: Timers = {
+const nodeTimers: LoopTimers = {
   after(delayMs: number, callback: () => void): TimerHandle {
     const timer = setTimeout(callback, delayMs);
     return { cancel: () => clearTimeout(timer) };
@@ -26,9 +26,6 @@ const nodeTimers: Timers = {
     setImmediate(callback);
   },
 };
-
-const { ownTurn, beginShortWork, freeTurn } = new OwnTurns(realClock, nodeTimers);
-const realTimers: Timers = { ...nodeTimers, ownTurn, beginShortWork, freeTurn };
 
 const realRandom: Random = {
   float: () => Math.random(),
@@ -39,7 +36,7 @@ const realRandom: Random = {
 /** The environment of a running server. */
 export const realEnv: Env = {
   clock: realClock,
-  timers: realTimers,
+  timers: withScheduler(realClock, nodeTimers, () => performance.nodeTiming.idleTime),
   random: realRandom,
   disk: realDisk,
   network: realNetwork,

@@ -54,5 +54,4 @@ export const realHost: Host = {
   processors: cpus().length,
   variables: process.env,
   processSpaceId,
-  idleMs: () => performance.nodeTiming.idleTime,
 };

@@ -5,7 +5,8 @@
  * promises is as deterministic as plain callbacks. Two runs of one seed on one V8 version are identical.
  */
 
-import type { Clock, Disk, Env, Host, Network, Timers } from '../env.ts';
+import { withScheduler } from '../../scheduler/scheduler.ts';
+import type { Clock, Disk, Env, Host, Network } from '../env.ts';
 import { EventQueue } from './event-queue.ts';
 import { HostEvents } from './host-events.ts';
 import { SeededRandom } from './seeded-random.ts';
@@ -59,7 +60,7 @@ export class SimulatedWorld {
       nowMicros: () => Math.floor((EPOCH_MS + queue.nowMs + clockOffsetMs) * 1000),
       monotonicMs: () => queue.nowMs,
     };
-    const timers: Timers = {
+    const timers = withScheduler(clock, {
       after: (delayMs, callback) => {
         const born = life;
         return events.schedule(delayMs, () => {
@@ -72,7 +73,7 @@ export class SimulatedWorld {
           if (born === life) callback();
         });
       },
-    };
+    });
     const network: Network = this.network.attach(name);
     return {
       clock,
@@ -88,6 +89,7 @@ export class SimulatedWorld {
       crash: () => {
         life++;
         events.reset();
+        timers.scheduler.reset();
         disk.crash();
         this.network.detach(name);
       },

@@ -4,6 +4,7 @@
  * of a join, groups) a loop of its own ends there.
  */
 
+import { BatchSizer } from '../../../base/index.ts';
 import type { EvaluationContext, Expression } from '../../../engine/index.ts';
 import { type Kernel, KernelState, KernelWriter } from './kernel.ts';
 import type { ScannedColumns } from './scanned-columns.ts';
@@ -73,12 +74,8 @@ export function projectStep(expressions: readonly Expression[], evaluation: Eval
 /** What a loop does with its rows at the end. */
 export type Sink = (writer: KernelWriter, columns: Columns) => void;
 
-/** Rows of the first call of a loop. How much a row is, is known only then. */
-const FIRST_SLICE = 1024;
-/** No chunk has more rows. */
-const LONGEST_SLICE = 65_536;
-/** Calls are made longer or shorter, so that others get their turn and a query can be stopped. */
-const SLICE_MICROS = 4000;
+/** Rows per call of a generated loop, which cannot yield or be killed inside a call. No chunk has more than the maximum. */
+const ROW_BATCHES = { firstSize: 1024, maxSize: 65_536, slices: 2 };
 
 export interface Pacing {
   nowMicros(): number;
@@ -93,7 +90,7 @@ export async function* drive(
   { nowMicros, pause }: Pacing,
   state = new KernelState(),
 ): AsyncGenerator<void, void> {
-  let slice = FIRST_SLICE;
+  const batches = new BatchSizer(ROW_BATCHES);
   const kernels = new Map<string, Kernel>();
   for (const loop of watched) loop.begins();
   for (const { from, to, rows, columns, base, layout } of source.chunks()) {
@@ -111,12 +108,10 @@ export async function* drive(
       kernels.set(key, kernel);
     }
     for (let at = from; at < to; ) {
-      const end = Math.min(at + slice, to);
+      const end = Math.min(at + batches.size, to);
       const startMicros = nowMicros();
       kernel(state.slots, at, end, rows, columns, base);
-      const micros = nowMicros() - startMicros;
-      if (micros > SLICE_MICROS && slice > 1) slice >>= 1;
-      else if (micros * 4 < SLICE_MICROS) slice = Math.min(slice * 2, LONGEST_SLICE);
+      batches.record((nowMicros() - startMicros) / 1000);
       at = end;
       const wait = pause();
       if (wait !== undefined) await wait;

@@ -55,6 +55,7 @@ test('no timer runs when nobody waits', async () => {
       return timers.after(delayMs, callback);
     },
     nextTurn: (callback) => timers.nextTurn(callback),
+    scheduler: timers.scheduler,
   });
   await world.settle(Promise.resolve(counting.until(pause(timers, 250), () => undefined)));
   await world.run(10_000);

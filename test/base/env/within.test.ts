@@ -25,6 +25,7 @@ function newMachine() {
       return handle;
     },
     nextTurn: (callback: () => void): void => timers.nextTurn(callback),
+    scheduler: timers.scheduler,
   };
   return { world, clock, timers, watched, pending };
 }

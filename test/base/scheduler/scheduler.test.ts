@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { OwnTurns } from '../../../base/env/own-turns.ts';
 import { realEnv, SimulatedWorld, yieldNow } from '../../../base/index.ts';
 
-test('long works take turns, and short work comes between any two of their slices', async () => {
+test('long tasks alternate, and other events run between any two slices', async () => {
   const { timers } = realEnv;
   let order = '';
   const short = (left: number): void => {
@@ -25,12 +24,12 @@ test('long works take turns, and short work comes between any two of their slice
 /** Long work that asks for a slice every millisecond. */
 function sliced() {
   const world = new SimulatedWorld(1);
-  const { clock, timers } = world.machine('server');
-  const turns = new OwnTurns(clock, timers);
+  const { timers } = world.machine('server');
+  const { scheduler } = timers;
   let slices = 0;
   const slice = (): void => {
     slices++;
-    timers.after(1, () => turns.ownTurn(slice));
+    timers.after(1, () => void scheduler.yield().then(slice));
   };
   slice();
   const slicesIn = async (ms: number): Promise<number> => {
@@ -38,12 +37,12 @@ function sliced() {
     await world.run(ms);
     return slices;
   };
-  return { turns, slicesIn };
+  return { scheduler, slicesIn };
 }
 
 test('slices pause while short work is late, and go on when it ends', async () => {
-  const { turns, slicesIn } = sliced();
-  const ended = turns.beginShortWork();
+  const { scheduler, slicesIn } = sliced();
+  const ended = scheduler.beginUrgentWork();
   await slicesIn(5);
   assert.equal(await slicesIn(50), 0);
   ended();
@@ -51,41 +50,52 @@ test('slices pause while short work is late, and go on when it ends', async () =
 });
 
 test('short work that never ends costs them a quarter of the time', async () => {
-  const { turns, slicesIn } = sliced();
+  const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(1000);
-  turns.beginShortWork();
+  scheduler.beginUrgentWork();
   await slicesIn(1000);
   assert.ok(Math.abs((await slicesIn(1000)) / alone - 0.75) < 0.02);
 });
 
 test('short works that keep ending cost them nothing', async () => {
-  const { turns, slicesIn } = sliced();
+  const { scheduler, slicesIn } = sliced();
   const alone = await slicesIn(100);
-  turns.beginShortWork();
+  scheduler.beginUrgentWork();
   let beside = 0;
   for (let ms = 0; ms < 100; ms++) {
-    const ended = turns.beginShortWork();
+    const ended = scheduler.beginUrgentWork();
     beside += await slicesIn(1);
     ended();
   }
   assert.ok(beside >= alone - 1);
 });
 
-test('of turns that are all asked to be free every seventeenth has a slice', async () => {
+test('at most sixteen slices in a row are skipped', async () => {
   const world = new SimulatedWorld(1);
-  const { clock, timers } = world.machine('server');
-  const turns = new OwnTurns(clock, timers);
+  const { timers } = world.machine('server');
+  const { scheduler } = timers;
   let order = '';
   const accept = (): void => {
     order += '.';
-    turns.freeTurn();
+    scheduler.skipNextSlice();
     if (order.length < 35) timers.nextTurn(accept);
   };
   timers.nextTurn(accept);
   for (const name of 'ab')
-    turns.ownTurn(() => {
+    void scheduler.yield().then(() => {
       order += name;
     });
   await world.run(1);
   assert.equal(order, `${'.'.repeat(17)}a${'.'.repeat(17)}b`);
+});
+
+test('a crashed machine drops its waiting tasks and schedules new ones', async () => {
+  const world = new SimulatedWorld(1);
+  const machine = world.machine('server');
+  const resumed: string[] = [];
+  void yieldNow(machine.timers).then(() => resumed.push('before'));
+  machine.crash();
+  void yieldNow(machine.timers).then(() => resumed.push('after'));
+  await world.run(1);
+  assert.deepEqual(resumed, ['after']);
 });

@@ -1,55 +1,54 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { mapInSteps, runSteps, runToCompletion } from '../../../base/index.ts';
+import { mapInSteps, runSteps, runToCompletion, type Timers, withScheduler } from '../../../base/index.ts';
 
 /** Each item takes a millisecond. */
-function squares(count: number) {
+function squares(count: number, activeRounds = 0) {
   let nowMs = 0;
-  const restsAtMs: number[] = [];
-  const env = {
-    clock: { monotonicMs: () => nowMs, nowMs: () => 0, nowMicros: () => 0 },
-    timers: {
-      after(_: number, callback: () => void) {
-        restsAtMs.push(nowMs);
-        queueMicrotask(callback);
-        return { cancel: () => undefined };
-      },
-      nextTurn: queueMicrotask,
+  let pausedMs = 0;
+  const pausesAtMs: number[] = [];
+  const clock = { monotonicMs: () => nowMs + pausedMs, nowMs: () => 0, nowMicros: () => 0 };
+  const timers: Timers = withScheduler(clock, {
+    after(delayMs, callback) {
+      pausedMs += delayMs;
+      if (pausesAtMs.push(nowMs) <= activeRounds) timers.scheduler.noteRequest();
+      queueMicrotask(callback);
+      return { cancel: () => undefined };
     },
-  };
+    nextTurn: queueMicrotask,
+  });
+  const env = { clock, timers };
   const steps = mapInSteps(new Array(count).fill(0), (_, at) => {
     if (++nowMs === 1000) throw new Error('too many');
     return at * at;
   });
-  return { env, steps, restsAtMs };
+  return { env, steps, pausesAtMs };
 }
 
-test('steps that take long have rests between them, and the result that they have at once', async () => {
-  const { env, steps, restsAtMs } = squares(200);
-  assert.deepEqual(await runSteps(steps, env, () => 0), runToCompletion(squares(200).steps));
-  assert.deepEqual(restsAtMs, [64, 128, 192]);
+test('steps that take long have pauses between them, and the result that they have at once', async () => {
+  const { env, steps, pausesAtMs } = squares(200);
+  assert.deepEqual(await runSteps(steps, env), runToCompletion(squares(200).steps));
+  assert.deepEqual(pausesAtMs, [64, 128, 192]);
 });
 
-test('a rest goes on while others are served, for a quarter of the work at most', async () => {
+test('a pause goes on while others are served, for a quarter of the work at most', async () => {
+  // One pause of 5 ms, then pauses of 1 ms: until 5 ms after the last request, or up to 16 ms in all.
   for (const [others, rounds] of [
-    [1, 2],
-    [100, 4],
+    [1, 6],
+    [100, 12],
   ] as const) {
-    const { env, steps, restsAtMs } = squares(100);
-    await runSteps(steps, env, () => Math.min(others, restsAtMs.length));
-    assert.deepEqual(restsAtMs, new Array(rounds).fill(64));
+    const { env, steps, pausesAtMs } = squares(100, others);
+    await runSteps(steps, env);
+    assert.deepEqual(pausesAtMs, new Array(rounds).fill(64));
   }
 });
 
 test('short work makes no promise', () => {
   const { env, steps } = squares(3);
-  assert.deepEqual(
-    runSteps(steps, env, () => 0),
-    [0, 1, 4],
-  );
+  assert.deepEqual(runSteps(steps, env), [0, 1, 4]);
 });
 
-test('a step that fails after a rest rejects', async () => {
+test('a step that fails after a pause rejects', async () => {
   const { env, steps } = squares(2000);
-  await assert.rejects(async () => runSteps(steps, env, () => 0), /too many/);
+  await assert.rejects(async () => runSteps(steps, env), /too many/);
 });

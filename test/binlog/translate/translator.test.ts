@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { setImmediate } from 'node:timers/promises';
-import { type Key, realEnv, TemporaryFiles, type Ts } from '../../../base/index.ts';
+import { type Key, realEnv, Task, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import {
   type CommittedTransaction,
   EVENT,
@@ -19,7 +19,6 @@ import {
   readTableMap,
   type TransactionItem,
   Translator,
-  Turns,
 } from '../../../binlog/index.ts';
 import { encodeIntHandle, RowEncoder, recordKey, type TimeZone } from '../../../engine/index.ts';
 import { eventLines } from '../statements/event-lines.ts';
@@ -47,7 +46,7 @@ function openTranslator(): Translator {
     settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
     temporaryFiles,
     storage: server.catalog.storage,
-    turns: new Turns(realEnv),
+    task: new Task(realEnv),
   });
 }
 

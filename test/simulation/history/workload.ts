@@ -121,7 +121,6 @@ export async function backUpLate({ sql, storage, pd, machine }: ClientContext, n
       concurrency: 1,
       maxBytesPerSecond: Number.POSITIVE_INFINITY,
       checkInterrupted: () => undefined,
-      areOthersServed: () => false,
       progress: () => undefined,
     },
   );

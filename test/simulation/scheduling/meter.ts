@@ -35,5 +35,6 @@ export function meteredTimers(timers: Timers, meter: Meter): Timers {
   return {
     after: (delayMs, callback) => timers.after(delayMs, () => meter.run(1, callback)),
     nextTurn: (callback) => timers.nextTurn(callback),
+    scheduler: timers.scheduler,
   };
 }

@@ -2,30 +2,30 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { FairTurns, Share } from '../../../sql/resource-groups/fair-turns.ts';
+import { Scheduler } from '../../../base/scheduler/scheduler.ts';
 import { partOf } from '../../../sql/resource-groups/quota-shares.ts';
+import { Share } from '../../../sql/resource-groups/share.ts';
 
 /** Turns of an event loop in which time passes only where somebody works. */
 function loop() {
   let nowMs = 1000;
   const turns: (() => void)[] = [];
-  const later: { readonly atMs: number; readonly callback: () => void }[] = [];
-  const fair = new FairTurns({
-    clock: { nowMs: () => nowMs, nowMicros: () => nowMs * 1000, monotonicMs: () => nowMs },
-    timers: {
-      nextTurn: (callback) => void turns.push(callback),
-      after: (delayMs, callback) => {
-        later.push({ atMs: nowMs + delayMs, callback });
-        return { cancel: () => undefined };
-      },
+  const later = new Set<{ readonly atMs: number; readonly callback: () => void }>();
+  const clock = { monotonicMs: () => nowMs };
+  const scheduler = new Scheduler(clock, {
+    nextTurn: (callback) => void turns.push(callback),
+    after: (delayMs, callback) => {
+      const timer = { atMs: nowMs + delayMs, callback };
+      later.add(timer);
+      return { cancel: () => later.delete(timer) };
     },
-    idleMs: () => 0,
   });
   const turn = async (): Promise<boolean> => {
     const due = turns.splice(0);
     if (due.length === 0) {
-      const next = later.sort((left, right) => left.atMs - right.atMs).shift();
+      const next = [...later].sort((left, right) => left.atMs - right.atMs).shift();
       if (next === undefined) return false;
+      later.delete(next);
       nowMs = Math.max(nowMs, next.atMs);
       due.push(next.callback);
     }
@@ -35,37 +35,37 @@ function loop() {
     }
     return true;
   };
-  return { fair, turn, now: () => nowMs, work: (ms: number) => void (nowMs += ms) };
+  return { scheduler, clock, turn, now: () => nowMs, work: (ms: number) => void (nowMs += ms) };
 }
 
 const alive = (): boolean => false;
 
 test('a statement passes by those of a group that has had more', async () => {
-  const { fair, turn, work, now } = loop();
-  const [storm, calm] = [new Share('storm', 8), new Share('calm', 8)];
-  for (let i = 0; i < 200; i++) void fair.run(storm, alive, () => work(0.5));
+  const { scheduler, clock, turn, work, now } = loop();
+  const [storm, calm] = [new Share('storm', 8, clock), new Share('calm', 8, clock)];
+  for (let i = 0; i < 200; i++) void scheduler.startInGroup(storm, alive, () => work(0.5));
   await turn();
   let finishedMs = 0;
   const startedMs = now();
-  void fair.run(calm, alive, () => {
+  void scheduler.startInGroup(calm, alive, () => {
     work(0.1);
     finishedMs = now();
   });
   while (finishedMs === 0) await turn();
   assert.ok(finishedMs - startedMs <= 2.2, `${finishedMs - startedMs} ms`);
-  while (await turn()) if (fair.waitingCount === 0) break;
+  while (await turn()) if (storm.waiting.length === 0) break;
   assert.ok(Math.abs(storm.cpuMs - 100) < 0.001);
 });
 
 test('groups that all want more get time by their weights', async () => {
-  const { fair, turn, work } = loop();
-  const shares = [new Share('high', 16), new Share('medium', 8), new Share('low', 1)];
+  const { scheduler, clock, turn, work } = loop();
+  const shares = [new Share('high', 16, clock), new Share('medium', 8, clock), new Share('low', 1, clock)];
   let isOver = false;
   for (const share of shares) {
     for (let i = 0; i < 4; i++) {
       void (async () => {
         while (!isOver) {
-          await fair.pause(share, alive);
+          await scheduler.yieldInGroup(share, alive);
           work(1);
         }
       })();
@@ -78,21 +78,52 @@ test('groups that all want more get time by their weights', async () => {
   assert.ok(Math.abs(high - 16 / 25) < 0.02 && Math.abs(medium - 8 / 25) < 0.02 && Math.abs(low - 1 / 25) < 0.02);
 });
 
-test('a limited group gets its units a second, and others their time at once', async () => {
-  const { fair, turn, work, now } = loop();
-  const share = new Share('limited', 8);
+test('a limited group gets its units a second', async () => {
+  const { scheduler, clock, turn, work, now } = loop();
+  const share = new Share('limited', 8, clock);
   share.bucket.setRate(100, now());
   const startedMs = now();
   let count = 0;
   for (let i = 0; i < 1000; i++) {
     // 3 ms are a unit.
-    void fair.run(share, alive, () => {
+    void scheduler.startInGroup(share, alive, () => {
       work(3);
       count++;
     });
   }
   while (now() - startedMs < 5000) await turn();
   assert.ok(count >= 550 && count <= 610, `${count}: a second's worth at first, then 100 a second`);
+});
+
+test('a throttled group delays no other group, and its killed statements end', async () => {
+  const { scheduler, clock, turn, now } = loop();
+  const [limited, free] = [new Share('limited', 8, clock), new Share('free', 8, clock)];
+  limited.bucket.setRate(1, now());
+  limited.take(20);
+  const startedMs = now();
+  const waitedMs = (): number => now() - startedMs;
+  let isKilled = false;
+  const throttled = scheduler.startInGroup(limited, () => isKilled, waitedMs);
+  await turn();
+  const other = scheduler.startInGroup(free, alive, waitedMs);
+  await turn();
+  assert.equal(await other, 0);
+  isKilled = true;
+  await turn();
+  await turn();
+  assert.equal(await throttled, 50);
+});
+
+test('work of no group alternates with that of groups', async () => {
+  const { scheduler, clock, turn } = loop();
+  const share = new Share('group', 8, clock);
+  let order = '';
+  for (let i = 0; i < 3; i++) {
+    void scheduler.yieldInGroup(share, alive).then(() => (order += 'g'));
+    void scheduler.yield().then(() => (order += 'u'));
+  }
+  while (await turn()) order += '.';
+  assert.equal(order, 'u.g.u.g.u.g.');
 });
 
 test('the parts of gateways follow their demand and add up to the whole', () => {

@@ -21,7 +21,7 @@ const env: Env = {
     ...realEnv.timers,
     after(delayMs, callback) {
       const work = inRest;
-      if (work === undefined || !new Error().stack?.includes('withRests'))
+      if (work === undefined || !new Error().stack?.includes('runSteps'))
         return realEnv.timers.after(delayMs, callback);
       inRest = undefined;
       void work().then(callback);

@@ -12,8 +12,8 @@ import { openTestStorage } from '../support/test-storage.ts';
 const hurried: Env = {
   ...realEnv,
   timers: {
+    ...realEnv.timers,
     after: (delayMs, callback) => realEnv.timers.after(delayMs / 100, callback),
-    nextTurn: (callback) => realEnv.timers.nextTurn(callback),
   },
 };
 
@@ -80,13 +80,13 @@ test('tables of a store without counts are counted soon', async () => {
 });
 
 test('a table that is being filled is read once it is full', async () => {
-  const { after, nextTurn } = hurried.timers;
+  const { after } = hurried.timers;
   let looks = 0;
   let fill: (() => Promise<unknown>) | undefined;
   const watched: Env = {
     ...hurried,
     timers: {
-      nextTurn,
+      ...hurried.timers,
       after: (delayMs, callback) => {
         if (delayMs !== 50 || fill === undefined) return after(delayMs, callback);
         looks++;
@@ -133,7 +133,7 @@ test('a table that changes while it is read is read by nobody else meanwhile', a
     // Each look at the clock is a slice of work, each rest is longer than the time until the next round.
     clock: { ...realEnv.clock, monotonicMs: () => (passedMs += 50) },
     timers: {
-      nextTurn: hurried.timers.nextTurn,
+      ...hurried.timers,
       after: (delayMs, callback) => {
         if (reading === 0 || delayMs !== 100) return hurried.timers.after(delayMs, callback);
         const change = async (): Promise<void> => {
@@ -162,7 +162,7 @@ test('a machine that is busy with others delays no collection, nor a close', { t
     ...hurried,
     clock: { ...realEnv.clock, monotonicMs: () => (passedMs += 60_000) },
     timers: {
-      nextTurn: hurried.timers.nextTurn,
+      ...hurried.timers,
       after: (delayMs, callback) =>
         delayMs > 200_000 ? { cancel: () => undefined } : hurried.timers.after(delayMs, callback),
     },

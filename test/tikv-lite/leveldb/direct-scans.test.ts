@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { type Disk, DiskError, type Key, type KvPair, realEnv } from '../../../base/index.ts';
+import { type Disk, DiskError, type Key, type KvPair, realEnv, withScheduler } from '../../../base/index.ts';
 import { type LevelEngine, openLevelEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
 import { fc } from '../../support/fast-check.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
@@ -200,11 +200,16 @@ test('large values behind a range do not keep a page from getting on', async () 
 test('a log of many writes in no order is sorted in turns, once for all who read it', async () => {
   const directory = await temporaryDirectory();
   let turns = 0;
-  const ownTurn = (callback: () => void): void => {
+  const nextTurn = (callback: () => void): void => {
     turns++;
     timers.nextTurn(callback);
   };
-  const options = { directory: join(directory.path, 'db'), timers: { ...timers, ownTurn }, disk, directScanPairs: 1 };
+  const options = {
+    directory: join(directory.path, 'db'),
+    timers: withScheduler(realEnv.clock, { ...timers, nextTurn }),
+    disk,
+    directScanPairs: 1,
+  };
   const engine = await openLevelEngine(options);
   // Too few for reading them to take more than a turn. Neighbours have the same head, and each key comes twice.
   const nameOf = (number: number) => `d${'common '.repeat(2)}${String(number).padStart(6, '0')}${number % 7}` as Key;

@@ -85,7 +85,7 @@ test('the space of many deleted keys comes back without further writes', async (
   const path = join(directory.path, 'db');
   const delays: (() => void)[] = [];
   const timers: Timers = {
-    nextTurn: (callback) => realEnv.timers.nextTurn(callback),
+    ...realEnv.timers,
     after: (delayMs, callback) => {
       if (delayMs < 5000) return realEnv.timers.after(delayMs, callback);
       delays.push(callback);

@@ -2,6 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { realEnv } from '../../../base/index.ts';
 import { CommitBroadcast } from '../../../tikv-lite/raftstore/commit-broadcast.ts';
 
 test('commits are announced once, when the entries have ceased', () => {
@@ -15,7 +16,7 @@ test('commits are announced once, when the entries have ceased', () => {
   };
   let announced = 0;
   const peer = { hasUnsentCommit: true, announceCommit: () => void announced++ };
-  const news = new CommitBroadcast({ after, nextTurn() {} }, () => {});
+  const news = new CommitBroadcast({ ...realEnv.timers, after }, () => {});
   news.note(peer, false);
   for (let period = 0; period < 5; period++) {
     news.note(peer, true);

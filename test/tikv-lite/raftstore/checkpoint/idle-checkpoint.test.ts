@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Timers } from '../../../../base/index.ts';
+import { realEnv } from '../../../../base/index.ts';
 import { IdleCheckpoint } from '../../../../tikv-lite/raftstore/idle-checkpoint.ts';
 
 const MIB = 1 << 20;
@@ -9,6 +10,7 @@ const MIB = 1 << 20;
 function checkpointsAfter(growth: readonly number[]): readonly number[] {
   const due: (() => void)[] = [];
   const timers: Timers = {
+    ...realEnv.timers,
     after: (_, callback) => {
       due.push(callback);
       return { cancel: () => void due.splice(due.indexOf(callback), 1) };
