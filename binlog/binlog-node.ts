@@ -313,10 +313,10 @@ async function readStart(storage: Storage): Promise<{ readonly start: BinlogStar
   return { start, startTs: BigInt(start.after) as Ts };
 }
 
-/** Stores the record that starts a binlog, if there is none yet. With `anew`, it replaces the record `before`. */
+/** Stores the record that starts a binlog, if there is none yet. With `successor`, it replaces the record `before`. */
 async function beginLog(
   { storage, serverUuid: uuid, settings: defaults, env, others }: BinlogOptions,
-  anew?: Pick<BinlogStart, 'purged' | 'firstFile'>,
+  successor?: Pick<BinlogStart, 'purged' | 'firstFile'>,
   before?: BinlogStart,
 ): Promise<void> {
   // Another node may start the binlog concurrently.
@@ -324,7 +324,7 @@ async function beginLog(
     const record = await transaction.get(binlogStartKey);
     if (record !== undefined && decodeBinlogStart(record).after !== before?.after) return;
     const ts = transaction.startTs;
-    const place = anew ?? { purged: await countOlder(storage, env.timers, ts), firstFile: 1 };
+    const place = successor ?? { purged: await countOlder(storage, env.timers, ts), firstFile: 1 };
     const set = await transaction.get(binlogSettingsKey);
     const settings =
       set === undefined
