@@ -1,6 +1,6 @@
 /** A copy on its way back into a cluster without tables. Nobody sees any of it before all of it is there. */
 
-import { type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
+import { assert, type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
 import { isSchemaKey, lastIdIn, reserveTables, restoreSchema, type SqlLayer, whyNotEmpty } from '../sql/index.ts';
 import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/index.ts';
@@ -28,7 +28,6 @@ export interface RestoreProgress {
 /** What one transaction writes: in a cluster it has to fit the messages between stores. */
 const TRANSACTION_BYTES = 1 << 20;
 const TRANSACTION_PAIRS = 4096;
-const MAX_TRANSACTION_BYTES = 1 << 30;
 
 /** Throws BackupError for a cluster that has something already. */
 export async function requireEmpty({ sql }: RestorePlace): Promise<void> {
@@ -79,8 +78,8 @@ async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigin
 }
 
 /** All stores take part from the beginning. */
-async function spread({ storage, cluster }: RestorePlace, { files }: Manifest): Promise<void> {
-  if (storage.isRemote !== true || files.length < 2) return;
+async function spread({ cluster }: RestorePlace, { files }: Manifest): Promise<void> {
+  if (files.length < 2 || (await cluster.stores()).length < 2) return;
   const { regionIds } = await cluster.split(files.slice(1).map((file) => rangeOf(file).start));
   await cluster.scatter(regionIds);
 }
@@ -143,27 +142,13 @@ class Filling {
 
   async #write(rows: readonly KvPair[]): Promise<void> {
     const { storage } = this.#place;
-    const ts = await storage.currentTs();
-    if (storage.ingest !== undefined) {
-      const release = storage.snapshot(ts).hold();
-      try {
-        await storage.ingest(rows, { asOf: ts, areDistinct: false });
-      } finally {
-        release();
-      }
-      return;
-    }
-    const transaction = storage.begin(ts, {
-      mode: 'optimistic',
-      maxMemoryBytes: MAX_TRANSACTION_BYTES,
-      writesNewKeys: true,
-    });
+    const bulk = storage.beginBulkWrite(await storage.currentTs(), { writesNewKeys: true });
     try {
-      for (const { key, value } of rows) transaction.put(key, value);
-      await transaction.commit();
-    } catch (error) {
-      await transaction.rollback();
-      throw error;
+      const rejected = await bulk.write(rows, false);
+      assert(rejected.length === 0, 'a restore writes only keys that were never written');
+      await bulk.commit();
+    } finally {
+      await bulk.abort();
     }
   }
 }

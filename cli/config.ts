@@ -214,6 +214,11 @@ const store = z.strictObject({
     STORAGE,
     "The size of the in-memory cache of hot key ranges. It is capped at a fifth of Node's heap limit.",
   ),
+  shortcuts: key(
+    z.enum(['on', 'off']).default('on'),
+    STORAGE,
+    'Caches and shortcuts of the storage layer: on or off. They include the range cache, direct SSTable scans, stored row counts and bulk ingestion. Turning them off makes the store slower and shows whether one of them causes a wrong result.',
+  ),
   'block-cache-mb': key(megabytes.default(128), STORAGE, "The size of LevelDB's block cache."),
   'region-split-mb': key(
     megabytes.default(256),

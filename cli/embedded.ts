@@ -47,6 +47,8 @@ async function openStorageRoles(
   garbage: LocalHold,
 ): Promise<StorageRoles> {
   const engine = config.server.memory ? MemoryEngine.lasting() : undefined;
+  const shortcuts = config.store.shortcuts === 'on';
+  if (!shortcuts) engine?.disableShortcuts();
   const { clock, disk, timers } = env;
   const { host: address, 'data-dir': directory, 'sql-port': sqlPort, 'status-port': statusPort } = config.server;
   const pdDirectory = join(directory, 'pd');
@@ -62,6 +64,7 @@ async function openStorageRoles(
       schedule: scheduleOf(config),
       splitLimits: splitLimitsOf(config),
       cacheBytes: engine ? 0 : Math.min(config.store['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
+      shortcuts,
       blockCacheBytes: config.store['block-cache-mb'] * MEGABYTE,
       regionHeartbeatSeconds: config.store['pd-heartbeat-interval-s'],
       logger: log,

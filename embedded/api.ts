@@ -19,6 +19,8 @@ export interface ShoalOptions {
   readonly now?: () => number;
   /** Seeds RAND(), UUID() and similar functions, so that they return the same values in every run. */
   readonly seed?: number;
+  /** False turns off the caches and shortcuts of the storage layer, as `shoal start --shortcuts off` does. The default is true. */
+  readonly shortcuts?: boolean;
 }
 
 export interface Result<Row = Record<string, unknown>> {

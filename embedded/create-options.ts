@@ -9,7 +9,7 @@ export interface CreateOptions extends ShoalOptions {
   readonly from?: Snapshot;
 }
 
-const KNOWN = ['dataDir', 'database', 'timeZone', 'now', 'seed', 'from'];
+const KNOWN = ['dataDir', 'database', 'timeZone', 'now', 'seed', 'shortcuts', 'from'];
 /** Matches the names that other libraries use for the data directory, in lower case and without separators. */
 const DIRECTORY_NAME = /^(data|db|database|storage)?(dir|directory|path|folder|file|filename|location)$/;
 const MAX_TYPOS = 2;

@@ -49,6 +49,7 @@ export interface InstanceOptions {
   readonly now: (() => number) | undefined;
   readonly random: Random | undefined;
   readonly faults: Faults;
+  readonly shortcuts?: boolean | undefined;
 }
 
 export interface Instance {
@@ -103,21 +104,27 @@ function ownDirectory(random: Random): string {
   return join(realEnv.host.temporaryDirectory, `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`);
 }
 
-function storeInMemory(env: Env, engine: MemoryEngine, faults: Faults, opened: Opened): Stored {
+function storeInMemory(env: Env, engine: MemoryEngine, { faults, shortcuts }: InstanceOptions, opened: Opened): Stored {
   const { clock, timers } = env;
   const delay = (): Promise<void> | undefined =>
     faults.diskDelayMs > 0 ? pause(unfakedTimers, faults.diskDelayMs) : undefined;
-  const store = opened.add(new MemoryStore({ engine, clock, timers, delay }), (it) => it.close());
+  const store = opened.add(new MemoryStore({ engine, clock, timers, delay, shortcuts }), (it) => it.close());
   const { host, oracle, cluster, feed } = store;
   return { host, oracle, cluster, feed, copy: () => store.copy() };
 }
 
-async function storeInDirectory(env: Env, directory: string, opened: Opened): Promise<Stored> {
+async function storeInDirectory(
+  env: Env,
+  directory: string,
+  { shortcuts }: InstanceOptions,
+  opened: Opened,
+): Promise<Stored> {
   const lone = opened.add(
     await openLoneStore(env, {
       directory,
       pdDirectory: join(directory, 'pd'),
       address: ADDRESS,
+      shortcuts,
       cacheBytes: memoryShares(realEnv.host).cacheBytes,
     }),
     (it) => it.close(),
@@ -154,8 +161,8 @@ async function open(options: InstanceOptions, opened: Opened): Promise<Instance>
   const env = embeddedEnv({ disk: slowed(realEnv.disk, faults), now, random });
   const isStored = typeof place === 'string';
   const { host, oracle, recordSafePoint, cluster, feed, copy } = isStored
-    ? await storeInDirectory(env.storage, place, opened)
-    : storeInMemory(env.storage, place, faults, opened);
+    ? await storeInDirectory(env.storage, place, options, opened)
+    : storeInMemory(env.storage, place, options, opened);
   const { clock, timers } = env.storage;
   let binlog: BinlogNode | undefined;
   // Hold GC back until it is known whether there is a binlog that needs the history.

@@ -284,9 +284,9 @@ export class Shoal implements Queryable, AsyncDisposable {
 }
 
 function instanceOptions(settings: Settings, place: InstanceOptions['place']): InstanceOptions {
-  const { timeZone, now, seed, faults } = settings;
+  const { timeZone, now, seed, faults, shortcuts } = settings;
   const random = seed === undefined ? undefined : new SeededRandom(seed);
-  return { place, timeZone, now, random, faults };
+  return { place, timeZone, now, random, faults, shortcuts };
 }
 
 /** Opens the connection of `query` and `run`, after creating the default database if necessary. */

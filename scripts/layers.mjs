@@ -35,6 +35,20 @@ const PUBLIC_MODULES = {
  * top-level folder assemble the subfolders and may import all of them.
  */
 const SUBFOLDER_ORDER = {
+  'tikv-lite': [
+    'kv',
+    'leveldb',
+    'cache',
+    'mvcc',
+    'raftstore',
+    'coprocessor',
+    'txn',
+    'raw',
+    'client',
+    'feed',
+    'columnar',
+    'server',
+  ],
   sql: [
     'statement',
     'catalog',
@@ -73,7 +87,7 @@ const SUBFOLDER_ORDER = {
 const MAX_FILES_IN_FOLDER = 60;
 const MAX_FILES_IN_CYCLE = 10;
 /** Top-level folders whose import cycles are not checked yet. */
-const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'tikv-lite', 'parser', 'binlog', 'embedded', 'cli'];
+const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'parser', 'binlog', 'embedded', 'cli'];
 
 function subfolderProblem(from, to) {
   const [top, ...fromParts] = from.split('/');

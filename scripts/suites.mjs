@@ -25,6 +25,7 @@ export const CI = [
   ecosystem('cdc', 'mysql-gtid', 'debezium', 'canal'),
   corpus('cluster', { SHOAL_TEST_STORE: 'cluster' }),
   corpus('leveldb', { SHOAL_TEST_STORE: 'leveldb' }),
+  corpus('no-shortcuts', { SHOAL_TEST_STORE: 'leveldb', SHOAL_TEST_SHORTCUTS: 'off' }),
   corpus('prepared', { SHOAL_TEST_PREPARED: '1' }),
   corpus('spilling', { SHOAL_TEST_SPILL: '1' }),
   corpus('helper', { SHOAL_TEST_HELPER: 'all' }),
@@ -69,6 +70,7 @@ export const MORE = [
   { name: 'neighbours', command: npmRun('test:neighbours'), minutes: 10, alone: true },
   { name: 'sim-long', command: npmRun('sim', '--seed=7', '--count=44', '--jobs=1'), minutes: 40 },
   ...(externalData === undefined ? [] : external(externalData)),
+  corpus('cluster-no-shortcuts', { SHOAL_TEST_STORE: 'cluster', SHOAL_TEST_SHORTCUTS: 'off' }),
   { name: 'full-disk', command: npmRun('test:full-disk'), minutes: 10 },
   { name: 'fuzz-planted', command: npmRun('fuzz', 'planted'), minutes: 20, installs: true },
   ...['tikv', 'tikv-pd', 'tikv-gateway', 'dumps', 's3', 'alerts', 'orm', 'tpch', 'flight', 'kubernetes'].map((name) =>

@@ -5,7 +5,7 @@
  * table wait meanwhile, readers see it empty. What a failed load has written is destroyed.
  */
 
-import { AssertionError, type TableId } from '../base/index.ts';
+import type { TableId } from '../base/index.ts';
 import {
   type IndexInfo,
   identityOf,
@@ -25,11 +25,11 @@ import type { Catalog } from './catalog/catalog.ts';
 import type { CatalogSnapshot } from './catalog/catalog-snapshot.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { isTemporaryTable } from './catalog/temporary-ids.ts';
-import { type IndexLoad, loadIndex } from './ddl/index-load.ts';
+import { loadIndexes } from './ddl/index-load.ts';
 import { type LoadBatch, LoadPlan } from './dml/load-rows.ts';
 import { inTransaction } from './statement/in-transaction.ts';
 import type { StatementContext } from './statement/statement-context.ts';
-import { RisingKeys } from './table/rising-keys.ts';
+import { AscendingKeys } from './table/ascending-keys.ts';
 import { tableCodec } from './table/table-codec.ts';
 import { isEmptyRange } from './table/table-scan.ts';
 
@@ -72,10 +72,10 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
       await takeOverCounter(catalog, table, full);
       // A look at the new range tells the store that nothing is there.
       await isEmpty(catalog, full);
-      const later = catalog.storage.ingest === undefined ? [] : full.indexes.filter(mayComeLater);
+      const later = full.indexes.filter(mayComeLater);
       const indexes = full.indexes.filter((index) => !later.includes(index));
       await fillAndSettle(new NewTable(load, database, { ...full, indexes }), fill);
-      for (const index of later) await loadIndex(indexLoad(load), full, index);
+      await loadIndexes({ storage: catalog.storage, evaluation: context.evaluation }, full, later);
       await replace(load, database, table, full);
     } catch (error) {
       await catalog.storage.destroyRange(tableRange(full.id));
@@ -93,17 +93,6 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
  */
 function mayComeLater(index: IndexInfo): boolean {
   return !index.unique && isOrderedIndex(index);
-}
-
-function indexLoad({ catalog, context }: AsideLoad): IndexLoad {
-  return {
-    storage: catalog.storage,
-    evaluation: context.evaluation,
-    reached: () => undefined,
-    settle: () => {
-      throw new AssertionError('only unique indexes have entries that two rows may want');
-    },
-  };
 }
 
 async function fillAndSettle(table: NewTable, fill: (insert: InsertBatch) => Promise<void>): Promise<void> {
@@ -183,7 +172,7 @@ class NewTable {
     const schema = environment.catalog.withTable(database, table);
     this.#load = load;
     this.#bound = bindLoad(statement, { ...environment, catalog: schema }, options);
-    const rising = tableCodec(table).hasUniqueIndex ? undefined : new RisingKeys();
+    const rising = tableCodec(table).hasUniqueIndex ? undefined : new AscendingKeys();
     this.#plan = new LoadPlan(this.#bound, catalog, rising);
   }
 

@@ -1,6 +1,7 @@
 /** The public face of `tikv-lite`. */
 
 export { CachedEngine, type CachedEngineOptions } from './cache/cached-engine.ts';
+export { TransactionalBulkWrite } from './client/bulk-write.ts';
 export { ClusterStorage, type ClusterStorageOptions, openClusterStorage } from './client/cluster-storage.ts';
 export {
   type ClusterView,
@@ -13,6 +14,8 @@ export { GARBAGE_COLLECTION, type GcOptions } from './client/garbage-collector.t
 export { LocalStorage, openStorage, type StorageOptions } from './client/local-storage.ts';
 export { changeRetention, DEFAULT_RETENTION, readRetention } from './client/retention.ts';
 export {
+  type BulkWrite,
+  type BulkWriteOptions,
   type Checkpoint,
   type CommitBound,
   type DagSelect,
@@ -30,7 +33,6 @@ export {
   type ScanOptions,
   type Snapshot,
   type Spill,
-  type StatementOrder,
   type Storage,
   type Transaction,
   TransactionError,
@@ -71,12 +73,18 @@ export {
   type FeedRequest,
   type FeedSubscription,
 } from './feed/change-feed.ts';
-export { MAX_SESSION_KIND, nextStatement, sessionKindOf, statementOf } from './feed/statement-order.ts';
 export { crc32c } from './kv/crc32c.ts';
 export { endOf, type KeyTree, newKeyTree } from './kv/key-tree.ts';
 export type { KvEngine, KvEngineState, KvReader, KvSnapshot, WriteOperation, WriteOptions } from './kv/kv-engine.ts';
 export { MemoryEngine } from './kv/memory-engine.ts';
 export { LevelEngine, type LevelEngineOptions, openLevelEngine } from './leveldb/level-engine.ts';
+export {
+  MAX_SESSION_KIND,
+  nextStatement,
+  type StatementOrder,
+  sessionKindOf,
+  statementOf,
+} from './mvcc/statement-order.ts';
 export { dumpSegment } from './raftstore/log/dump.ts';
 export {
   type Bootstrap,

@@ -85,6 +85,7 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
         statusAddress,
         labels: Object.entries(settings.labels).map(([key, value]) => ({ key, value })),
         cacheBytes: Math.min(settings['range-cache-mb'] * MEGABYTE, memoryShares(env.host).cacheBytes),
+        shortcuts: settings.shortcuts === 'on',
         blockCacheBytes: settings['block-cache-mb'] * MEGABYTE,
         splitLimits: splitLimitsOf(config),
         regionHeartbeatSeconds: settings['pd-heartbeat-interval-s'],

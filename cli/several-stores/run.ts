@@ -28,7 +28,7 @@ const STATUS_OFFSET = 50;
 const PORTS = 100;
 const MAX_PORT = 65_535;
 
-function layOut({ server, binlog, helper }: Config, stores: number): readonly PlannedProcess[] {
+function layOut({ server, store, binlog, helper }: Config, stores: number): readonly PlannedProcess[] {
   const { 'sql-port': base, 'data-dir': directory } = server;
   if (base + PORTS - 1 > MAX_PORT)
     throw new ConfigError(`--sql-port ${base}: several stores take ${PORTS} ports from there on`);
@@ -66,7 +66,7 @@ function layOut({ server, binlog, helper }: Config, stores: number): readonly Pl
   ];
   return [
     plan('pd', 1, join(directory, 'pd'), []),
-    ...several('store', stores),
+    ...several('store', stores, ['--shortcuts', store.shortcuts]),
     ...(binlog.mode === 'off' ? [] : [plan('binlog', 1, join(directory, 'log'), [])]),
     ...several('sql', Math.max(1, server.gateways), gateway),
   ];

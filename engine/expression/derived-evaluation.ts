@@ -11,6 +11,8 @@ export type EvaluationChanges = Partial<
 > & {
   /** Gets the warnings, which then do not reach the other one. */
   readonly hear?: (errno: number, level: SqlWarning['level']) => void;
+  /** Receives a function that reports each warning, so that the caller can report it later or drop it. */
+  readonly defer?: (report: () => void) => void;
 };
 
 class DerivedEvaluation implements EvaluationContext {
@@ -22,10 +24,12 @@ class DerivedEvaluation implements EvaluationContext {
   /** Warnings on their way to the other one. */
   warnings = 0;
   readonly #base: EvaluationContext;
+  readonly #defer: EvaluationChanges['defer'];
   readonly #hear: EvaluationChanges['hear'];
 
   constructor(base: EvaluationContext, changes: EvaluationChanges) {
     this.#base = base;
+    this.#defer = changes.defer;
     this.#hear = changes.hear;
     this.parameters = changes.parameters ?? base.parameters;
     this.ignoreErrors = changes.ignoreErrors ?? base.ignoreErrors;
@@ -100,13 +104,15 @@ class DerivedEvaluation implements EvaluationContext {
 
   warn(warning: SqlWarning): void {
     this.warnings++;
-    if (this.#hear === undefined) this.#base.warn(warning);
+    if (this.#defer !== undefined) this.#defer(() => this.#base.warn(warning));
+    else if (this.#hear === undefined) this.#base.warn(warning);
     else this.#hear(warning.errno, warning.level);
   }
 
   warnError(error: SqlError): void {
     this.warnings++;
-    if (this.#hear === undefined) this.#base.warnError(error);
+    if (this.#defer !== undefined) this.#defer(() => this.#base.warnError(error));
+    else if (this.#hear === undefined) this.#base.warnError(error);
     else this.#hear(error.errno, 'Warning');
   }
 

@@ -5,6 +5,8 @@
 
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import type {
+  BulkWrite,
+  BulkWriteOptions,
   CommitBound,
   GarbageCollection,
   ReadOptions,
@@ -35,8 +37,8 @@ export class BoundedStorage implements Storage {
     this.#lease = lease;
   }
 
-  get isRemote(): boolean {
-    return this.#storage.isRemote === true;
+  get isTikv(): boolean {
+    return this.#storage.isTikv === true;
   }
 
   get garbage(): GarbageCollection | undefined {
@@ -64,6 +66,10 @@ export class BoundedStorage implements Storage {
 
   begin(startTs: Ts, options: TransactionOptions): Transaction {
     return this.#storage.begin(startTs, { ...options, commitBound: this.#lease.commitBound });
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return this.#storage.beginBulkWrite(ts, { ...options, commitBound: this.#lease.commitBound });
   }
 
   /** Answers within the lease; whether the schema moved meanwhile is the caller's to look at. */

@@ -193,8 +193,7 @@ async function apply(
 
 /** Stores that compute nothing are not ours, and tell nobody what a copy would have to follow. */
 function checkColumnarReplicas({ catalog }: DefinitionContext, before: TableInfo, after: TableInfo): void {
-  const { isRemote, pushesDown } = catalog.storage;
-  if (isRemote !== true || pushesDown === true || columnarReplicasOf(after) <= columnarReplicasOf(before)) return;
+  if (catalog.storage.isTikv !== true || columnarReplicasOf(after) <= columnarReplicasOf(before)) return;
   throw sqlErrors.unknownError('the stores of this cluster are TiKV: tables have no columnar copies here');
 }
 

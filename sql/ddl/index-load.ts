@@ -1,14 +1,14 @@
 /**
- * Entries for rows that are older than an index, the way an empty table is loaded: all rows are read at one timestamp, put in
- * the order of the index, on disk where they are many, and written below whatever the writers of the table do meanwhile
- * (`Storage.ingest`). These have kept the index up since the change before ('write-only'), so an entry that is there, or was, is
- * true, and one that is missing belongs to a row that nobody has changed since.
+ * Index backfill: writes the entries of a new index for the rows that already exist, without locking any row. Writers of the table
+ * have maintained the index since it became write-only.
  *
- * Under a unique index two rows may want the same entry. Where a writer was there first, or is at work, the row is looked at once
- * more by itself (`index-fill.ts`).
+ * The rows are read in windows, whose size the storage suggests. Each window is read at one timestamp, sorted in index order and
+ * written as one `BulkWrite`. If a row has changed since, its writer has also written or deleted the entry, and the bulk write either
+ * leaves that entry alone or fails with a conflict; then the window is read again. A writer that comes later commits later
+ * (`Transaction.shareKeys`). An entry that the bulk write rejects is checked and written by a transaction of its own.
  */
 
-import { type Key, type KvPair, nextKey, readBinary, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';
 import {
   appendIntHandles,
   type Batch,
@@ -33,8 +33,8 @@ import {
   Sort,
   type TableInfo,
 } from '../../engine/index.ts';
-import type { Scanner, Snapshot, Storage } from '../../tikv-lite/index.ts';
-import { type TableCodec, tableCodec } from '../table/table-codec.ts';
+import { type BulkWrite, type Scanner, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
+import type { TableCodec } from '../table/table-codec.ts';
 import { isEmptyRange } from '../table/table-scan.ts';
 import { TableWriter } from '../table/table-writer.ts';
 
@@ -44,40 +44,130 @@ const PAGE_ROWS = 1024;
 const PIECE = 1024;
 const PIECE_BYTES = 64 * 1024;
 const MAX_UNDER_WAY = 8;
+/** A window is halved after each conflict, down to this size. */
+const MIN_WINDOW_ROWS = 16;
+const ROW_TRANSACTION_BYTES = 1 << 20;
 
 export interface IndexLoad {
   readonly storage: Storage;
   readonly evaluation: EvaluationContext;
-  /** Called every now and then with the number of rows that have their entries. */
-  reached(rows: number): Promise<void> | undefined;
-  /** The entry of a row has to be looked into: somebody else may have it by right, or the row has changed. */
-  settle(row: { readonly start: Key; readonly end: Key }): Promise<void>;
+  /** Reports progress. If `position` is given, the rows below that key are in all indexes, and a later load may start there. */
+  reached?(rows: number, position?: Key): Promise<void> | undefined;
 }
 
-/** Answers the number of rows. Throws 1062 where a unique index has duplicates. */
-export async function loadIndex(load: IndexLoad, table: TableInfo, index: IndexInfo): Promise<number> {
-  const { storage, evaluation } = load;
-  const snapshot = storage.snapshot(await storage.currentTs());
-  const release = snapshot.hold();
-  const loader = new IndexLoader(load, table, index, snapshot.ts);
-  // Mostly nothing is there yet: the store knows it from then on, and need not look again for each piece.
-  await isEmptyRange(snapshot, indexRange(table.id, index.id));
-  const rows = new IndexedRows(snapshot, tableCodec(table), loader.codec.columnOffsets, evaluation);
-  const keys = columnExpressions(rows.output).slice(0, index.columns.length);
-  const items = index.columns.map(({ descending }, i) => ({ expression: keys[i]!, descending: descending === true }));
-  const sorted = new Sort(rows, items, evaluation);
-  try {
-    await sorted.open();
-    for (let batch = await sorted.next(); batch !== null; batch = await sorted.next()) {
-      await loader.add(batch);
-      evaluation.checkInterrupted();
-      await evaluation.yieldIfDue?.();
+/** Returns the number of rows from the key `from` on. Throws 1062 if a unique index has duplicates. */
+export async function loadIndexes(
+  load: IndexLoad,
+  table: TableInfo,
+  [first, ...others]: readonly IndexInfo[],
+  from?: Key,
+): Promise<number> {
+  if (first === undefined) return 0;
+  const { storage } = load;
+  const all = recordRange(table.id);
+  // The index is usually empty. Reading it once caches that fact, so the store need not check it for each batch.
+  for (const { id } of [first, ...others])
+    await isEmptyRange(storage.snapshot(await storage.currentTs()), indexRange(table.id, id));
+  let rows = 0;
+  const loadOf = (index: IndexInfo): WindowLoader =>
+    new WindowLoader({ ...load, reached: (inWindow) => load.reached?.(rows + inWindow) }, table, index);
+  const finish = async (window: Window): Promise<void> => {
+    if (!(await window.isCommitted)) await loadOf(first).loadAll(window.range, window.rows >> 1);
+    for (const index of others) await loadOf(index).loadAll(window.range);
+    rows += window.rows;
+    if (window.next !== undefined) await load.reached?.(rows, window.next);
+  };
+  // The next window is read while the previous one commits.
+  let window = await loadOf(first).load({ start: from ?? all.start, end: all.end });
+  while (window.next !== undefined) {
+    const following = await loadOf(first).load({ start: window.next, end: all.end });
+    await finish(window);
+    window = following;
+  }
+  await finish(window);
+  return rows;
+}
+
+interface Window {
+  readonly range: KeyRange;
+  readonly rows: number;
+  /** The key at which the next window starts, or undefined after the last one. */
+  readonly next: Key | undefined;
+  /** Resolves to false after a write conflict. */
+  readonly isCommitted: Promise<boolean>;
+}
+
+class WindowLoader {
+  readonly #load: IndexLoad;
+  readonly #writer: TableWriter;
+  readonly #index: IndexCodec;
+
+  constructor(load: IndexLoad, table: TableInfo, index: IndexInfo) {
+    this.#load = load;
+    this.#writer = new TableWriter(table);
+    this.#index = this.#writer.codec.indexCodec(index);
+  }
+
+  /** Loads a range window by window, and repeats each window that conflicts with fewer rows. */
+  async loadAll({ start, end }: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<void> {
+    for (let from: Key | undefined = start, limit = maxRows; from !== undefined; ) {
+      const window: Window = await this.load({ start: from, end }, Math.max(MIN_WINDOW_ROWS, limit));
+      if (await window.isCommitted) from = window.next;
+      else limit = window.rows >> 1;
     }
-    return await loader.finish();
-  } finally {
-    await loader.settled();
-    await sorted.close();
-    release();
+  }
+
+  /** Writes the entries of the first window of a range and begins to commit them. */
+  async load(range: KeyRange, maxRows = Number.POSITIVE_INFINITY): Promise<Window> {
+    const { storage, evaluation } = this.#load;
+    const ts = await storage.currentTs();
+    const bulk = storage.beginBulkWrite(ts);
+    const limit = Math.min(maxRows, bulk.preferredPairs);
+    try {
+      const { columnOffsets } = this.#index;
+      const rows = new IndexedRows(storage.snapshot(ts), range, limit, this.#writer.codec, columnOffsets, evaluation);
+      await this.#writeSorted(rows, bulk);
+      const isCommitted = committed(bulk.commit());
+      // The caller may fail for another reason before it awaits this.
+      isCommitted.catch(() => undefined);
+      const next = rows.rest;
+      return { range: { start: range.start, end: next ?? range.end }, rows: rows.count, next, isCommitted };
+    } catch (error) {
+      await bulk.abort();
+      throw error;
+    }
+  }
+
+  async #writeSorted(rows: IndexedRows, bulk: BulkWrite): Promise<void> {
+    const { evaluation } = this.#load;
+    const keys = columnExpressions(rows.output);
+    const { columns } = this.#index.index;
+    const items = columns.map(({ descending }, i) => ({ expression: keys[i]!, descending: descending === true }));
+    const sorted = new Sort(rows, items, evaluation);
+    const entries = new EntryWriter(this.#load, this.#writer, this.#index, bulk);
+    try {
+      await sorted.open();
+      for (let batch = await sorted.next(); batch !== null; batch = await sorted.next()) {
+        await entries.add(batch);
+        evaluation.checkInterrupted();
+        await evaluation.yieldIfDue?.();
+      }
+      await entries.finish();
+    } finally {
+      await entries.settled();
+      await sorted.close();
+    }
+  }
+}
+
+/** Returns false if the commit met a write conflict. */
+async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
+  try {
+    await commit;
+    return true;
+  } catch (error) {
+    if (error instanceof TransactionError && error.kind === 'write-conflict') return false;
+    throw error;
   }
 }
 
@@ -88,34 +178,52 @@ class IndexedRows implements Operator {
   readonly #codec: TableCodec;
   readonly #decoder: RowDecoder;
   readonly #evaluation: EvaluationContext;
+  readonly #limit: number;
+  #lastHandle: Datum | undefined;
+  count = 0;
 
-  constructor(snapshot: Snapshot, codec: TableCodec, offsets: readonly number[], evaluation: EvaluationContext) {
+  constructor(
+    snapshot: Snapshot,
+    range: KeyRange,
+    limit: number,
+    codec: TableCodec,
+    offsets: readonly number[],
+    evaluation: EvaluationContext,
+  ) {
     const { table } = codec;
     this.output = [
       ...offsets.map((offset) => table.columns[offset]!.type),
       table.isCommonHandle ? fieldTypes.longtext() : fieldTypes.bigint(),
     ];
-    this.#scanner = snapshot.scan(recordRange(table.id), {});
+    this.#scanner = snapshot.scan(range, Number.isFinite(limit) ? { limit } : {});
+    this.#limit = limit;
     this.#codec = codec;
     this.#decoder = codec.decoder(offsets);
     this.#evaluation = evaluation;
   }
 
+  /** The key at which the unread rows start, or undefined if the range was read to its end. */
+  get rest(): Key | undefined {
+    return this.count < this.#limit ? undefined : nextKey(this.#codec.recordKey(handleOf(this.#lastHandle!)));
+  }
+
   open(): void {}
 
   async next(): Promise<Batch | null> {
+    const wanted = Math.min(PAGE_ROWS, this.#limit - this.count);
+    if (wanted <= 0) return null;
     const { timeZone } = this.#evaluation;
     const { isCommonHandle } = this.#codec.table;
     const columns = emptyVectors(this.output.length);
     const handles = columns[columns.length - 1]!;
-    const packed = await this.#scanner.nextPacked?.(PAGE_ROWS);
+    const packed = await this.#scanner.nextPacked?.(wanted);
     if (packed !== undefined) {
       this.#decoder.appendAll(columns.slice(0, -1), packed, timeZone);
       if (isCommonHandle) appendCommonHandles(handles, packed, this.#codec.recordPrefix.length);
       else appendIntHandles(handles, packed);
       packed.release?.();
     } else {
-      for (const { key, value } of await this.#scanner.next(PAGE_ROWS)) {
+      for (const { key, value } of await this.#scanner.next(wanted)) {
         const handle = this.#codec.handleOf(key);
         const values = this.#decoder.decode(handle, value, timeZone);
         for (let i = 0; i < values.length; i++) columns[i]!.push(values[i]!);
@@ -123,6 +231,8 @@ class IndexedRows implements Operator {
       }
     }
     if (handles.length === 0) return null;
+    this.count += handles.length;
+    this.#lastHandle = handles.at(-1);
     return {
       length: handles.length,
       columns: columns.map((values, i) => ({ kind: 'plain', type: this.output[i]!, values })),
@@ -132,6 +242,11 @@ class IndexedRows implements Operator {
   close(): ValueOrPromise<void> {
     this.#scanner.close();
   }
+}
+
+/** Converts a value of the last column of `IndexedRows`. */
+function handleOf(value: Datum): Handle {
+  return typeof value === 'string' ? (value as Handle) : encodeIntHandle(value as number | bigint);
 }
 
 /** `start`: where they stand in the keys. */
@@ -148,11 +263,12 @@ interface Piece {
   isInOrder: boolean;
 }
 
-class IndexLoader {
+/** Encodes sorted rows as index entries and hands them to a bulk write, several batches at a time. */
+class EntryWriter {
   readonly codec: IndexCodec;
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
-  readonly #asOf: Ts;
+  readonly #bulk: BulkWrite;
   /** One row of the table, of which only what the index needs is ever filled in. */
   readonly #values: Datum[];
   readonly #offsets: readonly number[];
@@ -161,13 +277,13 @@ class IndexLoader {
   #rows = 0;
   readonly #underWay: Promise<void>[] = [];
 
-  constructor(load: IndexLoad, table: TableInfo, index: IndexInfo, asOf: Ts) {
+  constructor(load: IndexLoad, writer: TableWriter, codec: IndexCodec, bulk: BulkWrite) {
     this.#load = load;
-    this.#writer = new TableWriter(table);
-    this.codec = this.#writer.codec.indexCodec(index);
-    this.#asOf = asOf;
+    this.#writer = writer;
+    this.codec = codec;
+    this.#bulk = bulk;
     this.#offsets = this.codec.columnOffsets;
-    this.#values = nullRow(table.columns.length);
+    this.#values = nullRow(writer.table.columns.length);
     this.#piece = this.#newPiece();
   }
 
@@ -188,7 +304,7 @@ class IndexLoader {
   /** Until the piece is full; answers the first row that is left. */
   #fill({ length, columns }: Batch, from: number): number {
     const { timeZone } = this.#load.evaluation;
-    const handles = columns[columns.length - 1]!.values as (Handle | number | bigint)[];
+    const handles = columns[columns.length - 1]!.values;
     const { codec } = this;
     const piece = this.#piece;
     const values = this.#values;
@@ -197,8 +313,7 @@ class IndexLoader {
     let row = from;
     for (; row < end && piece.sizeBytes < PIECE_BYTES; row++) {
       for (let i = 0; i < offsets.length; i++) values[offsets[i]!] = columns[i]!.values[row]!;
-      const read = handles[row]!;
-      const handle = typeof read === 'string' ? read : encodeIntHandle(read);
+      const handle = handleOf(handles[row]!);
       const entry = codec.encode(values, handle, timeZone);
       const { key } = entry;
       if (entry.distinct) this.#claim(key, handle);
@@ -230,12 +345,13 @@ class IndexLoader {
     written.catch(() => undefined);
     this.#underWay.push(written);
     if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
-    await this.#load.reached(this.#rows);
+    await this.#load.reached?.(this.#rows);
     await this.#load.evaluation.yieldIfDue?.();
   }
 
   async #ingestEven(pairs: EvenPairs): Promise<void> {
-    await this.#load.storage.ingest!(pairs, { asOf: this.#asOf, areDistinct: false });
+    const rejected = await this.#bulk.write(pairs, false);
+    if (rejected.length > 0) await this.#writeRejected(pairs.toPairs(), rejected);
     this.#rows += pairs.count;
   }
 
@@ -243,20 +359,41 @@ class IndexLoader {
     if (!isInOrder) pairs.sort((left, right) => (left.key < right.key ? -1 : 1));
     const distinct = handles === undefined || handles.size === 0 ? [] : pairs.filter(({ key }) => handles.has(key));
     const others = distinct.length === 0 ? pairs : pairs.filter(({ key }) => handles?.has(key) !== true);
-    const { storage } = this.#load;
-    if (others.length > 0) await storage.ingest!(others, { asOf: this.#asOf, areDistinct: false });
-    const left = distinct.length > 0 ? await storage.ingest!(distinct, { asOf: this.#asOf, areDistinct: true }) : [];
-    for (const key of left) {
-      const start = this.#writer.codec.recordKey(handles!.get(key)!);
-      await this.#load.settle({ start, end: nextKey(start) });
-    }
+    if (others.length > 0) await this.#writeRejected(others, await this.#bulk.write(others, false));
+    if (distinct.length > 0) await this.#writeRejected(distinct, await this.#bulk.write(distinct, true));
     this.#rows += pairs.length;
   }
 
-  async finish(): Promise<number> {
+  async #writeRejected(pairs: readonly KvPair[], rejected: readonly Key[]): Promise<void> {
+    if (rejected.length === 0) return;
+    const keys = new Set(rejected);
+    for (const { key, value } of pairs) {
+      if (!keys.has(key)) continue;
+      const handle = this.codec.decodeHandle(key, value);
+      while (!(await this.#writeEntryOf(handle))) this.#load.evaluation.checkInterrupted();
+    }
+  }
+
+  /** Writes the entry of the row as it is now. Returns false after a write conflict. Throws 1062. */
+  async #writeEntryOf(handle: Handle): Promise<boolean> {
+    const { storage, evaluation } = this.#load;
+    const { codec } = this.#writer;
+    const ts = await storage.currentTs();
+    const transaction = storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: ROW_TRANSACTION_BYTES });
+    try {
+      const record = await transaction.get(codec.recordKey(handle));
+      if (record === undefined) return true;
+      const values = codec.rowDecoder().decode(handle, record, evaluation.timeZone);
+      await this.#writer.addEntry(transaction, this.codec, { handle, values }, evaluation.timeZone);
+      return await committed(transaction.commit());
+    } finally {
+      await transaction.rollback();
+    }
+  }
+
+  async finish(): Promise<void> {
     await this.#write();
     await Promise.all(this.#underWay);
-    return this.#rows;
   }
 
   /** Nothing is under way any more, whatever came of it. */

@@ -1,6 +1,7 @@
 /** ADD INDEX beside the writers of a table, and DROP INDEX without waiting for them. */
 
 import { isDeepStrictEqual } from 'node:util';
+import { type Key, keyFromBytes, keyToBytes } from '../../base/index.ts';
 import type { IndexInfo, SchemaState, TableInfo } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
@@ -8,8 +9,7 @@ import type { JobWork } from '../catalog/ddl-job.ts';
 import { encodeTable } from '../catalog/meta-json.ts';
 import { scanRecords } from '../table/table-scan.ts';
 import { changeSchema, type DefinitionContext } from './definition-context.ts';
-import { type FillHost, fillIndexes, fillPart } from './index-fill.ts';
-import { type IndexLoad, loadIndex } from './index-load.ts';
+import { loadIndexes } from './index-load.ts';
 import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
 
 /** Whether the two differ in ordinary indexes only, which are not the primary key. */
@@ -44,31 +44,17 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
   return {
     kind: 'index',
     during,
-    fill: async (work: JobWork, report) => {
-      const { storage } = context.catalog;
-      const table = during('write-only');
-      const host: FillHost = {
-        storage,
-        zone: evaluation.timeZone,
-        yieldPoint: () => {
-          evaluation.checkInterrupted();
-          return evaluation.yieldIfDue?.();
-        },
-        reached: (position, rowCount) => report({ rowCount, work: { ...work, position } }),
+    fill: (work: JobWork, report) => {
+      const { position } = work;
+      let hasPosition = position !== undefined;
+      const reached = (rowCount: number, key?: Key): Promise<void> | undefined => {
+        // A resumed job adds to the count that was reported with its position, so that count covers whole windows only.
+        if (key === undefined) return hasPosition ? undefined : report({ rowCount, work });
+        hasPosition = true;
+        return report({ rowCount, work: { ...work, position: keyToBytes(key).toString('hex') } });
       };
-      if (storage.ingest === undefined || work.position !== undefined)
-        return fillIndexes(host, table, added, work.position);
-      let rows = 0;
-      for (const index of added) {
-        const load: IndexLoad = {
-          storage,
-          evaluation,
-          reached: (rowCount) => report({ rowCount, work }),
-          settle: (row) => fillPart(host, table, [index], row),
-        };
-        rows = await loadIndex(load, table, index);
-      }
-      return rows;
+      const from = position === undefined ? undefined : keyFromBytes(Buffer.from(position, 'hex'));
+      return loadIndexes({ storage: context.catalog.storage, evaluation, reached }, during('write-only'), added, from);
     },
     publish: (change) =>
       change((schema) => {

@@ -20,6 +20,8 @@ const INTEGER_BITS: Readonly<Record<string, bigint>> = {
 /** Up to where floating point numbers hold every whole one. */
 const REAL_BITS: Readonly<Record<string, bigint>> = { float: 24n, double: 53n };
 
+const NOTHING_TO_UNDO = (): void => undefined;
+
 export interface IdSource {
   readonly column: ColumnInfo;
   readonly key: Key;
@@ -130,9 +132,20 @@ export class InsertIds {
     this.#last = id;
   }
 
-  /** Other rows have later ids already: whichever is refused from now on, its id is lost. */
-  spend(): void {
-    this.#after = this.#mark;
+  /**
+   * Returns a function that goes back to the current row after later rows have been given ids ahead. It returns their ids to the
+   * allocator, unless another statement has taken one meanwhile.
+   */
+  savepoint(): () => void {
+    const source = this.#source;
+    if (source === undefined) return NOTHING_TO_UNDO;
+    const [mark, after, isGenerated] = [this.#mark, this.#after, this.#isGenerated];
+    const [first, last, isAnyKept] = [this.#firstGenerated, this.#last, this.#isAnyKept];
+    return () => {
+      source.allocator.giveBack(source.key, after, this.#after);
+      [this.#mark, this.#after, this.#isGenerated] = [mark, after, isGenerated];
+      [this.#firstGenerated, this.#last, this.#isAnyKept] = [first, last, isAnyKept];
+    };
   }
 
   /** The row is not in the table: the next one may have its id. */

@@ -14,6 +14,7 @@ import {
   evaluateForRow,
   openWriting,
 } from '../executor/initial-subqueries.ts';
+import { callsPrograms } from '../executor/select-plan.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
@@ -33,6 +34,7 @@ export class InsertPlan {
   readonly #rowSubqueries: readonly CompiledInitialSubquery[];
   /** The query may be read while rows go into the table. */
   readonly #insertsWhileReading: boolean;
+  readonly #callsPrograms: boolean;
   /** Several rows: the answer counts records, duplicates and warnings. */
   readonly #isBulk: boolean;
   /** An upsert reads the row that it meets, and its subqueries read beside that. */
@@ -55,6 +57,7 @@ export class InsertPlan {
     this.#initial = subqueries.filter(({ slot }) => !ofRows.has(slot));
     this.#rowSubqueries = subqueries.filter(({ slot }) => ofRows.has(slot));
     this.#insertsWhileReading = bound.source !== undefined && !readsTable(bound.source.plan, bound.table.id);
+    this.#callsPrograms = bound.source !== undefined && callsPrograms(bound.source.plan);
     this.#tableReads = 1 + (bound.onDuplicate.length > 0 ? subqueries.length : 0);
     this.#isBulk = bound.source !== undefined || bound.rowCount > 1;
   }
@@ -105,9 +108,10 @@ export class InsertPlan {
   }
 
   #insertFrom(source: Operator, run: InsertRun): ValueOrPromise<void> {
-    const { evaluation, transaction } = run.session;
+    const { evaluation } = run.session;
     const insert = (rows: readonly Row[]): ValueOrPromise<void> => this.#inserter.insert(run, this.#feed(rows));
-    if (transaction.isRemote !== true) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
+    // A stored function may read the rows that the statement has inserted so far.
+    if (this.#callsPrograms) return eachBatch(source, evaluation, (batch) => insert(rowsOf(batch)));
     return this.#insertGathered(source, run, new GatheredRows(insert));
   }
 

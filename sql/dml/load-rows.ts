@@ -17,7 +17,7 @@ import {
   openWriting,
 } from '../executor/initial-subqueries.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
-import type { RisingKeys } from '../table/rising-keys.ts';
+import type { AscendingKeys } from '../table/ascending-keys.ts';
 import { WriteSession } from '../table/write-session.ts';
 import type { AssignedValue } from './assigned-value.ts';
 import { type InsertRun, type RowFeed, RowInserter } from './row-inserter.ts';
@@ -57,7 +57,7 @@ export class LoadPlan {
   readonly #items: readonly AssignedValue[];
   readonly #initial: readonly CompiledInitialSubquery[];
 
-  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: RisingKeys) {
+  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: AscendingKeys) {
     const inserter = new RowInserter(bound, catalog, risingKeys);
     this.#bound = bound;
     this.#catalog = catalog;

@@ -137,7 +137,7 @@ class EventApplier {
     const session = this.#session;
     const { writer, table } = this.#changer;
     await this.#followIds(images);
-    const claimsAhead = session.transaction.isRemote === true && this.#changer.needsOnlyKeys(session);
+    const claimsAhead = this.#changer.needsOnlyKeys(session);
     for (let first = 0; first < images.length; first += ROWS_AHEAD) {
       const made: NewRow[] = [];
       for (const image of images.slice(first, first + ROWS_AHEAD)) made.push(await this.#makeRow(image));

@@ -1,17 +1,19 @@
 /**
- * Rows on their way into one table, for INSERT, REPLACE and LOAD DATA: made from given values, defaults and ids, then handed
- * to the table's RowChanger one by one; what stands in their way is skipped, replaced or updated. Where locks travel, and
- * nothing but a free key lets a row in, rows are made ahead, so that the keys of many are claimed together.
+ * Inserts rows into one table for INSERT, REPLACE and LOAD DATA. It builds each row from the given values, defaults and ids, and
+ * skips, replaces or updates the rows that have the same unique keys.
+ *
+ * Uniqueness is checked in one of three ways. The first attempt of an autocommit INSERT leaves the check to the commit. Other
+ * statements that need nothing but free keys build a batch of rows and lock their keys together. All others lock row by row.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, type Handle, reportDataError, SqlError, sqlErrors } from '../../engine/index.ts';
+import { type Datum, deriveEvaluation, type Handle, reportDataError, SqlError, sqlErrors } from '../../engine/index.ts';
 import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-insert.ts';
 import type { RowSubquery } from '../binder/row-subquery.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
-import type { RisingKeys } from '../table/rising-keys.ts';
+import type { AscendingKeys } from '../table/ascending-keys.ts';
 import { type RowChanger, RowChangers } from '../table/row-changer.ts';
 import { checkNulls } from '../table/row-triggers.ts';
 import { isSameRow, type StoredRow } from '../table/stored-row.ts';
@@ -65,6 +67,31 @@ export class InsertRun {
   }
 }
 
+/** A row whose values are complete, except for the ids that are generated. */
+interface DraftRow {
+  readonly values: Datum[];
+  /** The value that the statement gave to the AUTO_INCREMENT column. */
+  readonly givenId: Datum | undefined;
+}
+
+/** A row that was built before its keys were locked. */
+interface BatchedRow {
+  readonly draft: DraftRow;
+  readonly row: NewRow;
+  /** Takes back the ids of the rows after this one. */
+  readonly rewindIds: () => void;
+  /** Reports the warnings that were raised since the previous row of the batch. */
+  readonly warnings: readonly (() => void)[];
+}
+
+/** Rows that are built ahead. Their warnings are held back, so that they stay in order with those about duplicates. */
+interface RowBatch extends Evaluating {
+  readonly rows: BatchedRow[];
+  readonly warnings: (() => void)[];
+}
+
+type Evaluating = Pick<WriteSession, 'evaluation'>;
+
 interface LeftColumn {
   readonly offset: number;
   readonly value: RowValue;
@@ -92,10 +119,10 @@ export class RowInserter {
   /** The AUTO_INCREMENT column; -1 for none. */
   readonly #idOffset: number;
   readonly #rowIdKey;
-  readonly #risingKeys: RisingKeys | undefined;
+  readonly #ascendingKeys: AscendingKeys | undefined;
 
-  /** `risingKeys`: of a table that nobody else writes, and that has no unique key but that of its records. */
-  constructor(bound: BoundInsert, catalog: Catalog, risingKeys?: RisingKeys) {
+  /** `ascendingKeys`: of a table that nobody else writes, and that has no unique key but that of its records. */
+  constructor(bound: BoundInsert, catalog: Catalog, ascendingKeys?: AscendingKeys) {
     const { table, database, offsets } = bound;
     const { environment } = bound.context;
     this.#bound = bound;
@@ -128,7 +155,7 @@ export class RowInserter {
         : { column, key, allocator: catalog.ids, everyId: everyId(column.type), losesIds };
     this.#idOffset = column?.offset ?? -1;
     this.#rowIdKey = rowIdKey(table.databaseId, table.id);
-    this.#risingKeys = risingKeys;
+    this.#ascendingKeys = ascendingKeys;
   }
 
   #assignment({ offset, value, subquery }: BoundAssignment, refusesNull: boolean): Assignment {
@@ -180,19 +207,19 @@ export class RowInserter {
     const { session } = run;
     const { writer } = this.#changer;
     const isOnePhase = rows * (1 + writer.codec.indexes.length) <= MAX_UNCLAIMED_KEYS;
-    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#yields();
+    const mayWait = session.statement.transaction.claimsAtCommit === true && !this.#handlesDuplicates();
     run.claimsAtCommit = isOnePhase && mayWait && this.#changer.needsOnlyKeys(session) && writer.maySkipClaims(session);
   }
 
   /** No other table changes with the rows that go in. */
   changesOnlyTarget(session: WriteSession): boolean {
     if (this.#changer.hasTriggers) return false;
-    return !this.#yields() || this.#changer.isWithoutChildren(session);
+    return !this.#handlesDuplicates() || this.#changer.isWithoutChildren(session);
   }
 
   /** A promise only where a row has to wait, or others have waited long enough; from there on row by row. */
   insert(run: InsertRun, feed: RowFeed): ValueOrPromise<void> {
-    if (feed.count > 1 && this.#claimsAhead(run.session)) return this.#insertAhead(run, feed);
+    if (feed.count > 1 && this.#locksInBatches(run)) return this.#insertInBatches(run, feed);
     for (let i = 0; i < feed.count; i++) {
       const pending = this.#insertOne(run, feed, i) ?? run.session.pause();
       if (pending !== undefined) return this.#insertLater(run, feed, i + 1, pending);
@@ -211,48 +238,85 @@ export class RowInserter {
 
   #insertOne(run: InsertRun, feed: RowFeed, at: number): ValueOrPromise<void> {
     const input = feed.input(at);
-    const row = this.#makeRow(run, feed.items(at), input);
-    if (isPromise(row)) return row.then((late) => (late === undefined ? undefined : this.#write(run, late, input)));
-    return row === undefined ? undefined : this.#write(run, row, input);
+    const draft = this.#makeRow(run, run.session, feed.items(at), input);
+    if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
+    return draft && this.#insertDraft(run, draft, input);
   }
 
-  #claimsAhead(session: WriteSession): boolean {
+  #insertDraft(run: InsertRun, draft: DraftRow, input: readonly Datum[] | undefined): ValueOrPromise<void> {
+    const row = this.#assignIds(run, draft);
+    if (isPromise(row)) return row.then((late) => late && this.#write(run, late, input));
+    return row && this.#write(run, row, input);
+  }
+
+  #locksInBatches({ session, claimsAtCommit }: InsertRun): boolean {
     const { source, rowCount, replace } = this.#bound;
-    // The rows of a file that give way to others are many, and hardly ever do.
+    // LOAD DATA … IGNORE rarely meets a duplicate, so it uses batched locking, too.
     const isFile = source === undefined && rowCount === 0;
-    const mayClaim = isFile ? !replace : !this.#yields();
-    return session.transaction.isRemote === true && mayClaim && this.#changer.needsOnlyKeys(session);
+    const expectsFreeKeys = isFile ? !replace : !this.#handlesDuplicates();
+    return !claimsAtCommit && expectsFreeKeys && this.#changer.needsOnlyKeys(session);
   }
 
-  async #insertAhead(run: InsertRun, feed: RowFeed): Promise<void> {
+  async #insertInBatches(run: InsertRun, feed: RowFeed): Promise<void> {
     for (let first = 0; first < feed.count; first += ROWS_AHEAD) {
       run.session.evaluation.checkInterrupted();
       await run.session.evaluation.yieldIfDue?.();
-      const made: NewRow[] = [];
-      let refused: { readonly error: unknown } | undefined;
-      for (let i = first; i < Math.min(feed.count, first + ROWS_AHEAD) && refused === undefined; i++) {
-        try {
-          const row = await this.#makeRow(run, feed.items(i), feed.input(i));
-          if (row !== undefined) made.push(row);
-          run.ids.kept();
-        } catch (error) {
-          refused = { error };
+      const warnings: (() => void)[] = [];
+      const evaluation = deriveEvaluation(run.session.evaluation, { defer: (report) => warnings.push(report) });
+      const batch: RowBatch = { evaluation, rows: [], warnings };
+      let failure: { readonly error: unknown } | undefined;
+      try {
+        for (let i = first; i < Math.min(feed.count, first + ROWS_AHEAD); i++) {
+          const added = this.#addToBatch(run, batch, feed, i);
+          if (added !== undefined) await added;
         }
+      } catch (error) {
+        failure = { error };
       }
-      run.ids.spend();
-      await this.#writeAhead(run, made);
-      // The rows before the one that cannot be made had their turn: what stands in their way comes first.
-      if (refused !== undefined) throw refused.error;
+      // A duplicate among the earlier rows is reported before the error of the row that could not be built.
+      await this.#writeBatch(run, batch.rows);
+      reportAll(warnings);
+      if (failure !== undefined) throw failure.error;
     }
   }
 
-  async #writeAhead(run: InsertRun, rows: readonly NewRow[]): Promise<void> {
+  #addToBatch(run: InsertRun, batch: RowBatch, feed: RowFeed, at: number): ValueOrPromise<void> {
+    return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at)), (draft) => {
+      if (draft === undefined) return;
+      return chain(this.#assignIds(run, draft), (row) => {
+        if (row === undefined) return;
+        batch.rows.push({ draft, row, rewindIds: run.ids.savepoint(), warnings: batch.warnings.splice(0) });
+        run.ids.kept();
+      });
+    });
+  }
+
+  async #writeBatch(run: InsertRun, batch: readonly BatchedRow[]): Promise<void> {
     const { writer } = this.#changer;
-    const claimed = await writer.claimAhead(run.session, rows);
-    for (const row of rows.slice(0, claimed)) writer.put(run.session, row);
-    run.copied += claimed;
-    run.added += claimed;
-    for (const row of rows.slice(claimed)) await this.#write(run, row, undefined);
+    const rows = batch.map(({ row }) => row);
+    // `isAbove` has to see every key, so the filter must not stop early.
+    const areAscending = rows.filter((row) => this.#isAboveAll(row)).length === rows.length;
+    const locked = areAscending ? rows.length : await writer.claimAhead(run.session, rows);
+    for (const { row, warnings } of batch.slice(0, locked)) {
+      reportAll(warnings);
+      writer.put(run.session, row);
+    }
+    run.copied += locked;
+    run.added += locked;
+    const [next, ...others] = batch.slice(locked);
+    if (next === undefined) return;
+    // The remaining rows go one by one and get their ids again, so that a rejected row leaves no gap.
+    next.rewindIds();
+    reportAll(next.warnings);
+    await this.#write(run, next.row, undefined);
+    for (const { draft, warnings } of others) {
+      reportAll(warnings);
+      await this.#insertDraft(run, draft, undefined);
+    }
+  }
+
+  #isAboveAll({ handle }: NewRow): boolean {
+    return this.#ascendingKeys?.isAbove(this.#changer.writer.codec.recordKey(handle)) === true;
   }
 
   /* ---------------------------------------------------------------- making rows */
@@ -260,11 +324,11 @@ export class RowInserter {
   /** Undefined for a row that IGNORE leaves out. */
   #makeRow(
     run: InsertRun,
+    session: Evaluating,
     items: readonly AssignedValue[],
     input: readonly Datum[] | undefined,
-  ): ValueOrPromise<NewRow | undefined> {
+  ): ValueOrPromise<DraftRow | undefined> {
     const number = ++run.records;
-    const { session } = run;
     const { rules } = this.#changer;
     const values = rules.initial.slice();
     const given = this.#fill(session, values, items, input ?? values, number);
@@ -275,7 +339,7 @@ export class RowInserter {
       for (const { offset, value } of this.#required) values[offset] = value(values, session.evaluation, 1);
     for (const { offset, value } of this.#computed) values[offset] = value(values, session.evaluation, number);
     if (isTriggered) return this.#makeTriggered(run, values, given, number);
-    return this.#finishRow(run, values, given, number);
+    return this.#finishRow(run, session, values, given, number);
   }
 
   /** An id that is still to be made is 0 to triggers. */
@@ -284,7 +348,7 @@ export class RowInserter {
     values: Datum[],
     given: Datum | undefined,
     number: number,
-  ): ValueOrPromise<NewRow | undefined> {
+  ): ValueOrPromise<DraftRow | undefined> {
     const { session } = run;
     const at = this.#idOffset;
     const before = at < 0 ? null : (values[at] as Datum);
@@ -298,19 +362,19 @@ export class RowInserter {
       const id = at < 0 ? undefined : values[at];
       if (at < 0 || id === (before ?? 0)) {
         if (at >= 0) values[at] = before;
-        return this.#finishRow(run, values, given, number);
+        return this.#finishRow(run, session, values, given, number);
       }
-      return this.#finishRow(run, values, id, number);
+      return this.#finishRow(run, session, values, id, number);
     });
   }
 
   #finishRow(
     run: InsertRun,
+    session: Evaluating,
     values: Datum[],
     given: Datum | undefined,
     number: number,
-  ): ValueOrPromise<NewRow | undefined> {
-    const { session } = run;
+  ): ValueOrPromise<DraftRow | undefined> {
     // Checks come first: a row that fails them takes no AUTO_INCREMENT value.
     try {
       this.#changer.complete(session, values, number);
@@ -319,13 +383,17 @@ export class RowInserter {
       run.omitted++;
       return undefined;
     }
-    const settled = this.#idSource === undefined ? undefined : run.ids.settle(values, given);
+    return { values, givenId: given };
+  }
+
+  #assignIds(run: InsertRun, { values, givenId }: DraftRow): ValueOrPromise<NewRow | undefined> {
+    const settled = this.#idSource === undefined ? undefined : run.ids.settle(values, givenId);
     return isPromise(settled) ? settled.then(() => this.#encode(run, values)) : this.#encode(run, values);
   }
 
   /** Answers what the AUTO_INCREMENT column was given. */
   #fill(
-    session: WriteSession,
+    session: Evaluating,
     values: Datum[],
     items: readonly AssignedValue[],
     input: readonly Datum[],
@@ -346,7 +414,7 @@ export class RowInserter {
   }
 
   #assign(
-    { evaluation }: WriteSession,
+    { evaluation }: Evaluating,
     values: Datum[],
     offset: number,
     item: AssignedValue,
@@ -396,7 +464,7 @@ export class RowInserter {
   /* ---------------------------------------------------------------- writing rows */
 
   /** Rows may take the place of others, or give way to them. */
-  #yields(): boolean {
+  #handlesDuplicates(): boolean {
     const { replace, ignore } = this.#bound;
     return replace || ignore || this.#onDuplicate.length > 0;
   }
@@ -406,10 +474,10 @@ export class RowInserter {
       this.#changer.writer.putUnclaimed(run.session, row);
       return this.#added(run);
     }
-    if (this.#risingKeys?.isAbove(this.#changer.writer.codec.recordKey(row.handle)) === true) {
+    if (this.#isAboveAll(row)) {
       return chain(this.#changer.insertClaimed(run.session, row), () => this.#added(run));
     }
-    if (this.#yields()) return this.#writeOver(run, row, input);
+    if (this.#handlesDuplicates()) return this.#writeOver(run, row, input);
     const pending = this.#changer.insert(run.session, row);
     return isPromise(pending) ? pending.then(() => this.#added(run)) : this.#added(run);
   }
@@ -500,4 +568,8 @@ export class RowInserter {
     run.updated++;
     run.ids.changed(values[this.#idOffset] ?? null);
   }
+}
+
+function reportAll(warnings: readonly (() => void)[]): void {
+  for (const report of warnings) report();
 }

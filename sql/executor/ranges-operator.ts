@@ -89,8 +89,6 @@ export class RangesOperator implements Operator {
   }
 
   #pairsOf(keys: readonly Key[]): ValueOrPromise<readonly KvPair[]> {
-    const known = this.#context.reader.getKnown?.(keys);
-    if (known !== undefined) return known;
     return chain(this.#context.reader.batchGet(keys), (found) => {
       const pairs: KvPair[] = [];
       for (const key of keys) {
@@ -106,7 +104,7 @@ export class RangesOperator implements Operator {
     const { length } = this.#ranges;
     if (this.#at > 0 || this.#scanner !== undefined || length === 0 || length > MAX_KNOWN) return undefined;
     if (this.#scan.plan.reverse) return undefined;
-    const pairs = this.#context.reader.scanKnown?.(this.#ranges, this.#batchSize);
+    const pairs = this.#context.reader.scanCached?.(this.#ranges, this.#batchSize);
     if (pairs !== undefined) this.#at = length;
     return pairs;
   }

@@ -1,9 +1,9 @@
 /**
  * Where the rows are that changes from a binlog speak of: by the primary key where there is one, else by a unique key without
- * NULL, else by all their columns. Rows of one event are locked together.
+ * NULL, else by all their columns.
  */
 
-import { chain, defined, type Key, type ValueOrPromise } from '../../base/index.ts';
+import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import {
   type ColumnInfo,
   type Datum,
@@ -42,11 +42,6 @@ export async function findRows(
   const hasAll = (offsets: readonly number[]): boolean =>
     offsets.length > 0 && offsets.every((offset) => first[offset] !== undefined);
   if ((table.pkIsHandle || table.isCommonHandle) && hasAll(handleLayoutOf(table).columnOffsets)) {
-    const handles = images.map((image) => writer.codec.handle(image as readonly Datum[], 0n, session.zone));
-    await lockTogether(
-      session,
-      handles.map((handle) => writer.codec.recordKey(handle)),
-    );
     return {
       find: (image) => writer.read(session, writer.codec.handle(image as readonly Datum[], 0n, session.zone)),
       changed: () => undefined,
@@ -67,14 +62,6 @@ function isKey({ columns }: TableInfo, index: IndexInfo): boolean {
   return index.columns.every(
     ({ columnOffset, prefixLength }) => prefixLength < 0 && columns[columnOffset]?.type.nullable === false,
   );
-}
-
-/** Where each lock is a request, one for all of them; `TableWriter.read` finds them locked. */
-async function lockTogether(session: WriteSession, keys: readonly Key[]): Promise<void> {
-  const { transaction, forUpdateTs, waitTimeoutMs } = session;
-  if (transaction.isRemote !== true || keys.length < 2) return;
-  const open = [...new Set(keys)].filter((key) => transaction.buffered(key) === undefined);
-  if (open.length > 0) await transaction.lockKeys(open, { forUpdateTs, waitTimeoutMs, returnValues: true });
 }
 
 class UniqueFinder implements RowFinder {

@@ -118,7 +118,7 @@ export class RowChanger {
    * What follows from the values that a statement gave: generated columns and checks. `rowNumber` counts the statement's
    * rows from 1. Throws 3819, and RowSkipped where IGNORE leaves the row out.
    */
-  complete(session: WriteSession, values: Datum[], rowNumber: number): void {
+  complete(session: Pick<WriteSession, 'evaluation'>, values: Datum[], rowNumber: number): void {
     finishRow(this.rules, values, session.evaluation, rowNumber);
   }
 

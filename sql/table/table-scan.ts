@@ -110,7 +110,6 @@ export async function isEmptyRange(reader: Reader, range: KeyRange): Promise<boo
 
 /** Has the store count the records of a table from its beginning, so that not even the first COUNT(*) reads them. */
 export async function countFromEmpty(storage: Storage, table: TableInfo): Promise<void> {
-  if (storage.isRemote === true) return;
   try {
     const snapshot = storage.snapshot(await storage.currentTs());
     const count = snapshot.countRecords?.(table.id);

@@ -181,7 +181,7 @@ export class TableWriter {
 
   /** Whether `putUnclaimed` may write rows of the transaction. */
   maySkipClaims({ transaction }: WriteSession): boolean {
-    return !this.#isOwn && transaction.isRemote !== true && transaction.insertUnlocked !== undefined;
+    return !this.#isOwn && transaction.insertUnlocked !== undefined;
   }
 
   /**

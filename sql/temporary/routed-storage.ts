@@ -24,6 +24,7 @@ import type {
   Transaction,
   TransactionOptions,
 } from '../../tikv-lite/index.ts';
+import { type BulkWrite, type BulkWriteOptions, TransactionalBulkWrite } from '../../tikv-lite/index.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import type { TemporaryStorage, TemporaryTransaction } from './temporary-storage.ts';
 
@@ -64,13 +65,13 @@ class RoutedReader implements Reader {
 }
 
 export class RoutedStorage implements Storage {
-  readonly isRemote: boolean;
+  readonly isTikv: boolean;
   readonly pushesDown: boolean;
   readonly #main: Storage;
   readonly #own: TemporaryStorage;
 
   constructor(main: Storage, own: TemporaryStorage) {
-    this.isRemote = main.isRemote === true;
+    this.isTikv = main.isTikv === true;
     this.pushesDown = main.pushesDown === true;
     this.#main = main;
     this.#own = own;
@@ -109,6 +110,10 @@ export class RoutedStorage implements Storage {
 
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     return isTemporary(key) ? this.#own.getLatest(key) : this.#main.getLatest(key, checkInterrupted);
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
   }
 
   destroyRange(range: KeyRange): Promise<void> {
@@ -155,10 +160,6 @@ class RoutedTransaction implements Transaction {
 
   get activity(): Transaction['activity'] {
     return this.#main.activity;
-  }
-
-  get isRemote(): boolean {
-    return this.#main.isRemote === true;
   }
 
   get isDirty(): boolean {

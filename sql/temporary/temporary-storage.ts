@@ -8,6 +8,8 @@ import type { Key, KeyRange, KvPair, Ts, ValueOrPromise } from '../../base/index
 import { NO_TS } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import {
+  type BulkWrite,
+  type BulkWriteOptions,
   type Checkpoint,
   endOf,
   type KeyTree,
@@ -21,6 +23,7 @@ import {
   type StatementOrder,
   type Storage,
   type Transaction,
+  TransactionalBulkWrite,
   TransactionError,
   type TransactionOptions,
 } from '../../tikv-lite/index.ts';
@@ -142,6 +145,10 @@ export class TemporaryStorage implements Storage {
 
   getLatest(key: Key): Uint8Array | undefined {
     return this.#tree.get(key);
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
   }
 
   async destroyRange(range: KeyRange): Promise<void> {

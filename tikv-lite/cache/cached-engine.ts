@@ -5,11 +5,11 @@
 
 import { chain, type Key, type KeyRange, type KvPair, nextKey, type ValueOrPromise } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
-import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
+import type { KvCache, KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
+import type { PackedPage } from '../kv/packed-pairs.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
 import { TombstoneRanges } from '../kv/tombstone-ranges.ts';
-import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
 import { AbsentKeyFilter } from './absent-key-filter.ts';
 import { RangeCache, UNKNOWN } from './range-cache.ts';
 
@@ -19,7 +19,7 @@ export interface CachedEngineOptions {
   readonly quotaBytes: number;
   /** So many writes at once are a load, not somebody's working set. */
   readonly bulkWrites?: number;
-  /** The cached key of which a write elsewhere changes the `past`; `next` is the write after it. Without it no past is told. */
+  /** The cached key of which a write elsewhere changes the `versions`; `next` is the write after it. Without it no past is told. */
   readonly rewrittenBy?: (operation: WriteOperation, next: WriteOperation | undefined) => Key | undefined;
 }
 
@@ -43,9 +43,10 @@ const BULK_SHARE = 1 / 4;
 /** Of the quota, beside it: what tells that a new key is free. */
 const NEW_KEYS_SHARE = 1 / 8;
 
-export class CachedEngine implements KvEngine {
+export class CachedEngine implements KvEngine, KvCache {
+  readonly cache: KvCache = this;
   /** Of cached keys only. */
-  readonly stretches = new TombstoneRanges();
+  readonly tombstones = new TombstoneRanges();
   readonly #inner: KvEngine;
   readonly #cache: RangeCache;
   readonly #range: KeyRange;
@@ -80,7 +81,6 @@ export class CachedEngine implements KvEngine {
     return this.#inner.pendingBytes;
   }
 
-  /** For the status port. */
   get cacheStatistics(): { readonly hits: number; readonly misses: number; readonly sizeBytes: number } {
     return { hits: this.#hits, misses: this.#misses, sizeBytes: this.#cache.sizeBytes };
   }
@@ -168,7 +168,7 @@ export class CachedEngine implements KvEngine {
     );
   }
 
-  scanKnown(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+  scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
     const known = this.#cache.nothingGathered();
     for (const range of ranges) {
@@ -178,7 +178,7 @@ export class CachedEngine implements KvEngine {
     return known.toPairs();
   }
 
-  getKnown(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
+  getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined {
     if (!this.#isCachedFamily(prefix)) return undefined;
     const pairs: KvPair[] = [];
     for (const key of keys) {
@@ -202,7 +202,7 @@ export class CachedEngine implements KvEngine {
     return { pairs: cached.toPacked(), next: cached.count < limit ? undefined : nextKey(cached.lastKey) };
   }
 
-  past(key: Key): Iterable<Uint8Array | null> {
+  versions(key: Key): Iterable<Uint8Array | null> {
     return this.#rewrittenBy === undefined ? [] : this.#cache.past(key);
   }
 
@@ -217,7 +217,7 @@ export class CachedEngine implements KvEngine {
       this.#take(cached);
       if (cached.length < operations.length) this.#forgetPast(operations);
       if (this.#fills.size > 0) this.#markDirty(operations);
-      this.stretches.written(cached);
+      this.tombstones.written(cached);
     }
     return this.#inner.write(operations, options);
   }

@@ -13,8 +13,8 @@ import type { ReadOptions } from './storage.ts';
 
 export interface ClientContext {
   readonly router: RegionRouter;
-  /** The stores answer `coprocessor`. */
-  readonly hasCoprocessor: boolean;
+  /** The stores are TiKV, whose coprocessor and change feed Shoal does not use. */
+  readonly isTikv: boolean;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;

@@ -12,21 +12,22 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
+import type { LockedRead } from '../mvcc/read.ts';
 import type { PushedTransaction } from '../txn/pushed-transactions.ts';
-import type { LockedRead } from '../txn/region-service.ts';
 import { ActiveReads } from './active-reads.ts';
+import { IngestedBulkWrite, TransactionalBulkWrite } from './bulk-write.ts';
 import { BackgroundWork, type ClientContext, contextForReads } from './client-context.ts';
 import { destroyRange } from './destroy-range.ts';
 import { GarbageBound } from './garbage-bound.ts';
 import { GarbageCollector, type GcOptions, type SafePointAuthority } from './garbage-collector.ts';
 import { HeartBeats } from './heart-beats.ts';
-import { ingestPairs } from './ingest.ts';
 import { LockResolver } from './lock-resolver.ts';
 import type { RegionRouter } from './region-router.ts';
 import { readRetention } from './retention.ts';
 import { RetryBudget } from './retry-budget.ts';
 import { type IsWanted, settleLocksIn } from './settle-locks.ts';
 import { getLatestSlowly, SnapshotReader } from './snapshot.ts';
+import type { BulkWrite, BulkWriteOptions } from './storage.ts';
 import {
   type ReadOptions,
   type Snapshot,
@@ -39,8 +40,7 @@ import { ClientTransaction } from './transaction.ts';
 
 export interface ClientParts {
   readonly router: RegionRouter;
-  /** Absent: yes. */
-  readonly hasCoprocessor?: boolean | undefined;
+  readonly isTikv?: boolean | undefined;
   readonly oracle: TimestampOracle;
   readonly clock: Clock;
   readonly timers: Timers;
@@ -55,7 +55,6 @@ export interface ClientParts {
 }
 
 export class ClientStorage implements Storage {
-  readonly ingest: Storage['ingest'];
   readonly #context: ClientContext;
   readonly #garbage: GarbageBound;
   readonly garbage: GarbageCollector;
@@ -63,12 +62,12 @@ export class ClientStorage implements Storage {
 
   constructor(parts: ClientParts) {
     const { router, oracle, clock, timers, random, gc, authority, garbage = new GarbageBound() } = parts;
-    const { hasCoprocessor = true } = parts;
+    const { isTikv = false } = parts;
     this.#garbage = garbage;
     const resolver = new LockResolver({ router, oracle, timers, random });
     this.#context = {
       router,
-      hasCoprocessor,
+      isTikv,
       oracle,
       clock,
       timers,
@@ -81,7 +80,6 @@ export class ClientStorage implements Storage {
       retries: new RetryBudget(clock),
       waits: new InterruptibleWaits(timers),
     };
-    this.ingest = router.isRemote ? undefined : (pairs, options) => ingestPairs(this.#context, pairs, options);
     this.garbage = new GarbageCollector({
       router,
       resolver,
@@ -95,12 +93,12 @@ export class ClientStorage implements Storage {
     });
   }
 
-  get isRemote(): boolean {
-    return this.#context.router.isRemote;
+  get isTikv(): boolean {
+    return this.#context.isTikv;
   }
 
   get pushesDown(): boolean {
-    return this.isRemote && this.#context.hasCoprocessor;
+    return this.#context.router.isRemote && !this.isTikv;
   }
 
   currentTs(): ValueOrPromise<Ts> {
@@ -115,6 +113,12 @@ export class ClientStorage implements Storage {
   begin(startTs: Ts, options: TransactionOptions): Transaction {
     if (this.#isClosed) throw new TransactionError('unavailable', 'the storage is closed');
     return new ClientTransaction(this.#context, startTs, options);
+  }
+
+  beginBulkWrite(ts: Ts, options: BulkWriteOptions = {}): BulkWrite {
+    // Ingested pairs have no commit timestamp, so only a transaction can respect a commit bound.
+    const mayIngest = this.#context.router.hasShortcuts === true && options.commitBound === undefined;
+    return mayIngest ? new IngestedBulkWrite(this.#context, ts) : new TransactionalBulkWrite(this, ts, options);
   }
 
   getLatest(key: Key, check?: () => void): ValueOrPromise<Uint8Array | undefined> {

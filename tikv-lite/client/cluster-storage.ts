@@ -72,7 +72,7 @@ export class ClusterStorage extends ClientStorage {
     };
     super({
       router: regions,
-      hasCoprocessor: options.isTikv !== true,
+      isTikv: options.isTikv,
       oracle,
       clock,
       timers,

@@ -39,8 +39,8 @@ export interface Committing extends Writes {
   readonly primary: Key | undefined;
   readonly bound: CommitBound | undefined;
   readonly writesNewKeys: boolean;
-  /** It fails with a conflict where a key is taken or locked, and waits for nobody. */
-  readonly givesWay?: boolean | undefined;
+  /** The commit does not wait for locks. It fails with 'write-conflict' if a key exists or is locked. */
+  readonly hasUnlockedInserts?: boolean | undefined;
   /** A commit_ts that a store promises may lie below that of somebody who has just written one of its unlocked keys. */
   readonly sharesKeys?: boolean | undefined;
   /** Throws when a large commit shall end: while it is not decided, it is undone. */
@@ -99,8 +99,8 @@ export function commitTransaction(
   context: ClientContext,
   committing: Committing,
 ): ValueOrPromise<{ readonly commitTs: Ts }> {
-  const { buffer, locked, startTs, givesWay } = committing;
-  const few = givesWay === true ? MAX_NEW_KEYS : FEW_KEYS;
+  const { buffer, locked, startTs, hasUnlockedInserts } = committing;
+  const few = hasUnlockedInserts === true && !context.router.isRemote ? MAX_NEW_KEYS : FEW_KEYS;
   if (buffer.packed !== undefined || buffer.size + (locked?.size ?? 0) > few)
     return commitInPieces(context, committing);
   const mutations = mutationsOf(committing);
@@ -171,13 +171,13 @@ class Committer implements Beating {
   }
 
   run(): ValueOrPromise<Committed> {
-    const { sizeBytes, buffer, givesWay, sharesKeys } = this.#committing;
+    const { sizeBytes, buffer, hasUnlockedInserts, sharesKeys } = this.#committing;
     const maxBytes = this.#context.router.isRemote ? MAX_REMOTE_VALUE_BYTES : MAX_LOCAL_VALUE_BYTES;
     const tooLong = buffer.keyOfValueAbove(maxBytes);
     if (tooLong !== undefined)
       return this.#giveUp(new TransactionError('too-large', `a value may have ${maxBytes} bytes`, tooLong));
     const few = this.#few;
-    const bytes = givesWay === true ? buffer.contentBytes : sizeBytes;
+    const bytes = hasUnlockedInserts === true ? buffer.contentBytes : sizeBytes;
     if (few === undefined || bytes > ONE_PC_MAX_BYTES) return this.#runInBatches();
     // Our stores keep the versions of a one-phase commit in order; those behind a network may be TiKV's.
     if (sharesKeys === true && this.#context.router.isRemote) return this.#runInBatches();
@@ -223,8 +223,11 @@ class Committer implements Beating {
       return this.#onePhaseAfter(this.#backOff.wait('max-timestamp', 'a new leader'));
     if (reply.kind === 'failed' && this.#waitsFor(reply.errors))
       return this.#onePhaseAfter(this.#settleLocks(reply.errors));
-    if (reply.kind === 'failed') return this.#giveUp(this.#failureOf(reply.errors[0]!));
-    return this.#runInBatches();
+    if (reply.kind !== 'failed') return this.#runInBatches();
+    const [error] = reply.errors;
+    // A duplicate of the request could still commit once the lock is gone, unless a rollback record prevents it.
+    if (error?.kind === 'key-is-locked' && this.#context.router.isRemote) this.#isOpen = true;
+    return this.#giveUp(this.#failureOf(error!));
   }
 
   async #onePhaseFailed(region: RegionService, error: unknown): Promise<Committed> {
@@ -244,13 +247,13 @@ class Committer implements Beating {
   }
 
   #waitsFor(errors: readonly KeyError[]): boolean {
-    return this.#committing.givesWay !== true && errors.some((error) => error.kind === 'key-is-locked');
+    return this.#committing.hasUnlockedInserts !== true && errors.some((error) => error.kind === 'key-is-locked');
   }
 
   #failureOf(error: KeyError): TransactionError {
     const failure = keyFailure(error);
-    if (this.#committing.givesWay !== true) return failure;
-    return new TransactionError('write-conflict', `somebody was faster: ${failure.message}`, failure.key);
+    if (this.#committing.hasUnlockedInserts !== true) return failure;
+    return new TransactionError('write-conflict', `another transaction has the key: ${failure.message}`, failure.key);
   }
 
   #noteFailure(error: unknown, decides: boolean): void {
@@ -261,9 +264,9 @@ class Committer implements Beating {
   // Two phases and async commit.
 
   async #runInBatches(): Promise<Committed> {
-    const { sizeBytes, isPessimistic, givesWay } = this.#committing;
+    const { sizeBytes, isPessimistic, hasUnlockedInserts } = this.#committing;
     // A pessimistic transaction keeps its locks alive itself, if it has any.
-    const isLarge = givesWay === true || (sizeBytes > HEART_BEAT_BYTES && !isPessimistic);
+    const isLarge = hasUnlockedInserts === true || (sizeBytes > HEART_BEAT_BYTES && !isPessimistic);
     if (isLarge) this.#context.heartBeats.add(this);
     try {
       return await this.#commitInBatches();
@@ -409,7 +412,7 @@ class Committer implements Beating {
     if (many === undefined) return this.#lastOfAll(inPieces(this.#context, this.#keys(), commit));
     const { garbage, router } = this.#context;
     const commitPiece = ({ start, end, from }: Piece): Promise<void> => {
-      if (router.isRemote || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
+      if (router.hasShortcuts !== true || garbage.safePoint >= commitTs) return commit(many.keys(start, end));
       // In one process the store is told once more what it wrote into the locks, and need not read them.
       const mutations = many.slice(start, end);
       const known = new Map(mutations.map((mutation) => [mutation.key, mutation]));
@@ -545,7 +548,7 @@ class Committer implements Beating {
       secondaries: mode.secondaries,
       tryOnePc: mode.tryOnePc,
       isRetryRequest: this.#isRetry,
-      areKeysNew: this.#committing.writesNewKeys && !this.#isRetry,
+      areKeysNew: this.#committing.writesNewKeys && !this.#isRetry && this.#context.router.hasShortcuts === true,
     };
   }
 

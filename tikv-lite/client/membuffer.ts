@@ -11,8 +11,9 @@
 
 import { DiskError, type Key, type KeyRange } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
+import type { StatementOrder } from '../mvcc/statement-order.ts';
 import { PackedWrites } from './packed-writes.ts';
-import { type Checkpoint, type EarlierWrite, type Spill, type StatementOrder, TransactionError } from './storage.ts';
+import { type Checkpoint, type EarlierWrite, type Spill, TransactionError } from './storage.ts';
 
 export interface BufferedWrite extends EarlierWrite {
   /** The first write of the key was an insert: nothing committed may exist there. */

@@ -5,11 +5,11 @@
  */
 
 import { type Key, type KeyRange, MIN_KEY, type TemporaryFiles, type YieldPoint } from '../../base/index.ts';
+import type { StatementOrder } from '../mvcc/statement-order.ts';
 import { ByteArena } from './byte-arena.ts';
 import type { BufferedWrite } from './membuffer.ts';
 import { type MergedKeys, NO_KEY } from './merged-keys.ts';
 import { PackedKeys } from './packed-keys.ts';
-import type { StatementOrder } from './storage.ts';
 
 const BLOCK_BITS = 12;
 const BLOCK = 1 << BLOCK_BITS;

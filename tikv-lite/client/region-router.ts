@@ -9,6 +9,8 @@ import type { ReadOptions } from './storage.ts';
 export interface RegionRouter {
   /** Calls leave this process: they are worth grouping, and pages worth asking for ahead of use. */
   readonly isRemote: boolean;
+  /** The regions are in this process and have `shortcuts`. They also trust hints in requests that let them skip checks. */
+  readonly hasShortcuts?: boolean;
   /**
    * The region that holds `key`, as far as is known here: if it does not, it says so when called. Rejects with
    * TransactionError 'unavailable' when none can be found; who does not wait for it need not care.
@@ -29,6 +31,10 @@ export class LocalRouter implements RegionRouter {
   constructor(host: RegionHost, timers: Timers) {
     this.#host = host;
     this.#timers = timers;
+  }
+
+  get hasShortcuts(): boolean {
+    return this.#host.hasShortcuts;
   }
 
   locate(key: Key): ValueOrPromise<RegionService> {

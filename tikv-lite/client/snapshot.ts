@@ -22,8 +22,8 @@ import type { CoprocessorReply } from '../coprocessor/request.ts';
 import { clip, rangeContains } from '../kv/key-tree.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
-import { type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
-import { LockedRead, type RecordCount, type RegionService } from '../txn/region-service.ts';
+import { LockedRead, type ReadTs, readTsOf, type ScanPage } from '../mvcc/read.ts';
+import type { RecordCount, RegionService } from '../txn/region-service.ts';
 import type { BackOff } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { type DagPage, divide, RegionDagStream } from './dag-stream.ts';
@@ -80,6 +80,11 @@ export class SnapshotReader implements Snapshot {
   batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>> {
     if (this.#context.router.isRemote && keys.length > 1) return this.#batchGetRemotely(keys);
     const found = new Map<Key, Uint8Array>();
+    const cached = keys.length > 1 ? this.#getCached(keys) : undefined;
+    if (cached !== undefined) {
+      for (const { key, value } of cached) found.set(key, value);
+      return found;
+    }
     let pending: Promise<unknown>[] | undefined;
     for (const key of keys) {
       const value = this.get(key);
@@ -136,31 +141,32 @@ export class SnapshotReader implements Snapshot {
       : new SnapshotScanner(this, range, options);
   }
 
-  scanKnown(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
     const [first] = ranges;
     if (first === undefined) return [];
     return this.#askAtOnce(first.start, (region) =>
-      ranges.every((range) => holds(region.range, range)) ? region.scanKnown?.(ranges, this.#at, limit) : undefined,
+      ranges.every((range) => holds(region.range, range))
+        ? region.shortcuts?.scanCached(ranges, this.#at, limit)
+        : undefined,
     );
   }
 
-  getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
-    const [first] = keys;
-    if (first === undefined) return [];
-    return this.#askAtOnce(first, (region) =>
-      keys.every((key) => rangeContains(region.range, key)) ? region.getKnown?.(keys, this.#at) : undefined,
+  #getCached(keys: readonly Key[]): readonly KvPair[] | undefined {
+    return this.#askAtOnce(keys[0]!, (region) =>
+      keys.every((key) => rangeContains(region.range, key)) ? region.shortcuts?.getCached(keys, this.#at) : undefined,
     );
   }
 
   countRecords(table: TableId): RecordCount | undefined {
     const range = recordRange(table);
     return this.#askAtOnce(range.start, (region) =>
-      holds(region.range, range) ? region.countRecords?.(table, this.#at) : undefined,
+      holds(region.range, range) ? region.shortcuts?.countRecords(table, this.#at) : undefined,
     );
   }
 
   /** Undefined where the region of the key is not at hand, or has to be asked again. */
   #askAtOnce<R>(key: Key, ask: (region: RegionService) => R | undefined): R | undefined {
+    if (this.#context.router.hasShortcuts !== true) return undefined;
     this.#context.garbage.require(this.#at.ts);
     const region = this.#context.router.locate(key);
     if (isPromise(region)) return undefined;
@@ -217,7 +223,7 @@ export class SnapshotReader implements Snapshot {
     if (isPromise(region)) return undefined;
     const part = clip(range, region.range);
     try {
-      const page = chain(region.scanPacked?.(part, this.#at, limit, this.#bypass), (found) => {
+      const page = chain(region.shortcuts?.scanPacked(part, this.#at, limit, this.#bypass), (found) => {
         if (found === undefined) return undefined;
         return { rows: found.rows, rest: restored({ pairs: [], rest: found.rest }, range, part, false).rest };
       });
@@ -246,7 +252,7 @@ export class SnapshotReader implements Snapshot {
   }
 
   select(request: DagSelect): DagStream | undefined {
-    if (!this.#context.hasCoprocessor) return undefined;
+    if (this.#context.isTikv) return undefined;
     this.#context.garbage.require(this.#at.ts);
     return new RegionDagStream(request.dag, request.ranges, {
       locate: (range, reverse) => this.#until(this.#locateEdge(range, reverse)),

@@ -7,15 +7,16 @@ import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise
 import type { Batch, Datum, EvenPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
+import type { StatementOrder } from '../mvcc/statement-order.ts';
 import type { RecordCount } from '../txn/region-service.ts';
 
 /** Longest single value over the network: TiDB's and client-go's txn-entry-size-limit. A log entry has room for it with its lock. */
 export const MAX_REMOTE_VALUE_BYTES = 6 * 1024 * 1024;
 
 export interface Storage {
-  /** The regions are reached over a network. */
-  readonly isRemote?: boolean;
-  /** They are, and it pays to compute there. */
+  /** The stores are TiKV, so there is no change feed for the binlog and for columnar replicas. */
+  readonly isTikv?: boolean;
+  /** The default of `shoal_coprocessor`: whether evaluating filters and aggregates on the stores is cheaper than reading the rows. */
   readonly pushesDown?: boolean;
   /** Absent where nothing is collected, as in the storage of temporary tables. */
   readonly garbage?: GarbageCollection | undefined;
@@ -32,15 +33,8 @@ export interface Storage {
    * as in `ReadOptions`.
    */
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined>;
-  /**
-   * Writes pairs as if they had always been there: a key that has a version, or had one, stays as it is, and what
-   * transactions write comes above. For keys that nobody reads yet; who follows the store does not hear of them. In key
-   * order, each key once; a part may be written when it fails, and writing it again does no harm. Answers the keys that
-   * were left out on account of somebody else. Throws TransactionError. Absent where the regions are reached over a network.
-   */
-  readonly ingest?:
-    | ((pairs: readonly KvPair[] | EvenPairs, options: IngestOptions) => Promise<readonly Key[]>)
-    | undefined;
+  /** Begins to write pairs that the caller derives from the data at `ts`, which must be a fresh timestamp. */
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite;
   /** Removes a whole range without MVCC; only for ranges that no transaction uses any more (dropped tables). */
   destroyRange(range: KeyRange): Promise<void>;
   close(): Promise<void>;
@@ -59,11 +53,28 @@ export interface GarbageCollection {
   safePoint(): Promise<Ts>;
 }
 
-export interface IngestOptions {
-  /** When the pairs were true. Whoever made them holds a snapshot of that time ('snapshot-too-old' else). */
-  readonly asOf: Ts;
-  /** A key can belong to one owner only: where it has another value, was deleted, or is locked, the pair is left out. */
-  readonly areDistinct: boolean;
+export type BulkWriteOptions = Pick<TransactionOptions, 'commitBound' | 'writesNewKeys'>;
+
+/**
+ * Writes sorted pairs to keys that no statement reads yet, such as the entries of a new index or the rows of a restored backup.
+ * It never overwrites what a transaction has committed after its timestamp. It is not atomic: some pairs may stay after a failure,
+ * and writing them again is harmless. The change feed may or may not report the pairs.
+ */
+export interface BulkWrite {
+  /** The number of pairs that one bulk write should have at most. A larger one is slower or conflicts more often. */
+  readonly preferredPairs: number;
+  /**
+   * Adds pairs in key order, each key once. Calls may overlap. Returns the keys that were rejected, which the caller has to write
+   * with a transaction. With `areUnique`, every key that has another value is among them.
+   */
+  write(pairs: readonly KvPair[] | EvenPairs, areUnique: boolean): Promise<readonly Key[]>;
+  /**
+   * Resolves when all pairs are durable; every `write` must have ended before. Throws TransactionError. After 'write-conflict' the
+   * caller derives the pairs again at a new timestamp.
+   */
+  commit(): Promise<void>;
+  /** Releases the bulk write. It must be called unless `commit` is, and does nothing after that. */
+  abort(): ValueOrPromise<void>;
 }
 
 /** Which replicas answer reads (TiDB's tidb_replica_read). Whoever does not answer in time is replaced by the leader. */
@@ -139,13 +150,8 @@ export interface Reader {
   /** Present keys only. */
   batchGet(keys: readonly Key[]): ValueOrPromise<Map<Key, Uint8Array>>;
   scan(range: KeyRange, options: ScanOptions): Scanner;
-  /**
-   * The pairs of several small ranges, one after the other, where all of them are in memory and at most `limit`. Absent, or
-   * undefined, where `scan` is to be asked.
-   */
-  scanKnown?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
-  /** The same for single keys: the pairs of those that exist, in the order of `keys`. */
-  getKnown?(keys: readonly Key[]): readonly KvPair[] | undefined;
+  /** Reads several small ranges in one step. Returns undefined if that is not possible within `limit` pairs; the caller then uses `scan`. */
+  scanCached?(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
   /** Without reading them. Absent, or undefined, where they have to be read and the store does not want to know. */
   countRecords?(table: TableId): RecordCount | undefined;
   /**
@@ -205,9 +211,6 @@ export interface Snapshot extends Reader {
   hold(): () => void;
 }
 
-/** The place of a change in its transaction, so that the binlog can restore statement order (`feed/statement-order.ts`). */
-export type StatementOrder = number;
-
 /** A buffered write that another one has taken the place of. Its bytes are shared: nobody changes them. */
 export interface EarlierWrite {
   /** null deletes. */
@@ -215,11 +218,6 @@ export interface EarlierWrite {
   readonly order: StatementOrder | undefined;
 }
 
-/**
- * A read-write transaction. Reads see its own writes on top of the snapshot at `startTs`.
- * After a TransactionError of kind 'write-conflict', 'deadlock' or 'aborted' only `rollback` is meaningful, except where
- * `lockKeys` says otherwise.
- */
 /** What others may know of an open transaction: for lists of locks, and of who waits for whom. */
 export interface TransactionActivity {
   readonly lockedKeys: Iterable<Key>;
@@ -229,13 +227,16 @@ export interface TransactionActivity {
   readonly waitsFor: { readonly key: Key; readonly holderTs: Ts; readonly sinceMs: number } | undefined;
 }
 
+/**
+ * A read-write transaction. Reads see its own writes on top of the snapshot at `startTs`.
+ * After a TransactionError of kind 'write-conflict', 'deadlock' or 'aborted' only `rollback` is meaningful, except where
+ * `lockKeys` says otherwise.
+ */
 export interface Transaction extends Reader {
   /** Undefined where nobody else could see it. */
   readonly activity?: TransactionActivity | undefined;
   readonly startTs: Ts;
   readonly mode: 'pessimistic' | 'optimistic';
-  /** Every lock is a request to another process, or part of one: see `lockKeys`. Absent: no. */
-  readonly isRemote?: boolean;
   /** True once something was written or locked. */
   readonly isDirty: boolean;
   /** Approximate bytes buffered. */

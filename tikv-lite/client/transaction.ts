@@ -16,7 +16,7 @@ import {
   type ValueOrPromise,
   yieldNow,
 } from '../../base/index.ts';
-import { MAX_STATEMENT_ORDER, nextStatement, sessionKindOf } from '../feed/statement-order.ts';
+import { MAX_STATEMENT_ORDER, nextStatement, type StatementOrder, sessionKindOf } from '../mvcc/statement-order.ts';
 import type { Done, PessimisticLockReply, RecordCount, RegionService } from '../txn/region-service.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, contextForReads, newBackOff } from './client-context.ts';
@@ -36,7 +36,6 @@ import {
   type Reader,
   type Scanner,
   type ScanOptions,
-  type StatementOrder,
   type Transaction,
   type TransactionActivity,
   TransactionError,
@@ -83,8 +82,7 @@ export class ClientTransaction implements Transaction {
   #primary: Key | undefined;
   #forUpdateTs: Ts;
   #isFinished = false;
-  /** It writes keys that it has not locked. */
-  #givesWay = false;
+  #hasUnlockedInserts = false;
   #sharesKeys = false;
   readonly #checkInterrupted: (() => void) | undefined;
   #lastOrder: StatementOrder = 0;
@@ -108,10 +106,6 @@ export class ClientTransaction implements Transaction {
     this.#snapshot = new SnapshotReader(contextForReads(context, options.reads), startTs, options.checkInterrupted);
     this.#reader = new UnionReader(this.#snapshot, this.#buffer);
     this.#release = context.active.hold(startTs);
-  }
-
-  get isRemote(): boolean {
-    return this.#context.router.isRemote;
   }
 
   get isDirty(): boolean {
@@ -148,12 +142,8 @@ export class ClientTransaction implements Transaction {
     return this.#reader.scan(range, options);
   }
 
-  scanKnown(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    return this.#reader.scanKnown(ranges, limit);
-  }
-
-  getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
-    return this.#reader.getKnown(keys);
+  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+    return this.#reader.scanCached(ranges, limit);
   }
 
   countRecords(table: TableId): RecordCount | undefined {
@@ -191,8 +181,8 @@ export class ClientTransaction implements Transaction {
 
   insertUnlocked(key: Key, value: Uint8Array, order?: StatementOrder): EarlierWrite | undefined {
     this.#checkActive();
-    if (!this.#givesWay) this.#buffer.expectNewKeys();
-    this.#givesWay = true;
+    if (!this.#hasUnlockedInserts) this.#buffer.expectNewKeys();
+    this.#hasUnlockedInserts = true;
     return this.#buffer.write(key, value, order, true);
   }
 
@@ -481,7 +471,7 @@ export class ClientTransaction implements Transaction {
       returnValues: options.returnValues === true,
       lockOnlyIfExists: options.onlyIfExists === true,
       allowLockWithConflict: true,
-      isSentOnce: !this.#context.router.isRemote,
+      isSentOnce: this.#context.router.hasShortcuts === true,
     };
   }
 
@@ -531,13 +521,20 @@ export class ClientTransaction implements Transaction {
   commit(): ValueOrPromise<{ readonly commitTs: Ts }> {
     this.#checkActive();
     if (this.#buffer.size === 0) return chain(this.rollback(), () => ({ commitTs: this.startTs }));
+    // Not every server that speaks TiKV's protocol checks the unlocked keys of a pessimistic transaction.
+    const isOptimisticInsert = this.#hasUnlockedInserts && this.#context.isTikv;
+    if (isOptimisticInsert && this.#locked !== undefined) {
+      return chain(this.rollback(), () => {
+        throw new TransactionError('write-conflict', 'the inserted keys have to be locked');
+      });
+    }
     this.#isFinished = true;
     this.#behind = NOBODY;
     this.#release();
     const done = commitTransaction(this.#context, {
       startTs: this.startTs,
       startedMs: this.startedMs,
-      isPessimistic: this.mode === 'pessimistic',
+      isPessimistic: this.mode === 'pessimistic' && !isOptimisticInsert,
       forUpdateTs: this.#forUpdateTs,
       sizeBytes: this.#buffer.sizeBytes,
       buffer: this.#buffer,
@@ -545,7 +542,7 @@ export class ClientTransaction implements Transaction {
       primary: this.#primary,
       bound: this.#bound,
       writesNewKeys: this.#writesNewKeys,
-      givesWay: this.#givesWay,
+      hasUnlockedInserts: this.#hasUnlockedInserts,
       sharesKeys: this.#sharesKeys,
       checkInterrupted: this.#checkInterrupted,
     });

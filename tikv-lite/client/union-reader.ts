@@ -50,12 +50,8 @@ export class UnionReader implements Reader {
     return overlayScanner(this.#snapshot.scan(range, options), this.#buffer.view(range, reverse), reverse);
   }
 
-  scanKnown(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
-    return this.#buffer.size === 0 ? this.#snapshot.scanKnown(ranges, limit) : undefined;
-  }
-
-  getKnown(keys: readonly Key[]): readonly KvPair[] | undefined {
-    return this.#buffer.size === 0 ? this.#snapshot.getKnown(keys) : undefined;
+  scanCached(ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined {
+    return this.#buffer.size === 0 ? this.#snapshot.scanCached(ranges, limit) : undefined;
   }
 
   countRecords(table: TableId): RecordCount | undefined {

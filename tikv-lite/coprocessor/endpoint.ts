@@ -18,17 +18,26 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import { type Batch, batchBytes, bytesOfPacked, drain, type Operator, SqlError } from '../../engine/index.ts';
+import type { PackedScanPage } from '../mvcc/packed-page.ts';
 import type { ScanPage } from '../mvcc/read.ts';
-import { LockedRead, type RegionService } from '../txn/region-service.ts';
+import { type BatchRead, LockedRead, type ReadTs } from '../mvcc/read.ts';
 import { compileDag, type PairSource, type SourcePage } from './compile-dag.ts';
 import { DagEvaluation } from './dag-evaluation.ts';
 import { MANY_ROWS, REPLY_BYTES, SLICE_ROWS } from './limits.ts';
 import type { CoprocessorReply, CoprocessorRequest } from './request.ts';
 
+type Bypass = CoprocessorRequest['bypass'];
+
 export interface CoprocessorRegion {
-  scan: RegionService['scan'];
-  scanPacked?: RegionService['scanPacked'];
-  batchGet: RegionService['batchGet'];
+  scan(
+    range: KeyRange,
+    at: ReadTs,
+    limit: number,
+    reverse: boolean,
+    bypass: Bypass,
+  ): ValueOrPromise<ScanPage | LockedRead>;
+  scanPacked?(range: KeyRange, at: ReadTs, limit: number, bypass: Bypass): ValueOrPromise<PackedScanPage | undefined>;
+  batchGet(keys: readonly Key[], at: ReadTs, bypass: Bypass): ValueOrPromise<BatchRead>;
   /** Resolves in a later turn of the store. */
   pause(): Promise<void>;
 }
@@ -67,8 +76,6 @@ export function runCoprocessor(
 function collect(operator: Operator, evaluation: DagEvaluation, keep: (batch: Batch) => void): ValueOrPromise<void> {
   return chain(operator.open(), () => chain(drain(operator, evaluation, keep), () => operator.close()));
 }
-
-type KeysRead = Awaited<ReturnType<RegionService['batchGet']>>;
 
 /** The pairs of a request's ranges, until the page is full or a lock is met. */
 class RegionSource implements PairSource {
@@ -157,7 +164,7 @@ class RegionSource implements PairSource {
   }
 
   /** Up to the first lock. */
-  #takeKeys(asked: readonly Key[], { pairs, locks, unread }: KeysRead): readonly KvPair[] {
+  #takeKeys(asked: readonly Key[], { pairs, locks, unread }: BatchRead): readonly KvPair[] {
     const keys = unread === undefined ? asked : asked.slice(0, -unread.length);
     const found = new Map(pairs.map((pair) => [pair.key, pair]));
     const locked = new Map(locks.map((lock) => [lock.key, lock]));

@@ -10,7 +10,7 @@
  */
 
 import type { Key, KeyRange, KvPair, ValueOrPromise } from '../../base/index.ts';
-import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
+import type { PackedPage } from './packed-pairs.ts';
 import type { SortedBatch } from './sorted-batch.ts';
 import type { TombstoneRanges } from './tombstone-ranges.ts';
 
@@ -30,45 +30,39 @@ export interface WriteOptions {
   readonly keep?: boolean;
 }
 
+/** Reads an engine or a snapshot of it. Callers must not modify the bytes that it returns. */
 export interface KvReader {
-  /** Synchronous by contract: point reads must not cost an await. The bytes must not be changed. */
+  /** Point reads are synchronous, so that they do not cost an await. */
   get(key: Key): Uint8Array | undefined;
-  /**
-   * Like `get`, for those who look before they write: a cache does not remember that there is nothing, and nothing at all of
-   * one key of many. Absent where there is no cache.
-   */
-  peek?(key: Key, isOneOfMany: boolean): Uint8Array | undefined;
-  /**
-   * Like `get` for each key, but the disk is read beside the event loop while it `isSlow`.
-   * Each value is of some moment between the call and its answer. Absent where there is no disk.
-   */
-  fetch?(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]>;
-  /** `get` has had to wait for the disk lately, and everybody else with it: who can should `fetch`. */
-  readonly isSlow?: boolean;
-  /**
-   * One page of a range in key order (or reverse) as of the call, at most `limit` pairs; fewer means the range is
-   * exhausted. The bytes must not be changed.
-   */
+  /** Returns one page of a range as of the call. A page with fewer than `limit` pairs is the last one. */
   scan(range: KeyRange, limit: number, reverse: boolean): ValueOrPromise<readonly KvPair[]>;
   /**
-   * The pairs of several ranges, one after the other; their keys stand behind `prefix`. Undefined where not all of them are in
-   * memory, or there are more than `limit`: then `scan` is to be asked. Absent where there is no cache.
-   */
-  scanKnown?(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
-  /** The same for single keys: the pairs of those that exist, in the order of `keys`. */
-  getKnown?(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined;
-  /**
-   * Like `scan`, for forward scans of many pairs: as bytes in one buffer, at most `limit`, fewer when they are long. Absent, or
-   * undefined, where `scan` is as fast.
+   * Scans forward into one buffer. The page has at most `limit` pairs, and fewer when they are long. Returns undefined when
+   * `scan` is as fast.
    */
   scanPacked?(range: KeyRange, limit: number): ValueOrPromise<PackedPage | undefined>;
+  /** True when `get` has recently blocked the event loop on the disk. Callers that can wait use `fetch` then. */
+  readonly isSlow?: boolean;
+  /** Like `get` for each key, but uses threads while the disk `isSlow`. Each value is from some moment during the call. */
+  fetch?(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]>;
+  readonly cache?: KvCache | undefined;
+  /** Ranges that hold only deleted rows. Scans record them and skip them. */
+  readonly tombstones?: Pick<TombstoneRanges, 'beyond' | 'survey'> | undefined;
+}
+
+/** Reads that only an engine with a range cache offers. */
+export interface KvCache {
+  /** Like `get`, for a read before a write. It does not cache the absence of a key, nor any key of a large batch. */
+  peek(key: Key, isOneOfMany: boolean): Uint8Array | undefined;
+  /** Returns the pairs of several ranges below `prefix`, or undefined if they are not all cached or exceed `limit`. */
+  scanCached(prefix: string, ranges: readonly KeyRange[], limit: number): readonly KvPair[] | undefined;
+  /** Returns the pairs of the keys that exist, in the order of `keys`, or undefined if they are not all cached. */
+  getCached(prefix: string, keys: readonly Key[]): readonly KvPair[] | undefined;
   /**
-   * The key's value and those that lay there before, as far as memory tells, which may be nothing at all; null where there was none.
-   * To be read before the next write. Absent where there is no cache.
+   * Returns the current value and the earlier ones that are still cached, newest first. Null means that the key did not exist.
+   * The result must be consumed before the next write.
    */
-  past?(key: Key): Iterable<Uint8Array | null>;
-  /** For readers to note where they need not look again. Absent in snapshots, and on a disk without a cache. */
-  readonly stretches?: Pick<TombstoneRanges, 'beyond' | 'survey'>;
+  versions(key: Key): Iterable<Uint8Array | null>;
 }
 
 export interface KvSnapshot extends KvReader {

@@ -57,7 +57,7 @@ export class MemoryEngine implements KvEngine {
   #journal: JournalEntry[] = [];
   #state: KvEngineState = 'open';
   readonly pendingBytes = 0;
-  stretches = new TombstoneRanges();
+  tombstones: TombstoneRanges | undefined = new TombstoneRanges();
 
   static lasting(pairs: Iterable<KvPair> = []): MemoryEngine {
     const engine = new MemoryEngine();
@@ -71,6 +71,11 @@ export class MemoryEngine implements KvEngine {
     const copy = MemoryEngine.lasting();
     copy.#tree = this.#tree.clone();
     return copy;
+  }
+
+  /** Turns off the tombstone range cache, which is the only shortcut of this engine. */
+  disableShortcuts(): void {
+    this.tombstones = undefined;
   }
 
   get state(): KvEngineState {
@@ -101,13 +106,13 @@ export class MemoryEngine implements KvEngine {
   apply(operations: readonly WriteOperation[]): void {
     this.#assertOpen();
     applyOperations(this.#tree, operations);
-    this.stretches.written(operations);
+    this.tombstones?.written(operations);
   }
 
   write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
     if (this.#state !== 'open') return rejectClosed();
     this.#change({ kind: 'batch', operations });
-    this.stretches.written(operations);
+    this.tombstones?.written(operations);
     if (options.sync) this.#settle();
     return Promise.resolve();
   }
@@ -152,7 +157,7 @@ export class MemoryEngine implements KvEngine {
     const kept = random.below(this.#journal.length + 1);
     for (const entry of this.#journal.slice(0, kept)) applyEntry(this.#durable, entry);
     this.#tree = this.#durable.clone();
-    this.stretches = new TombstoneRanges();
+    this.tombstones &&= new TombstoneRanges();
     this.#journal = [];
     this.#state = 'closed';
   }

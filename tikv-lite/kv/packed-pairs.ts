@@ -4,7 +4,6 @@
  */
 
 import { copyBytes, type Key, type KvPair, viewOf } from '../../base/index.ts';
-import type { Segment } from '../leveldb/direct-scan/segment.ts';
 import { giveBackMemory, takeMemory } from './buffer-pool.ts';
 import { type Entries, NO_VIEW, PLACES } from './entries.ts';
 
@@ -31,7 +30,7 @@ export class PackedPairs {
   #isBorrowed = false;
   /** Bytes in use, pairs or not. */
   #filled = 0;
-  #held: Segment[] = [];
+  #held: SharedMemory[] = [];
   count = 0;
   /** Of pair i from `PLACES * i` on: start and end of its key, start and end of its value. */
   places: Int32Array;
@@ -55,7 +54,7 @@ export class PackedPairs {
   }
 
   /** The page is made of it, or may be. */
-  hold(segment: Segment): void {
+  hold(segment: SharedMemory): void {
     segment.hold();
     this.#held.push(segment);
   }
@@ -174,4 +173,16 @@ export class PackedPairs {
     }
     return pairs;
   }
+}
+
+/** Reference-counted memory that a page points into. */
+interface SharedMemory {
+  hold(): void;
+  release(): void;
+}
+
+export interface PackedPage {
+  readonly pairs: PackedPairs;
+  /** The key at which the next page begins, or undefined at the end of the range. */
+  readonly next: Key | undefined;
 }

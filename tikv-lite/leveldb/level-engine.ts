@@ -27,13 +27,14 @@ import {
 } from '../../base/index.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from '../kv/kv-engine.ts';
 import { mergePage, type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
+import type { PackedPage } from '../kv/packed-pairs.ts';
 import { scannedKeys } from './checksums/read-blocks.ts';
 import { TableGuard, type TableGuardOptions } from './checksums/table-guard.ts';
 import { DeferredBulkWrites } from './deferred-bulk-writes.ts';
 import { DeferredUnlink } from './deferred-unlink.ts';
 import { type CompactedRange, Deletions } from './deleted-ranges.ts';
 import { LevelFiles } from './direct-scan/level-files.ts';
-import { type PackedPage, readPage } from './direct-scan/read-page.ts';
+import { readPage } from './direct-scan/read-page.ts';
 import { LevelBatch } from './level-batch.ts';
 import { ReadLatency } from './read-latency.ts';
 import { type Generation, WriteQueue } from './write-queue.ts';
@@ -47,6 +48,8 @@ export interface LevelEngineOptions extends TableGuardOptions {
   readonly writeBufferBytes?: number;
   /** Scans of so many pairs read LevelDB's files themselves. Default 256, and as far as reading its log pays. */
   readonly directScanPairs?: number;
+  /** False turns off direct SSTable scans and deferred bulk writes. The default is true. */
+  readonly shortcuts?: boolean | undefined;
   /** A table is damaged, which was found after the start. */
   readonly onDamage?: (problem: string) => void;
 }
@@ -128,15 +131,15 @@ export class LevelEngine implements KvEngine {
   #failure: DiskError | undefined;
   readonly #queue = new WriteQueue();
   #isLingering = false;
-  readonly #bursts: DeferredBulkWrites;
+  readonly #deferredWrites: DeferredBulkWrites;
   readonly #exclusive: ExclusiveWork[] = [];
   #isExclusive = false;
   #openScans = 0;
   #scansDone: (() => void) | undefined;
   readonly #guard: TableGuard;
-  readonly #care: DeferredUnlink;
+  readonly #unlinks: DeferredUnlink;
   readonly #files: LevelFiles;
-  readonly #pace: ReadLatency;
+  readonly #readLatency: ReadLatency;
   readonly #deletions = new Deletions();
   /** Written since the start, as far as it may be in the log still. */
   #loggedBytes = 0;
@@ -148,10 +151,10 @@ export class LevelEngine implements KvEngine {
   constructor(options: LevelEngineOptions) {
     this.#options = options;
     const { directory, disk, timers } = options;
-    this.#pace = new ReadLatency(options.clock);
-    this.#bursts = new DeferredBulkWrites(timers, () => this.#pump());
+    this.#readLatency = new ReadLatency(options.clock);
+    this.#deferredWrites = new DeferredBulkWrites(timers, () => this.#pump());
     this.#guard = new TableGuard(options, { listing: () => this.#listing(), damaged: (error) => this.#damaged(error) });
-    this.#care = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
+    this.#unlinks = new DeferredUnlink({ directory, disk, timers, failed: (error) => this.#fail(error) });
     this.#files = new LevelFiles({
       directory,
       disk,
@@ -227,12 +230,12 @@ export class LevelEngine implements KvEngine {
   #getStored(key: Buffer, snapshot: Snapshot | undefined): Uint8Array | undefined {
     this.#guard.requireSound();
     try {
-      this.#pace.beginRead();
+      this.#readLatency.beginRead();
       const value =
         snapshot === undefined
           ? this.#database.getSync(key)
           : this.#database.getSync<Buffer, Buffer>(key, { snapshot, keyEncoding: 'buffer', valueEncoding: 'buffer' });
-      this.#pace.endRead(value?.length ?? 0);
+      this.#readLatency.endRead(value?.length ?? 0);
       this.#guard.reads.verifyKey(key, value);
       return value;
     } catch (error) {
@@ -241,7 +244,7 @@ export class LevelEngine implements KvEngine {
   }
 
   get isSlow(): boolean {
-    return this.#pace.isSlow;
+    return this.#readLatency.isSlow;
   }
 
   fetch(keys: readonly Key[]): ValueOrPromise<readonly (Uint8Array | undefined)[]> {
@@ -254,7 +257,7 @@ export class LevelEngine implements KvEngine {
   #getInThread(keys: readonly Key[]): Promise<readonly (Uint8Array | undefined)[]> {
     const pending = keys.map((key) => this.#queue.get(key));
     this.#openScans++;
-    return this.#pace
+    return this.#readLatency
       .inTurn(() => this.#getManyStored(keys.map(keyToBytes)))
       .then((stored) => pending.map((value, i) => (value === TOMBSTONE ? undefined : (value ?? stored[i]))))
       .finally(() => this.#endScan());
@@ -285,7 +288,8 @@ export class LevelEngine implements KvEngine {
 
   /** The log has to be read first: LevelDB answers until that would have been worth it. */
   #isForFiles(pairs: number): boolean {
-    const { directScanPairs } = this.#options;
+    const { directScanPairs, shortcuts } = this.#options;
+    if (shortcuts === false) return false;
     if (pairs < (directScanPairs ?? DIRECT_SCAN_PAIRS) || this.#state !== 'open') return false;
     if (directScanPairs !== undefined || this.#files.isAtHand) return true;
     this.#pairsFromLevel += pairs;
@@ -374,8 +378,8 @@ export class LevelEngine implements KvEngine {
     }
     if (operations.length === 0) return Promise.resolve();
     const { done } = this.#queue.add(operations, options.sync);
-    if (operations[0]!.kind === 'run') this.#bursts.noteRun();
-    if (options.sync) this.#bursts.release();
+    if (operations[0]!.kind === 'run' && this.#options.shortcuts !== false) this.#deferredWrites.noteRun();
+    if (options.sync) this.#deferredWrites.release();
     this.#pumpSoon();
     return done;
   }
@@ -439,7 +443,7 @@ export class LevelEngine implements KvEngine {
     try {
       for (const { start, end } of ranges) {
         if (this.#state !== 'open') return;
-        this.#care.wake();
+        this.#unlinks.wake();
         await this.#database.compactRange(keyToBytes(start), keyToBytes(end));
         await this.#guard.reads.refresh();
       }
@@ -467,7 +471,7 @@ export class LevelEngine implements KvEngine {
     for (const work of this.#exclusive.splice(0)) work.done();
     this.#queue.fail(this.#refusal());
     await this.#scansFinished();
-    await this.#care.sleep();
+    await this.#unlinks.sleep();
     await this.#files.close();
     await this.#database.close();
     await this.#guard.release();
@@ -483,7 +487,7 @@ export class LevelEngine implements KvEngine {
   /** Small unsynced writes wait a moment for company, as long as it can join them. */
   #pumpSoon(): void {
     const { waiting } = this.#queue;
-    if (waiting === undefined || this.#bursts.holds(this.#queue)) return;
+    if (waiting === undefined || this.#deferredWrites.holds(this.#queue)) return;
     if (waiting.sync || waiting !== this.#queue.newest || waiting.writes.sizeBytes >= LINGER_MAX_BYTES) {
       this.#pump();
       return;
@@ -522,7 +526,7 @@ export class LevelEngine implements KvEngine {
   async #writeBatch({ writes, sync }: Generation): Promise<void> {
     const { writeBufferBytes = WRITE_BUFFER_BYTES } = this.#options;
     this.#loggedBytes = Math.min(writeBufferBytes, this.#loggedBytes + writes.sizeBytes);
-    this.#care.written(writes.sizeBytes);
+    this.#unlinks.written(writes.sizeBytes);
     this.#guard.reads.noteActivity();
     return new LevelBatch(this.#database, this.#deletions).write(writes, sync, this.#options.timers);
   }
@@ -576,7 +580,7 @@ export class LevelEngine implements KvEngine {
     this.#state = 'reopening';
     await this.#scansFinished();
     this.#forgetFiles();
-    await this.#care.sleep();
+    await this.#unlinks.sleep();
     await this.#files.close();
     try {
       await this.#database.close();
@@ -621,7 +625,7 @@ export class LevelEngine implements KvEngine {
       }
       const stoppedAt = base.length < wanted ? undefined : base.at(-1)?.key;
       const returnedBytes = base.reduce((sum, { value }) => sum + value.length, 0);
-      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), returnedBytes, this.#pace);
+      await this.#guard.reads.verifyScan(scannedKeys(range, stoppedAt, reverse), returnedBytes, this.#readLatency);
       this.#guard.requireSound();
       return mergePage(base, overlay, limit, reverse);
     } catch (error) {

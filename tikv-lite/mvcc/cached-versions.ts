@@ -18,7 +18,7 @@ const MAX_STEPS = 64;
 export function cachedRecord(kv: KvReader, key: Key, high: number, low: number): Uint8Array | null | undefined {
   let newer: Uint8Array | undefined;
   let steps = 0;
-  for (const record of kv.past?.(dataKey(key)) ?? []) {
+  for (const record of kv.cache?.versions(dataKey(key)) ?? []) {
     if (record === null) return null;
     // A log that is replayed writes earlier records over later ones.
     if (newer !== undefined && !isCommittedAfter(newer, commitHighOf(record), commitLowOf(record))) return undefined;

@@ -16,8 +16,8 @@ import {
 } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { PackedPage } from '../kv/packed-pairs.ts';
 import type { Passed } from '../kv/tombstone-ranges.ts';
-import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
 import type { ReadTs } from './read.ts';
 import { isTsAbove, readTs, readUint32 } from './timestamp.ts';
 import { COMMIT_AT, commitTsOf, isCommittedAfter, isPut, isPutFlags } from './version.ts';
@@ -35,7 +35,7 @@ export function isDeleted({ value }: KvPair, at: ReadTs): boolean {
 
 /** A range of the `d` family without what is known to be deleted at its near end. */
 export function beyondKnown(kv: KvReader, range: KeyRange, at: ReadTs, reverse: boolean): KeyRange {
-  return kv.stretches?.beyond(range, at.ts, reverse) ?? range;
+  return kv.tombstones?.beyond(range, at.ts, reverse) ?? range;
 }
 
 /** The same after a walk over the records there; undefined when nothing is left. */
@@ -52,7 +52,7 @@ export function beyondDeleted(
   if (steps === MAX_STEPS) return range;
   const limit = steps === 0 ? FIRST_STEP : STEP;
   const scanned = kv.scan(range, limit, reverse);
-  const survey = kv.stretches?.survey(range, reverse);
+  const survey = kv.tombstones?.survey(range, reverse);
   if (isPromise(scanned)) scanned.catch(() => survey?.end());
   return chain(scanned, (records) => {
     let since = NO_TS;

@@ -3,8 +3,7 @@
 import { chain, isPromise, type Key, type KeyRange, type ValueOrPromise } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
-import type { PackedPairs } from '../kv/packed-pairs.ts';
-import type { PackedPage } from '../leveldb/direct-scan/read-page.ts';
+import type { PackedPage, PackedPairs } from '../kv/packed-pairs.ts';
 import { cachedRecord } from './cached-versions.ts';
 import { beyondKnown, deletedInFront } from './deleted-keys.ts';
 import { DATA_FAMILY, familyRange, plainUserKey } from './keys.ts';
@@ -29,7 +28,7 @@ export function readPackedPage(
   const unknown = beyondKnown(kv, familyRange(DATA_FAMILY, range), at, false);
   const scanned = kv.scanPacked?.(unknown, limit);
   if (scanned === undefined) return undefined;
-  const survey = kv.stretches?.survey(unknown, false);
+  const survey = kv.tombstones?.survey(unknown, false);
   if (isPromise(scanned)) scanned.catch(() => survey?.end());
   return chain(scanned, (page) => {
     survey?.end(page && deletedInFront(page, at));

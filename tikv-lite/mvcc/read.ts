@@ -10,7 +10,7 @@ import type { KvReader } from '../kv/kv-engine.ts';
 import { cachedRecord } from './cached-versions.ts';
 import { beyondDeleted, beyondKnown, isDeleted } from './deleted-keys.ts';
 import { DATA_FAMILY, dataKey, familyRange, historyRange, plainUserKey } from './keys.ts';
-import { type Lock, usesAsyncCommit } from './lock.ts';
+import { type Lock, type LockInfo, usesAsyncCommit } from './lock.ts';
 import { readOlderVersions } from './older-versions.ts';
 import { tsHigh, tsLow } from './timestamp.ts';
 import { isCommittedAfter, isPut, valueBytesOf } from './version.ts';
@@ -24,6 +24,22 @@ export interface ReadTs {
 
 export function readTsOf(ts: Ts): ReadTs {
   return { ts, high: tsHigh(ts), low: tsLow(ts) };
+}
+
+/** The result of a read that met a lock, which the caller has to resolve first. It is a class so that one check identifies it. */
+export class LockedRead {
+  readonly lock: LockInfo;
+  constructor(lock: LockInfo) {
+    this.lock = lock;
+  }
+}
+
+/** The result of a batch get: the keys that exist, and the locks that blocked other keys. */
+export interface BatchRead {
+  readonly pairs: readonly KvPair[];
+  readonly locks: readonly LockInfo[];
+  /** The keys that did not fit into this reply. The caller requests them again. */
+  readonly unread?: readonly Key[] | undefined;
 }
 
 /** Whether a snapshot read of `key` at `ts` has to settle this lock first. `bypass` holds start timestamps. */
@@ -108,19 +124,19 @@ function userRest({ start, end }: KeyRange, range: KeyRange, reverse: boolean): 
 }
 
 /** The pairs of several small ranges at once; undefined where they are to be read one by one. */
-export function scanKnown(
+export function scanCached(
   kv: KvReader,
   ranges: readonly KeyRange[],
   at: ReadTs,
   limit: number,
 ): readonly KvPair[] | undefined {
-  const records = kv.scanKnown?.(DATA_FAMILY, ranges, limit);
+  const records = kv.cache?.scanCached(DATA_FAMILY, ranges, limit);
   return records && newestPairs(kv, records, at);
 }
 
 /** The same for single keys. */
-export function getKnown(kv: KvReader, keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
-  const records = kv.getKnown?.(DATA_FAMILY, keys);
+export function getCached(kv: KvReader, keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
+  const records = kv.cache?.getCached(DATA_FAMILY, keys);
   return records && newestPairs(kv, records, at);
 }
 

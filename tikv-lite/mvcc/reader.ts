@@ -92,8 +92,8 @@ export class MvccReader {
     if (newest?.has(key)) return newest.get(key);
     const kv = this.#kv;
     if (kv.isSlow === true) this.#fetchKeys();
-    if (kv.peek === undefined) return kv.get(dataKey(key));
-    return kv.peek(dataKey(key), isUnread || this.#keys.length > MANY_KEYS);
+    if (kv.cache === undefined) return kv.get(dataKey(key));
+    return kv.cache.peek(dataKey(key), isUnread || this.#keys.length > MANY_KEYS);
   }
 
   /** What comes is not used, as it may be outdated without a latch; but the next run finds it in memory. */

@@ -52,6 +52,8 @@ export interface StoreOptions {
   readonly directory: string;
   /** Memory for hot ranges of the data family; default 256 MB, filled as ranges are read. 0 turns the cache off. */
   readonly cacheBytes?: number;
+  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
+  readonly shortcuts?: boolean | undefined;
   /** LevelDB's block cache; default 64 MB. */
   readonly blockCacheBytes?: number;
   /** Size of a log segment, at least 256 KB; default 16 MB. Three quarters of it bound a proposal, too. */
@@ -157,7 +159,7 @@ async function openLocked(env: Env, options: StoreOptions, releaseLock: () => Pr
 async function openEngine(env: Env, options: StoreOptions): Promise<KvEngine> {
   const { cacheBytes = DEFAULT_CACHE_BYTES } = options;
   const engine = await (options.openEngine?.() ?? openLevelBelow(env, options));
-  if (cacheBytes === 0) return engine;
+  if (cacheBytes === 0 || options.shortcuts === false) return engine;
   const cached = new CachedEngine(engine, { cachedRange: DATA_FAMILY, quotaBytes: cacheBytes, rewrittenBy });
   await cached.scan(DATA_FAMILY, WARM_PAIRS, false);
   // Behind many deleted keys the greatest takes a while to find; without it the engine is asked.
@@ -181,6 +183,7 @@ async function openLevelBelow(env: Env, options: StoreOptions): Promise<KvEngine
       timers,
       disk,
       onDamage,
+      shortcuts: options.shortcuts,
       onWarning: (message) => options.logger?.warn(message),
       ...(blockCacheBytes === undefined ? {} : { blockCacheBytes }),
     });

@@ -25,6 +25,8 @@ export interface MemoryStoreOptions {
   readonly engine: MemoryEngine;
   readonly clock: Clock;
   readonly timers: Timers;
+  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
+  readonly shortcuts?: boolean | undefined;
   /** What a write waits for, if anything: for tests. */
   readonly delay?: (() => Promise<void> | undefined) | undefined;
 }
@@ -99,13 +101,14 @@ export class MemoryStore {
   readonly #region: MemoryRegion;
 
   constructor(options: MemoryStoreOptions) {
-    const { clock, timers, engine } = options;
+    const { clock, timers, engine, shortcuts } = options;
+    if (shortcuts === false) engine.disableShortcuts();
     this.#options = options;
     const state = new TimestampState(timestampsOf(engine), clock.nowMs());
     state.boundSaved(Number.MAX_SAFE_INTEGER);
     const getTs = (): Ts => defined(state.take(state.nowMs(clock)), 'there is no bound');
     this.oracle = { getTs };
-    this.host = new RegionHost({ timers, clock, oracle: this.oracle });
+    this.host = new RegionHost({ timers, clock, oracle: this.oracle, shortcuts });
     this.#region = new MemoryRegion(options);
     this.host.adopt([this.#region]);
     this.cluster = viewOf(clock);

@@ -6,9 +6,8 @@
 import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';
 import type { kvrpcpb } from '../../base/rpc/index.ts';
 import { endToProto } from '../../pd/server/index.ts';
-import { readTsOf } from '../mvcc/read.ts';
+import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
-import { LockedRead } from '../txn/region-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';
 import { bypassOf, contextFromProto, NO_BYTES } from './convert/basics.ts';
 

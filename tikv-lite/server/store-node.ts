@@ -52,6 +52,8 @@ export interface StoreNodeOptions {
   /** host:port of its status port; '' when it has none. */
   readonly statusAddress?: string | undefined;
   readonly labels?: StoreDescriptor['labels'] | undefined;
+  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
+  readonly shortcuts?: boolean | undefined;
   readonly cacheBytes?: number | undefined;
   readonly blockCacheBytes?: number | undefined;
   readonly segmentBytes?: number | undefined;
@@ -113,9 +115,9 @@ export async function openStoreNode(env: Env, options: StoreNodeOptions): Promis
   const bootstrap = await identify(env, options);
   const { storeId } = bootstrap;
   let store: Store | undefined;
-  const { splitLimits = {}, lockTable } = options;
+  const { splitLimits = {}, lockTable, shortcuts } = options;
   const deadlocks = clusterDeadlocks(storeId, options);
-  const host = new RegionHost({ timers: env.timers, clock: env.clock, oracle: pd, deadlocks, lockTable });
+  const host = new RegionHost({ timers: env.timers, clock: env.clock, oracle: pd, deadlocks, lockTable, shortcuts });
   const checker = new SplitChecker({ timers: env.timers, limits: splitLimits, logger });
   const worker = new PdWorker({
     clock: env.clock,
@@ -207,6 +209,7 @@ function open(
     transport,
     observers,
     bootstrap,
+    shortcuts: options.shortcuts,
     ...(logger && { logger }),
     ...(cacheBytes !== undefined && { cacheBytes }),
     ...(blockCacheBytes !== undefined && { blockCacheBytes }),

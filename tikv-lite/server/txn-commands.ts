@@ -16,9 +16,9 @@ import {
 import { coprocessor, kvrpcpb } from '../../base/rpc/index.ts';
 import { replyToProto, requestFromProto } from '../coprocessor/wire/messages.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
-import { readTsOf } from '../mvcc/read.ts';
+import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService, RequestContext } from '../txn/kv-service.ts';
-import { type Done, LockedRead } from '../txn/region-service.ts';
+import type { Done } from '../txn/region-service.ts';
 import {
   answerer,
   locked,

@@ -2,7 +2,7 @@
 
 import type { Key, KvPair } from '../../base/index.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
-import { type BatchRead, LockedRead } from './region-service.ts';
+import { type BatchRead, LockedRead } from '../mvcc/read.ts';
 
 /** Bytes of values after which the remaining keys are left unread. */
 export const MAX_BATCH_BYTES = 4 << 20;

@@ -23,11 +23,8 @@ export interface RequestContext {
   readonly traceParent?: Uint8Array | undefined;
 }
 
-/** What goes over the network; the others are for callers in the same process. */
-export type RegionMethod = Exclude<
-  keyof RegionService,
-  'range' | 'scanKnown' | 'getKnown' | 'countRecords' | 'scanPacked' | 'ingest' | 'ingestEven'
->;
+/** The commands that can be sent over the network. */
+export type RegionMethod = Exclude<keyof RegionService, 'range' | 'shortcuts'>;
 export type RegionArguments<M extends RegionMethod> = Parameters<RegionService[M]>;
 export type RegionReply<M extends RegionMethod> = Awaited<ReturnType<RegionService[M]>>;
 

@@ -26,21 +26,23 @@ import { type Lock, lockInfo } from '../mvcc/lock.ts';
 import type { MaxTs } from '../mvcc/max-ts.ts';
 import { type PackedScanPage, readPackedPage } from '../mvcc/packed-page.ts';
 import {
+  type BatchRead,
   blocksRead,
-  getKnown,
+  getCached,
+  LockedRead,
   type ReadTs,
   readNewest,
   readPage,
   readValue,
   type ScanPage,
-  scanKnown,
+  scanCached,
 } from '../mvcc/read.ts';
 import type { RegionKv } from '../raftstore/region-kv.ts';
 import { batchOf, FETCHED_BYTES, MAX_BATCH_BYTES } from './batch-read.ts';
 import type { Latches } from './latches.ts';
 import type { LockedKey, LockTable } from './lock-table.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch } from './region-checks.ts';
-import { type BatchRead, LockedRead, type RegionService } from './region-service.ts';
+import type { RegionService } from './region-service.ts';
 import { readInFrontOf } from './scan-before-lock.ts';
 
 export interface LeaderReadsParts {
@@ -119,20 +121,20 @@ export class LeaderReads
     return this.#notedPage(range, this.#scanAmongLocks(range, at, limit, reverse, bypass));
   }
 
-  scanKnown(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
+  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
     this.#maxTs.advance(at.ts);
     for (const range of ranges) checkRange(this.#kv, range);
     const reader = this.#read();
     if (this.#locks.hasWritten && ranges.some((range) => this.#locks.mayBlock(range, at.ts))) return undefined;
-    return this.#notedPairs(scanKnown(reader, ranges, at, limit));
+    return this.#notedPairs(scanCached(reader, ranges, at, limit));
   }
 
-  getKnown(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
+  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
     this.#maxTs.advance(at.ts);
     checkKeys(this.#kv, keys);
     const reader = this.#read();
     if (this.#locks.hasWritten && keys.some((key) => this.#locks.mayBlockKey(key, at.ts))) return undefined;
-    return this.#notedPairs(getKnown(reader, keys, at));
+    return this.#notedPairs(getCached(reader, keys, at));
   }
 
   /** Whether all that will ever be committed in the range at or below `ts` is applied. */

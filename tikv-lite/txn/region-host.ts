@@ -32,6 +32,8 @@ export interface RegionHostOptions {
   readonly clock?: Clock | undefined;
   /** A new leader asks it once for a timestamp. */
   readonly oracle: TimestampOracle;
+  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
+  readonly shortcuts?: boolean | undefined;
   /** For tests of the lock table. */
   readonly lockTable?: (() => LockTable) | undefined;
   /** Absent in a store that is alone: all waits are its own. */
@@ -69,6 +71,10 @@ export class RegionHost implements RegionObserver {
     const detector = this.concurrency.deadlocks;
     const isDetector = (): boolean => this.#leadsFirst();
     this.concurrency.deadlockService = new DeadlockService({ ...deadlocks, timers, detector, isDetector });
+  }
+
+  get hasShortcuts(): boolean {
+    return this.#options.shortcuts !== false;
   }
 
   /** Where other stores ask about their waits. */
@@ -209,10 +215,10 @@ export class RegionHost implements RegionObserver {
   }
 
   #open(kv: RegionKv): TransactionRegion {
-    const { timers, oracle, lockTable } = this.#options;
+    const { timers, oracle, lockTable, shortcuts } = this.#options;
     const settled = (): void => this.#started(kv.regionId);
     const { concurrency } = this;
-    const region = new TransactionRegion({ kv, concurrency, timers, oracle, locks: lockTable?.(), settled });
+    const region = new TransactionRegion({ kv, concurrency, timers, oracle, locks: lockTable?.(), settled, shortcuts });
     this.#regions.set(kv.regionId, region);
     this.#sorted = undefined;
     return region;

@@ -20,23 +20,7 @@ import type { ResolveLockRequest } from '../mvcc/commands/resolve-lock.ts';
 import type { KeyError } from '../mvcc/key-error.ts';
 import type { LockInfo } from '../mvcc/lock.ts';
 import type { PackedScanPage } from '../mvcc/packed-page.ts';
-import type { ReadTs, ScanPage } from '../mvcc/read.ts';
-
-/** A read met a lock that it has to settle first. A class, so that a value is told apart by one check. */
-export class LockedRead {
-  readonly lock: LockInfo;
-  constructor(lock: LockInfo) {
-    this.lock = lock;
-  }
-}
-
-/** Present keys only; the locks in the way beside them. */
-export interface BatchRead {
-  readonly pairs: readonly KvPair[];
-  readonly locks: readonly LockInfo[];
-  /** The last of the keys, when the values of the others fill a reply: to be asked for again. */
-  readonly unread?: readonly Key[] | undefined;
-}
+import type { BatchRead, LockedRead, ReadTs, ScanPage } from '../mvcc/read.ts';
 
 export type Failed<E = KeyError> = { readonly kind: 'failed'; readonly error: E };
 export type Done = { readonly kind: 'ok' } | Failed;
@@ -70,8 +54,34 @@ export type RecordCount =
   | { readonly kind: 'known'; readonly records: number }
   | { readonly kind: 'wanted'; readonly tell: (records: number) => void };
 
+/**
+ * Cheaper ways to do what the commands of `RegionService` also do. They have no network messages. A read returns undefined when the
+ * caller has to use the ordinary command.
+ */
+export interface RegionShortcuts {
+  /** Returns the pairs of several ranges if all of them are cached and there are at most `limit`. */
+  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined;
+  /** Returns the pairs of the keys that exist if all keys are cached. */
+  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined;
+  /** Returns the stored row count of a table that lies entirely in this region. */
+  countRecords(table: TableId, at: ReadTs): RecordCount | undefined;
+  /** Scans forward into one buffer. */
+  scanPacked(
+    range: KeyRange,
+    at: ReadTs,
+    limit: number,
+    bypass: ReadonlySet<Ts> | undefined,
+  ): ValueOrPromise<PackedScanPage | undefined>;
+  /** Writes pairs as versions older than every transaction. Returns the keys that it rejected. */
+  ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
+  /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
+  ingestEven(pairs: EvenPairs): Promise<boolean>;
+}
+
 export interface RegionService {
   readonly range: KeyRange;
+  /** Absent for a region in another process, and when the store has its shortcuts turned off. */
+  readonly shortcuts?: RegionShortcuts | undefined;
 
   get(key: Key, at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<Uint8Array | undefined | LockedRead>;
   batchGet(keys: readonly Key[], at: ReadTs, bypass: ReadonlySet<Ts> | undefined): ValueOrPromise<BatchRead>;
@@ -84,24 +94,6 @@ export interface RegionService {
     reverse: boolean,
     bypass: ReadonlySet<Ts> | undefined,
   ): ValueOrPromise<ScanPage | LockedRead>;
-
-  /**
-   * The pairs of several ranges in the region, one after the other, where all of them are in memory and at most `limit`. Absent,
-   * or undefined, where `scan` is to be asked.
-   */
-  scanKnown?(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined;
-  /** The same for single keys. */
-  getKnown?(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined;
-  /** Of a table that lies in the region. Absent, or undefined, where they have to be read and nobody wants to know. */
-  countRecords?(table: TableId, at: ReadTs): RecordCount | undefined;
-
-  /** Like a forward scan of many keys. Absent, or undefined, where `scan` is to be asked. */
-  scanPacked?(
-    range: KeyRange,
-    at: ReadTs,
-    limit: number,
-    bypass: ReadonlySet<Ts> | undefined,
-  ): ValueOrPromise<PackedScanPage | undefined>;
 
   /** What the transaction flushed of `keys`, in key order, each key once; an empty value is a deletion. */
   bufferBatchGet(keys: readonly Key[], startTs: Ts): ValueOrPromise<readonly KvPair[]>;
@@ -140,10 +132,6 @@ export interface RegionService {
   ): ValueOrPromise<readonly LockInfo[]>;
   /** Collects garbage below the safe point in one slice; answers where the next begins. */
   collectGarbage(safePoint: Ts, cursor: GcCursor): ValueOrPromise<GcSlice>;
-  /** Puts pairs below all transactions, and answers the keys of those that were left out. Absent: not over the network. */
-  ingest?(request: IngestRequest): ValueOrPromise<readonly Key[]>;
-  /** The same for all of them or none: false where anything lies between their keys, or is about to. */
-  ingestEven?(pairs: EvenPairs): Promise<boolean>;
   /** Removes the part of `range` that lies in the region from all families, without MVCC. */
   destroyRange(range: KeyRange): Promise<void>;
 }

@@ -8,8 +8,7 @@ import type { Key, KeyRange, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
 import { familyRange, LOCK_FAMILY, lockKey, plainUserKey } from '../mvcc/keys.ts';
 import { decodeLock, type LockInfo, lockInfo } from '../mvcc/lock.ts';
-import { blocksRead, type ReadTs, readPage, readValue, type ScanPage } from '../mvcc/read.ts';
-import { LockedRead } from './region-service.ts';
+import { blocksRead, LockedRead, type ReadTs, readPage, readValue, type ScanPage } from '../mvcc/read.ts';
 import { readInFrontOf } from './scan-before-lock.ts';
 
 const LOCK_PAGE = 256;

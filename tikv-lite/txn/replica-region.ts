@@ -9,12 +9,12 @@
 import { isPromise, type Key, type KeyRange, MAX_TS, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type CoprocessorRegion, runCoprocessor } from '../coprocessor/endpoint.ts';
 import type { KvReader } from '../kv/kv-engine.ts';
+import type { BatchRead, LockedRead } from '../mvcc/read.ts';
 import { type ReadTs, readPage, readTsOf, readValue, type ScanPage } from '../mvcc/read.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { batchOf, MAX_BATCH_BYTES } from './batch-read.ts';
 import type { RegionArguments, RegionMethod } from './kv-service.ts';
 import { checkKey, checkKeys, checkRange, epochNotMatch, refused } from './region-checks.ts';
-import type { BatchRead, LockedRead } from './region-service.ts';
 import { replicaGet, replicaScan } from './replica-reads.ts';
 
 /** How a replica is, and where it is looked up. */

@@ -10,11 +10,11 @@
 import type { KvPair, RegionId, StoreId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { ScanPage } from '../mvcc/read.ts';
+import { LockedRead } from '../mvcc/read.ts';
 import { RegionError, type RegionKv, type RegionReplica } from '../raftstore/region-kv.ts';
 import type { KvService, RegionArguments, RegionMethod, RegionReply, RequestContext } from './kv-service.ts';
 import { refused } from './region-checks.ts';
 import type { RegionHost } from './region-host.ts';
-import { LockedRead } from './region-service.ts';
 import { ReplicaRegion, readTsOfCall } from './replica-region.ts';
 import { SafeTimestamps } from './safe-timestamps.ts';
 import { sizeOfMutations, WriteQuota } from './write-quota.ts';

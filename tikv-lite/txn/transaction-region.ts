@@ -69,6 +69,7 @@ import type {
   PrewriteReply,
   RecordCount,
   RegionService,
+  RegionShortcuts,
 } from './region-service.ts';
 
 const LOAD_PAGE = 1024;
@@ -84,11 +85,14 @@ export interface TransactionRegionParts {
   readonly locks?: LockTable | undefined;
   /** Called when the region serves, or never will. */
   readonly settled?: (() => void) | undefined;
+  /** False turns off all caches and shortcuts (see tikv-lite/README.md). The default is true. */
+  readonly shortcuts?: boolean | undefined;
   /** Requests that may wait for locks. */
   readonly maxLockWaits?: number | undefined;
 }
 
-export class TransactionRegion implements RegionService {
+export class TransactionRegion implements RegionService, RegionShortcuts {
+  readonly shortcuts: RegionShortcuts | undefined;
   readonly #kv: RegionKv;
   readonly #concurrency: ConcurrencyManager;
   readonly #latches = new Latches();
@@ -121,6 +125,7 @@ export class TransactionRegion implements RegionService {
   #failure: RegionError | undefined;
 
   constructor(parts: TransactionRegionParts) {
+    this.shortcuts = parts.shortcuts === false ? undefined : this;
     this.#kv = parts.kv;
     this.#concurrency = parts.concurrency;
     this.#timers = parts.timers;
@@ -353,7 +358,8 @@ export class TransactionRegion implements RegionService {
     const synced = (ts: Ts): void => {
       if (sync !== this.#syncs) return;
       this.#concurrency.maxTs.advance(ts);
-      this.#writes.newest.inherit(ts);
+      // Without this bound every table counts as recently written, so lock requests read each key.
+      if (this.shortcuts !== undefined) this.#writes.newest.inherit(ts);
       this.#isSynced = true;
       this.#announceServing();
     };
@@ -408,12 +414,12 @@ export class TransactionRegion implements RegionService {
     return this.#reads.scan(range, at, limit, reverse, bypass);
   }
 
-  scanKnown(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
-    return this.#reads.scanKnown(ranges, at, limit);
+  scanCached(ranges: readonly KeyRange[], at: ReadTs, limit: number): readonly KvPair[] | undefined {
+    return this.#reads.scanCached(ranges, at, limit);
   }
 
-  getKnown(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
-    return this.#reads.getKnown(keys, at);
+  getCached(keys: readonly Key[], at: ReadTs): readonly KvPair[] | undefined {
+    return this.#reads.getCached(keys, at);
   }
 
   countRecords(table: TableId, { ts }: ReadTs): RecordCount | undefined {
@@ -427,7 +433,7 @@ export class TransactionRegion implements RegionService {
     at: ReadTs,
     limit: number,
     bypass: ReadonlySet<Ts> | undefined,
-  ): ReturnType<NonNullable<RegionService['scanPacked']>> {
+  ): ReturnType<RegionShortcuts['scanPacked']> {
     return this.#reads.scanPacked(range, at, limit, bypass);
   }
 
@@ -445,8 +451,9 @@ export class TransactionRegion implements RegionService {
     const promisesCommitTs = request.tryOnePc || request.secondaries !== undefined;
     if (promisesCommitTs && !this.#isSynced) return { kind: 'max-timestamp-not-synced' };
     const isLong = request.tryOnePc && request.areKeysNew !== true && request.mutations.length > MANY_MUTATIONS;
-    const step = (reader: MvccReader): PrewriteResult => this.#prewriteAndPublish(reader, this.#knownRetry(request));
-    const keysToRead = (reader: MvccReader): readonly Key[] => keysLookedAt(reader, this.#concurrency.maxTs, request);
+    const step = (reader: MvccReader): PrewriteResult => this.#prewriteAndPublish(reader, this.#withChecks(request));
+    const keysToRead = (reader: MvccReader): readonly Key[] =>
+      keysLookedAt(reader, this.#concurrency.maxTs, this.#withChecks(request));
     return this.#writes.latched(keysOf(request), (ticket) =>
       chain(
         isLong ? this.#writes.runReadingAhead(ticket, keysToRead, step) : this.#writes.run(ticket, step),
@@ -455,10 +462,11 @@ export class TransactionRegion implements RegionService {
     );
   }
 
-  /** A pessimistic transaction that is known to be committed sends the same request once more (row P3). */
-  #knownRetry(request: PrewriteRequest): PrewriteRequest {
-    const isKnown = request.forUpdateTs !== NO_TS && this.#concurrency.committed.has(request.startTs);
-    return isKnown ? { ...request, isRetryRequest: true } : request;
+  /** A prewrite of a pessimistic transaction that has already committed here is a duplicate, so it gets the checks of a retry. */
+  #withChecks(request: PrewriteRequest): PrewriteRequest {
+    const isDuplicate = request.forUpdateTs !== NO_TS && this.#concurrency.committed.has(request.startTs);
+    const checked = isDuplicate ? { ...request, isRetryRequest: true } : request;
+    return this.shortcuts === undefined ? { ...checked, readsEveryKey: true } : checked;
   }
 
   /** One synchronous step: no read can come between the promise of a commit_ts and the lock that announces it. */

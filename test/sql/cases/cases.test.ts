@@ -12,7 +12,7 @@ import { type ColumnarHarness, openColumnarHarness } from '../support/columnar-h
 import { columnsOfTests, isLeftOut, reasonToSkip } from '../support/columns.ts';
 import { SqlHarness, testsSpill } from '../support/sql-harness.ts';
 import { type CaseRecord, FILES, okLine, parseCases, rowLines } from './case-file.ts';
-import { type CaseStores, expectedOn, openCaseStores } from './stores.ts';
+import { type CaseStores, openCaseStores } from './stores.ts';
 
 const folder = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'sql', 'cases');
 
@@ -106,7 +106,7 @@ describe('SQL cases answer as MySQL does', () => {
       for (const record of parseCases(readFileSync(join(folder, name), 'utf8').replaceAll(FILES, own))) {
         const found = await answer(sql, record);
         if (isLeftOut(title, record.sql)) continue;
-        const expected = expectedOn(store, record);
+        const { expected } = record;
         if (isDeepStrictEqual(comparable(found, record), comparable(expected, record))) continue;
         differences.push({ sql: record.sql, found, expected });
       }

@@ -1,4 +1,7 @@
-/** The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb` or `cluster`. */
+/**
+ * The stores that the SQL cases run on. `SHOAL_TEST_STORE` chooses one: `memory` (the default), `leveldb` or `cluster`.
+ * `SHOAL_TEST_SHORTCUTS=off` turns off their caches and shortcuts.
+ */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -18,7 +21,6 @@ import {
 import { GrpcStoreClient } from '../../../tikv-lite/server/index.ts';
 import { startCluster } from '../../support/cluster-process.ts';
 import { openTestStorage } from '../support/test-storage.ts';
-import type { CaseRecord } from './case-file.ts';
 
 export interface CaseStores {
   /** Other gateways could use the same storage, so schema changes take the steps that they take in a cluster. */
@@ -29,6 +31,7 @@ export interface CaseStores {
 }
 
 const { clock, timers, random } = realEnv;
+const shortcuts = process.env['SHOAL_TEST_SHORTCUTS'] !== 'off';
 const REPLICAS = 3;
 /** The rows of these tables begin a region, so that rows, indexes and the catalog are in different regions. */
 const SPLIT_TABLES = Array.from({ length: 12 }, (_, i) => (2 * i + 1) as TableId);
@@ -37,7 +40,7 @@ const REPLICATION_TIMEOUT_MS = 120_000;
 /** Without the range cache, so that reads reach LevelDB. */
 async function openLevelDb(opened: Opened): Promise<Storage> {
   const directory = opened.add(await mkdtemp(join(tmpdir(), 'shoal-cases-')), (it) => rm(it, { recursive: true }));
-  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0 };
+  const options = { directory, pdDirectory: join(directory, 'pd'), address: '127.0.0.1:0', cacheBytes: 0, shortcuts };
   const { node, pd } = opened.add(await openLoneStore(realEnv, options), (it) => it.close());
   return opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
 }
@@ -54,7 +57,10 @@ async function untilReplicated(cluster: ClusterView): Promise<void> {
 async function openCluster(): Promise<CaseStores> {
   const opened = new Opened();
   const logger = createLogger({ level: 'error' });
-  const processes = opened.add(await startCluster({ stores: REPLICAS, gateways: 0 }), (it) => it.stop());
+  const storeArguments = ['--shortcuts', shortcuts ? 'on' : 'off'];
+  const processes = opened.add(await startCluster({ stores: REPLICAS, gateways: 0, storeArguments }), (it) =>
+    it.stop(),
+  );
   const endpoints = [`${processes.pd.host}:${processes.pd.port}`];
   const pd = opened.add(await GrpcPdClient.connect({ endpoints, clock, timers, logger }), (it) => it.close());
   const stores = opened.add(new GrpcStoreClient({ pd, clock, timers, logger }), (it) => it.close());
@@ -73,24 +79,10 @@ async function openCluster(): Promise<CaseStores> {
   };
 }
 
-/**
- * A gateway of a cluster gives ids to many rows of an INSERT ahead, as MySQL's default innodb_autoinc_lock_mode does, so a failed
- * one leaves a larger gap than in the mode that the cases were recorded with.
- */
-const IDS_AFTER_GAPS: ReadonlyMap<string, string> = new Map([
-  ['INSERT INTO gaps (u) VALUES (103)', 'ok 1 id 5'],
-  ['INSERT INTO gaps (u) VALUES (104)', 'ok 1 id 5'],
-  ['INSERT INTO gaps (u) VALUES (105)', 'ok 1 id 4'],
-]);
-
-export function expectedOn(kind: string, { sql, expected }: CaseRecord): readonly string[] {
-  const afterGap = kind === 'cluster' ? IDS_AFTER_GAPS.get(sql) : undefined;
-  return afterGap === undefined ? expected : [afterGap];
-}
-
 export async function openCaseStores(kind: string): Promise<CaseStores> {
   if (kind === 'cluster') return openCluster();
   if (kind !== 'memory' && kind !== 'leveldb')
     throw new Error(`SHOAL_TEST_STORE is memory, leveldb or cluster: ${kind}`);
-  return { isShared: false, empty: kind === 'memory' ? openTestStorage : openLevelDb, close: async () => undefined };
+  const empty = kind === 'memory' ? () => openTestStorage({ shortcuts }) : openLevelDb;
+  return { isShared: false, empty, close: async () => undefined };
 }

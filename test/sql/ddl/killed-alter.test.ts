@@ -26,11 +26,10 @@ interface MortalStorage extends Storage {
 
 /** Without `ingests` an index is filled by transactions, as it is in a cluster. */
 async function openMortalStorage(ingests = false): Promise<MortalStorage> {
-  const storage = await openTestStorage();
+  const storage = await openTestStorage({ shortcuts: ingests });
   const begin = storage.begin.bind(storage);
   const mortal: MortalStorage = Object.assign(storage, {
     left: Number.POSITIVE_INFINITY,
-    ingest: ingests ? storage.ingest : undefined,
     begin: (startTs: Ts, options: TransactionOptions): Transaction => {
       if (mortal.left-- <= 0) throw new Error('the process is gone');
       return begin(startTs, options);
@@ -113,14 +112,14 @@ async function leaked(storage: MortalStorage): Promise<readonly string[]> {
 
 const BY_INDEX = 'SELECT COUNT(*), SUM(v) FROM d.t FORCE INDEX (by_v) WHERE v >= 0';
 
-for (const { change, query, ingests = false } of [
-  { change: 'ADD INDEX by_v (v)', query: BY_INDEX },
-  { change: 'ADD KEY by_v (v)', query: BY_INDEX, ingests: true },
+for (const { change, query, ingests = false, killedAfter = [2, 6, 9] } of [
+  { change: 'ADD INDEX by_v (v)', query: BY_INDEX, killedAfter: [2, 4, 6] },
+  { change: 'ADD KEY by_v (v)', query: BY_INDEX, ingests: true, killedAfter: [2, 3] },
   { change: 'MODIFY v VARCHAR(10)', query: 'SELECT COUNT(*), SUM(v) FROM d.t' },
   { change: 'DROP PRIMARY KEY, ADD PRIMARY KEY (v, id)', query: 'SELECT COUNT(*), SUM(v) FROM d.t WHERE v >= 0' },
 ]) {
   test(`a large table is changed on after the process died: ${change}`, async () => {
-    for (const transactions of ingests ? [2, 3] : [2, 6, 9]) {
+    for (const transactions of killedAfter) {
       const storage = await killedIn(`ALTER TABLE d.t ${change}`, transactions, 3000, ingests);
       const sql = await SqlHarness.open(storage);
       for (;;) {

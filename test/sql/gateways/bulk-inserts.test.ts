@@ -41,9 +41,26 @@ async function rowsOf({ world, session }: Fixture, sql: string): Promise<unknown
   return resultRows.map((row) => row.map(String));
 }
 
+test('an autocommit INSERT takes no locks before its commit', async () => {
+  const fixture = await open();
+  const { world, client, session } = fixture;
+  client.wire.calls.clear();
+  await world.settle(run(session, 'INSERT INTO d.t VALUES (1, 1), (2, 2)'));
+  assert.deepEqual(
+    [...client.wire.calls.keys()].filter((method) => method.startsWith('pessimistic')),
+    [],
+  );
+  assert.equal(
+    await errorOf(fixture, 'INSERT INTO d.t VALUES (3, 3), (4, 2)'),
+    "1062 Duplicate entry '2' for key 't.u'",
+  );
+  assert.deepEqual(await rowsOf(fixture, 'SELECT id FROM d.t ORDER BY id'), [['1'], ['2'], ['1000']]);
+});
+
 test('many rows take few requests', async () => {
   const fixture = await open();
   const { world, client, session } = fixture;
+  await world.settle(run(session, 'BEGIN'));
   client.wire.calls.clear();
   const values = Array.from({ length: 300 }, (_, i) => `(${i}, ${i})`).join(',');
   await world.settle(run(session, `INSERT INTO d.t VALUES ${values}`));

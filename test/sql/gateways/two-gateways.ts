@@ -6,10 +6,13 @@ import { CapturingWriter, openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
 import type { ConnectionControl, SqlSession } from '../../../sql/server/session-port.ts';
 import {
+  type BulkWrite,
+  type BulkWriteOptions,
   type ReadOptions,
   type Snapshot,
   type Storage,
   type Transaction,
+  TransactionalBulkWrite,
   TransactionError,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
@@ -58,6 +61,10 @@ class GatedStorage implements Storage {
 
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
     return this.#storage.getLatest(key);
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
   }
 
   destroyRange(range: KeyRange): Promise<void> {

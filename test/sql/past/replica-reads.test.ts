@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
 import type { ReadOptions, Snapshot, Storage, Transaction, TransactionOptions } from '../../../tikv-lite/index.ts';
+import { type BulkWrite, type BulkWriteOptions, TransactionalBulkWrite } from '../../../tikv-lite/index.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
 import { openRegions } from '../pushdown/regions.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
@@ -43,6 +44,10 @@ class NotingStorage implements Storage {
   getLatest(key: Key): ValueOrPromise<Uint8Array | undefined> {
     this.noted.push('newest');
     return this.#storage.getLatest(key);
+  }
+
+  beginBulkWrite(ts: Ts, options?: BulkWriteOptions): BulkWrite {
+    return new TransactionalBulkWrite(this, ts, options);
   }
 
   destroyRange(range: KeyRange): Promise<void> {

@@ -13,8 +13,9 @@ import {
 } from '../../../tikv-lite/coprocessor/wire/messages.ts';
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
 import { DATA_FAMILY, familyRange } from '../../../tikv-lite/mvcc/keys.ts';
+import { LockedRead } from '../../../tikv-lite/mvcc/read.ts';
 import { RegionHost } from '../../../tikv-lite/txn/region-host.ts';
-import { LockedRead, type RegionService } from '../../../tikv-lite/txn/region-service.ts';
+import type { RegionService } from '../../../tikv-lite/txn/region-service.ts';
 import { MemoryRegion } from '../../tikv-lite/client/cluster.ts';
 import { SqlHarness, type SqlResult } from '../support/sql-harness.ts';
 

@@ -149,3 +149,20 @@ test('a large file is refused where a small one is', async () => {
   await connection.query('SET SESSION TRANSACTION READ WRITE');
   assert.deepEqual(await row('SELECT COUNT(*) FROM r'), [0]);
 });
+
+test('a duplicate primary key at the start of a batch of locks is skipped', async () => {
+  await connection.query('CREATE TABLE batch_start (id INT PRIMARY KEY, n INT, t VARCHAR(450))');
+  const info = await load(
+    'INTO TABLE batch_start',
+    lines((i) => `${i === 128 ? 5 : i}\t${i}\t${PADDING}\n`),
+  );
+  assert.equal(info, `Records: ${ROWS}  Deleted: 0  Skipped: 1  Warnings: 1`);
+  assert.deepEqual(await row('SELECT n FROM batch_start WHERE id = 5'), [5]);
+});
+
+test('skipped duplicates leave no gaps between the generated ids', async () => {
+  await connection.query('CREATE TABLE no_gaps (id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE)');
+  await connection.query('INSERT INTO no_gaps (u) VALUES (10)');
+  await load('INTO TABLE no_gaps (u)', [Buffer.from('1\n10\n2\n2\n3\n')]);
+  assert.deepEqual(await row('SELECT GROUP_CONCAT(id, ":", u ORDER BY id) FROM no_gaps'), ['1:10,2:1,3:2,4:3']);
+});

@@ -4,8 +4,8 @@ import { realEnv } from '../../../base/index.ts';
 import { type LocalStorage, MemoryEngine, MemoryStore, openStorage } from '../../../tikv-lite/index.ts';
 
 /** It owns no files and no timers while it is idle, so a test need not close it. */
-export function openTestStorage(): Promise<LocalStorage> {
+export function openTestStorage({ shortcuts = true } = {}): Promise<LocalStorage> {
   const { clock, timers } = realEnv;
-  const { host, oracle } = new MemoryStore({ engine: new MemoryEngine(), clock, timers });
+  const { host, oracle } = new MemoryStore({ engine: new MemoryEngine(), clock, timers, shortcuts });
   return openStorage({ host, oracle, clock, timers });
 }

@@ -103,7 +103,7 @@ test('answers like a sorted map, whatever is cached, evicted and under way', asy
             const page = engine.scan(range, step.limit, step.reverse);
             if (page instanceof Promise) checks.push(page.then((pairs) => assert.deepEqual(readable(pairs), expected)));
             else assert.deepEqual(readable(page), expected);
-            const known = engine.scanKnown?.('', [range, range], 2 * step.limit);
+            const known = engine.cache?.scanCached('', [range, range], 2 * step.limit);
             const all = modelScan(model, range, Number.POSITIVE_INFINITY, false);
             if (known !== undefined) assert.deepEqual(readable(known), [...all, ...all]);
             break;
@@ -111,9 +111,9 @@ test('answers like a sorted map, whatever is cached, evicted and under way', asy
           case 'get': {
             const value = engine.get(step.key as Key);
             assert.equal(value === undefined ? undefined : Buffer.from(value).toString(), model.get(step.key as Key));
-            const peeked = engine.peek?.(step.key as Key, true);
+            const peeked = engine.cache?.peek(step.key as Key, true);
             assert.deepEqual(peeked, value);
-            const known = engine.getKnown?.('', [step.key as Key]);
+            const known = engine.cache?.getCached('', [step.key as Key]);
             if (known !== undefined) assert.equal(known.length, value === undefined ? 0 : 1);
             break;
           }
@@ -174,15 +174,15 @@ test('a range read once is answered without the engine, in both directions, writ
   assert.ok(!(backwards instanceof Promise));
   assert.equal(backwards[0]?.key, 'k000029');
   const parts = ['k000012', 'k000015', 'k000019'].map((start) => ({ start: keyOf(start), end: keyOf(`${start}9`) }));
-  const known = engine.scanKnown('', parts, 10);
+  const known = engine.scanCached('', parts, 10);
   assert.deepEqual(
     known?.map((pair) => pair.key),
     ['k000012', 'k000015', 'k0000155', 'k000019'],
   );
-  assert.equal(engine.scanKnown('', parts, 3), undefined, 'more than were asked for');
-  assert.equal(engine.scanKnown('', [range, { start: keyOf('k000040'), end: keyOf('k000050') }], 100), undefined);
+  assert.equal(engine.scanCached('', parts, 3), undefined, 'more than were asked for');
+  assert.equal(engine.scanCached('', [range, { start: keyOf('k000040'), end: keyOf('k000050') }], 100), undefined);
   assert.deepEqual(
-    engine.getKnown('k0000', [keyOf('12'), keyOf('20'), keyOf('155')])?.map((pair) => pair.key),
+    engine.getCached('k0000', [keyOf('12'), keyOf('20'), keyOf('155')])?.map((pair) => pair.key),
     ['k000012', 'k0000155'],
   );
   assert.equal(engine.get(keyOf('k000020')), undefined, 'absence is known too');

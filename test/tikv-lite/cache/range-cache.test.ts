@@ -75,7 +75,7 @@ class Run {
   }
 
   #get(key: Key): void {
-    const past = [...this.cached.past(key)];
+    const past = [...this.cached.versions(key)];
     assert.deepEqual(past, (this.#written.get(key) ?? []).slice(0, past.length));
     assert.deepEqual(this.cached.get(key), this.inner.get(key));
   }

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { KeyRange, KvPair } from '../../../base/index.ts';
+import { isPromise, type KeyRange, type KvPair } from '../../../base/index.ts';
 import type { Reader } from '../../../tikv-lite/client/storage.ts';
 import { bytes, type Cluster, key, openCluster, text, write } from './cluster.ts';
 
@@ -14,7 +14,13 @@ function readable(pairs: readonly KvPair[] | undefined): readonly string[] | und
 }
 
 function scanned(reader: Reader): readonly string[] | undefined {
-  return readable(reader.scanKnown?.(RANGES, 10));
+  return readable(reader.scanCached?.(RANGES, 10));
+}
+
+/** Returns undefined if the batch get has to wait. */
+function gotAtOnce(reader: Reader, keys: string): readonly string[] | undefined {
+  const found = reader.batchGet([...keys].map(key));
+  return isPromise(found) ? undefined : readable([...found].map(([key, value]) => ({ key, value })));
 }
 
 /** Three pairs, of which everything is known. */
@@ -33,8 +39,8 @@ test('several ranges, or keys, are read at once when they are in memory', async 
   await write(cluster, { b: undefined, d: '2' });
   const now = cluster.storage.snapshot(await cluster.now());
   assert.deepEqual(scanned(now), ['a=1', 'd=2', 'e=1']);
-  assert.equal(now.scanKnown?.(RANGES, 2), undefined);
-  assert.deepEqual(readable(now.getKnown?.([key('e'), key('b'), key('c'), key('a')])), ['e=1', 'a=1']);
+  assert.equal(now.scanCached?.(RANGES, 2), undefined);
+  assert.deepEqual(gotAtOnce(now, 'ebca'), ['e=1', 'a=1']);
 });
 
 test('an older snapshot looks for the versions of its time by itself', async () => {
@@ -43,8 +49,11 @@ test('an older snapshot looks for the versions of its time by itself', async () 
   assert.deepEqual(scanned(before), ['a=1', 'b=1', 'e=1']);
   await write(cluster, { e: '2' });
   assert.equal(scanned(before), undefined);
-  assert.equal(before.getKnown?.([key('e')]), undefined);
-  assert.deepEqual(readable(before.getKnown?.([key('a')])), ['a=1']);
+  assert.deepEqual(gotAtOnce(before, 'ab'), ['a=1', 'b=1']);
+  assert.equal(
+    text((await cluster.world.settle(Promise.resolve(before.batchGet([key('a'), key('e')])))).get(key('e'))),
+    '1',
+  );
 });
 
 test('a transaction that has written reads through its writes', async () => {
@@ -53,7 +62,7 @@ test('a transaction that has written reads through its writes', async () => {
   assert.deepEqual(scanned(transaction), ['a=1', 'b=1', 'e=1']);
   transaction.put(key('a'), bytes('own'));
   assert.equal(scanned(transaction), undefined);
-  assert.equal(transaction.getKnown?.([key('a')]), undefined);
+  assert.deepEqual(gotAtOnce(transaction, 'bea'), ['b=1', 'e=1', 'a=own']);
 });
 
 test('a commit that is under way is waited for', async () => {
@@ -65,8 +74,8 @@ test('a commit that is under way is waited for', async () => {
   await new Promise((resolve) => setImmediate(resolve));
   const reader = cluster.storage.snapshot(await cluster.now());
   assert.equal(scanned(reader), undefined);
-  assert.equal(reader.getKnown?.([key('e')]), undefined);
-  assert.deepEqual(readable(reader.getKnown?.([key('a')])), ['a=1']);
+  assert.equal(gotAtOnce(reader, 'ae'), undefined);
+  assert.deepEqual(gotAtOnce(reader, 'ab'), ['a=1', 'b=1']);
   cluster.regions[0]?.release();
   await cluster.world.settle(committed);
   assert.deepEqual(scanned(reader), ['a=1', 'b=1', 'e=2']);
@@ -76,6 +85,6 @@ test('ranges of several regions are read one by one', async () => {
   const cluster = await warmCluster(['d']);
   const reader = cluster.storage.snapshot(await cluster.now());
   assert.equal(scanned(reader), undefined);
-  assert.deepEqual(readable(reader.scanKnown?.(RANGES.slice(1), 10)), ['e=1']);
-  assert.equal(reader.getKnown?.([key('a'), key('e')]), undefined);
+  assert.deepEqual(readable(reader.scanCached?.(RANGES.slice(1), 10)), ['e=1']);
+  assert.deepEqual(gotAtOnce(reader, 'ae'), ['a=1', 'e=1']);
 });

@@ -140,8 +140,9 @@ test('whatever is known is what a scan finds', async () => {
         else if (next === 'tell') await tellers.pop()?.();
         else if (next === 'snapshot') readers.push(await snapshot(cluster));
         else {
-          const options = { asOf: await cluster.now(), areDistinct: false };
-          await cluster.world.settle(cluster.storage.ingest!([{ key: record(at), value: bytes('row') }], options));
+          const bulk = cluster.storage.beginBulkWrite(await cluster.now());
+          await cluster.world.settle(bulk.write([{ key: record(at), value: bytes('row') }], false));
+          await bulk.commit();
         }
         for (const reader of [...readers, await snapshot(cluster)]) {
           const records = known(reader);

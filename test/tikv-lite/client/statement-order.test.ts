@@ -5,8 +5,8 @@ import { test } from 'node:test';
 import { keyOf, NO_TS, type Ts } from '../../../base/index.ts';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
 import { PackedWrites } from '../../../tikv-lite/client/packed-writes.ts';
-import { MAX_STATEMENT_ORDER, nextStatement, statementOf } from '../../../tikv-lite/feed/statement-order.ts';
 import { decodeLock, encodeLock } from '../../../tikv-lite/mvcc/lock.ts';
+import { MAX_STATEMENT_ORDER, nextStatement, statementOf } from '../../../tikv-lite/mvcc/statement-order.ts';
 import { encodeVersion, orderOf } from '../../../tikv-lite/mvcc/version.ts';
 import { bytes, key, openCluster } from './cluster.ts';
 

@@ -18,9 +18,8 @@ import type { CoprocessorRequest } from '../../../tikv-lite/coprocessor/request.
 import { openLevelEngine } from '../../../tikv-lite/index.ts';
 import { dataKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { readPackedPage } from '../../../tikv-lite/mvcc/packed-page.ts';
-import { type ReadTs, readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
+import { LockedRead, type ReadTs, readPage, readTsOf } from '../../../tikv-lite/mvcc/read.ts';
 import { encodeVersion } from '../../../tikv-lite/mvcc/version.ts';
-import { LockedRead } from '../../../tikv-lite/txn/region-service.ts';
 import { column, table as tableOf } from '../../engine/encoding/fixtures.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 

@@ -13,7 +13,7 @@ class Reads {
   older = 0;
   readonly #reader: KvReader = {
     get: (key) => this.space.cached.get(key),
-    past: (key) => this.space.cached.past(key),
+    cache: this.space.cached,
     scan: (range, limit, reverse) => {
       if (range.start.startsWith('h')) this.older++;
       return this.space.cached.scan(range, limit, reverse);

@@ -32,7 +32,7 @@ class Table {
   /** Happens after the engine has made a page, before the scan gets it. */
   meanwhile: (() => void) | undefined;
   readonly #reader: KvReader = {
-    stretches: this.space.cached.stretches,
+    tombstones: this.space.cached.tombstones,
     get: (key) => this.space.cached.get(key),
     scan: async (range, limit, reverse) => {
       const made = this.space.cached.scan(range, limit, reverse);

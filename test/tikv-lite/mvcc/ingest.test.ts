@@ -5,12 +5,12 @@ import { EvenPairs } from '../../../engine/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
 import { ingest, ingestEven } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
-import { KeySpace } from './key-space.ts';
+import { KeySpace, ts } from './key-space.ts';
 
 /** Answers the keys that were left out. */
-function put(space: KeySpace, keys: string, areDistinct = false): string {
+function put(space: KeySpace, keys: string, areDistinct = false, asOf = 5): string {
   const pairs = [...keys].map((key) => ({ key: keyOf(key), value: Buffer.from('old') }));
-  const { changes, left } = ingest(space.reader, { pairs, areDistinct });
+  const { changes, left } = ingest(space.reader, { pairs, asOf: ts(asOf), areDistinct });
   assert.ok(!changes.operations.some(newRecordOf), 'followers do not hear of it');
   assert.deepEqual(committedVersions(changes.operations), []);
   space.apply(changes);
@@ -35,6 +35,13 @@ test('a key with a version, or a deletion, stays as it is', () => {
   assert.equal(put(space, 'abc'), '');
   assert.equal(space.scan(20), 'a=v10 c=old');
   assert.equal(space.prewrite('c', 10), 'write-conflict self-rolled-back', 'the rollback stands');
+});
+
+test('a pair is rejected if its key was deleted before the pair was derived', () => {
+  const space = new KeySpace();
+  space.put('a', 10, 11, { op: 'delete' });
+  space.put('b', 20, 21, { op: 'delete' });
+  assert.equal(put(space, 'abc', false, 15), 'a');
 });
 
 test('a transaction that began before commits above it, or leaves it there', () => {
@@ -72,7 +79,7 @@ test('even pairs are written as they would be one by one, or not at all', () => 
     const changes = ingestEven(even.reader, pairs)!;
     assert.deepEqual(committedVersions(changes.operations), []);
     even.apply(changes);
-    single.apply(ingest(single.reader, { pairs: pairs.toPairs(), areDistinct: false }).changes);
+    single.apply(ingest(single.reader, { pairs: pairs.toPairs(), asOf: NO_TS, areDistinct: false }).changes);
     assert.equal(even.records('d').length, tails.length);
     assert.deepEqual(even.records('d'), single.records('d'));
     const written = new KeySpace();

@@ -13,37 +13,37 @@ interface Row {
 
 const rows: readonly Row[] = [
   {
-    row: '0 lock_only_if_exists without return_values',
+    row: 'lock_only_if_exists without return_values',
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true }),
     result: 'lock-if-exists-failed',
   },
   {
-    row: '2 other’s prewrite lock',
+    row: 'other’s prewrite lock',
     given: (s) => s.prewrite('k', 5),
     when: (s) => s.lock('k', 10, 12),
     result: 'blocked by 5',
   },
   {
-    row: '2 other’s pessimistic lock',
+    row: 'other’s pessimistic lock',
     given: (s) => s.lock('k', 5, 5),
     when: (s) => s.lock('k', 10, 12),
     result: 'blocked by 5',
   },
   {
-    row: '3 own prewrite lock',
+    row: 'own prewrite lock',
     given: (s) => s.prewrite('k', 10),
     when: (s) => s.lock('k', 10, 12),
     result: 'lock-type-not-match',
   },
   {
-    row: '4 own lock: a later for_update_ts is kept, the ttl stays',
+    row: 'own lock: a later for_update_ts is kept, the ttl stays',
     given: (s) => s.lock('k', 10, 12, { lockTtlMs: 300 }),
     when: (s) => s.lock('k', 10, 14, { lockTtlMs: 400 }),
     result: 'locked',
     lock: 'pessimistic 10 ttl 300',
   },
   {
-    row: '4 own lock: values as of for_update_ts',
+    row: 'own lock: values as of for_update_ts',
     given: (s) => {
       s.put('k', 5, 6);
       s.lock('k', 10, 12);
@@ -52,7 +52,7 @@ const rows: readonly Row[] = [
     result: 'locked value v5',
   },
   {
-    row: '4 own lock: allow_conflict with an earlier for_update_ts',
+    row: 'own lock: allow_conflict with an earlier for_update_ts',
     given: (s) => {
       s.put('k', 11, 14);
       s.lock('k', 10, 14);
@@ -61,7 +61,7 @@ const rows: readonly Row[] = [
     result: 'locked value v11 conflict 14',
   },
   {
-    row: '4 own lock: should_not_exist',
+    row: 'own lock: should_not_exist',
     given: (s) => {
       s.put('k', 5, 6);
       s.lock('k', 10, 12);
@@ -70,20 +70,20 @@ const rows: readonly Row[] = [
     result: 'already-exist',
   },
   {
-    row: '5 changed after for_update_ts',
+    row: 'changed after for_update_ts',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12),
     result: 'write-conflict pessimistic-retry',
     lock: '',
   },
   {
-    row: '5 a rollback after for_update_ts counts',
+    row: 'a rollback after for_update_ts counts',
     given: (s) => s.rollback('k', 14),
     when: (s) => s.lock('k', 10, 12),
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: '5 committed by the transaction itself: a request that came again locks nothing',
+    row: 'committed by the transaction itself: a request that came again locks nothing',
     given: (s) => {
       s.lock('k', 10, 12);
       s.prewrite('k', 10, { forUpdateTs: ts(12), action: 'pessimistic-check' });
@@ -94,20 +94,20 @@ const rows: readonly Row[] = [
     lock: '',
   },
   {
-    row: '5 lock with conflict',
+    row: 'lock with conflict',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12, { allowLockWithConflict: true, returnValues: true }),
     result: 'locked value v11 conflict 14',
     lock: 'pessimistic 10 ttl 100',
   },
   {
-    row: '6 rolled back',
+    row: 'rolled back',
     given: (s) => s.rollback('k', 10),
     when: (s) => s.lock('k', 10, 12),
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: '6 rolled back below a newer version',
+    row: 'rolled back below a newer version',
     given: (s) => {
       s.rollback('k', 10);
       s.put('k', 11, 12);
@@ -116,7 +116,7 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: '6 rolled back at another’s commit_ts',
+    row: 'rolled back at another’s commit_ts',
     given: (s) => {
       s.put('k', 5, 10);
       s.rollback('k', 10);
@@ -125,7 +125,7 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: '5 before 6',
+    row: 'before 6',
     given: (s) => {
       s.rollback('k', 10);
       s.put('k', 13, 14);
@@ -134,14 +134,14 @@ const rows: readonly Row[] = [
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: '7 should_not_exist',
+    row: 'should_not_exist',
     given: (s) => s.put('k', 5, 6),
     when: (s) => s.lock('k', 10, 12, { shouldNotExist: true }),
     result: 'already-exist',
     lock: '',
   },
   {
-    row: '7 should_not_exist over a deletion',
+    row: 'should_not_exist over a deletion',
     given: (s) => {
       s.put('k', 5, 6);
       s.put('k', 7, 8, { op: 'delete' });
@@ -150,13 +150,13 @@ const rows: readonly Row[] = [
     result: 'locked',
   },
   {
-    row: '7 should_not_exist in conflict',
+    row: 'should_not_exist in conflict',
     given: (s) => s.put('k', 11, 14),
     when: (s) => s.lock('k', 10, 12, { shouldNotExist: true, allowLockWithConflict: true }),
     result: 'write-conflict pessimistic-retry',
   },
   {
-    row: '6 before 7',
+    row: 'before 7',
     given: (s) => {
       s.put('k', 5, 6);
       s.rollback('k', 10);
@@ -165,19 +165,19 @@ const rows: readonly Row[] = [
     result: 'pessimistic-lock-rolled-back',
   },
   {
-    row: '8 lock_only_if_exists and nothing there',
+    row: 'lock_only_if_exists and nothing there',
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true, returnValues: true }),
     result: 'not locked',
     lock: '',
   },
   {
-    row: '8 lock_only_if_exists and something there',
+    row: 'lock_only_if_exists and something there',
     given: (s) => s.put('k', 5, 6),
     when: (s) => s.lock('k', 10, 12, { lockOnlyIfExists: true, returnValues: true }),
     result: 'locked value v5',
   },
   {
-    row: '9 free',
+    row: 'free',
     when: (s) => s.lock('k', 10, 12, { minCommitTs: ts(13) }),
     result: 'locked',
     lock: 'pessimistic 10 ttl 100 min 13',
@@ -218,7 +218,7 @@ for (const row of rows) {
   });
 }
 
-test('row 1: only requests that look at data raise max_ts', () => {
+test('only requests that look at data raise max_ts', () => {
   const space = new KeySpace();
   space.lock('a', 10, 12);
   assert.equal(space.maxTs.current, 0n);

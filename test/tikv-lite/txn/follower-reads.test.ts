@@ -1,9 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, type KvPair, keyOf, MAX_TS, type StoreId, type Ts } from '../../../base/index.ts';
-import { readTsOf, type ScanPage } from '../../../tikv-lite/mvcc/read.ts';
+import { LockedRead, readTsOf, type ScanPage } from '../../../tikv-lite/mvcc/read.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../../tikv-lite/txn/kv-service.ts';
-import { LockedRead } from '../../../tikv-lite/txn/region-service.ts';
 import { bytes, text } from '../client/cluster.ts';
 import { Stores } from '../client/stores.ts';
 

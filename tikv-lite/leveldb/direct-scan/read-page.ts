@@ -3,15 +3,9 @@
 import { type Key, type KeyRange, keyToBytes, viewOf } from '../../../base/index.ts';
 import { compareKeys, type KeyPlace } from '../../kv/entries.ts';
 import type { PendingPair } from '../../kv/merge-scan.ts';
-import { PackedPairs } from '../../kv/packed-pairs.ts';
+import { type PackedPage, PackedPairs } from '../../kv/packed-pairs.ts';
 import type { LevelView } from './level-files.ts';
 import { PendingSource, type Source, type Stretch, TableSource } from './sources.ts';
-
-export interface PackedPage {
-  readonly pairs: PackedPairs;
-  /** Where the next page begins; undefined at the end of the range. */
-  readonly next: Key | undefined;
-}
 
 export interface PageLimits {
   readonly pairs: number;

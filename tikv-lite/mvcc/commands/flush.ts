@@ -3,7 +3,7 @@
  * own writes back from them, and forgets them on the client's side.
  *
  * A flush is an optimistic two-phase prewrite with a number, its generation. A key may be flushed again by a later
- * generation, which takes the lock over; a flush that comes late or twice changes nothing. Rows 7 of "Prewrite".
+ * generation, which takes the lock over; a flush that comes late or twice changes nothing.
  */
 
 import type { Key, KvPair, Ts } from '../../../base/index.ts';

@@ -1,19 +1,21 @@
 /**
- * Pairs that take their place as if they had always been there: entries of an index that is being made, for rows that are
- * older than it. Nobody reads the keys yet, but transactions write them already, and know better: what they have written
- * stays, and what they are about to write comes above. So there is no conflict to look for, and nothing to wait for.
+ * Ingest: writes pairs as versions with commit_ts 0, for an index that is being built or a backup that is being restored. No
+ * statement reads the keys yet, but transactions may already write them. Their versions are newer and take precedence, so ingestion
+ * neither conflicts nor waits.
  */
 
-import { type Key, type KvPair, NO_TS } from '../../../base/index.ts';
+import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
 import type { EvenPairs } from '../../../engine/index.ts';
 import { Changes } from '../changes.ts';
 import { dataKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
-import { isPut, isVersion, valueBytesOf } from '../version.ts';
+import { commitTsOf, isPut, isVersion, valueBytesOf } from '../version.ts';
 
 export interface IngestRequest {
   /** In key order, each key once. */
   readonly pairs: readonly KvPair[];
+  /** The timestamp of the data from which the pairs were derived. */
+  readonly asOf: Ts;
   /** A key may belong to one row only: where somebody else has it, or is about to, the pair is left out and its key answered. */
   readonly areDistinct: boolean;
 }
@@ -23,7 +25,7 @@ export interface IngestResult {
   readonly left: readonly Key[];
 }
 
-export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest): IngestResult {
+export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestRequest): IngestResult {
   const changes = new Changes(pairs.length);
   const left: Key[] = [];
   const isEmpty = isEmptyBetween(reader, pairs[0]!.key, pairs[pairs.length - 1]!.key);
@@ -34,7 +36,8 @@ export function ingest(reader: MvccReader, { pairs, areDistinct }: IngestRequest
   for (const { key, value } of pairs) {
     const newest = isEmpty ? undefined : reader.newest(key);
     if (newest !== undefined && isVersion(newest)) {
-      if (areDistinct && !holds(newest, value)) left.push(key);
+      // A version up to `asOf` is older than the pair, yet the pair cannot be written above it.
+      if ((areDistinct || commitTsOf(newest) <= asOf) && !holds(newest, value)) left.push(key);
     } else if (areDistinct && reader.lock(key) !== undefined) left.push(key);
     else changes.putVersion(key, newest, { kind: 'put', startTs: NO_TS, commitTs: NO_TS, value });
   }

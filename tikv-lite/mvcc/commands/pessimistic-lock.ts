@@ -64,7 +64,7 @@ export function pessimisticLock(
   return reacquire(reader, request, lock, looks);
 }
 
-/** Row 4: the transaction holds the lock already. */
+/** The transaction already holds the lock. A larger for_update_ts replaces the lock's, and a smaller one leaves the lock unchanged. */
 function reacquire(
   reader: MvccReader,
   request: PessimisticLockRequest,
@@ -94,7 +94,10 @@ function reacquire(
   };
 }
 
-/** Rows 5 to 9. A request that arrives again after its transaction was committed must not lock anything. */
+/**
+ * Locks a key that has no lock. A record above for_update_ts is a write conflict, unless the request allows locking with a conflict.
+ * The request also fails if its transaction has already committed or rolled back here, or if the key exists and should not.
+ */
 function acquire(reader: MvccReader, request: PessimisticLockRequest): PessimisticLockResult {
   const { key, startTs, primary } = request;
   const newest = reader.newest(key);

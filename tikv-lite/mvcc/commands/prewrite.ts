@@ -1,8 +1,14 @@
 /**
- * Prewrite: the first phase of Percolator, optimistic or pessimistic, and the whole of a one-phase commit.
+ * Prewrite: the first phase of Percolator, optimistic or pessimistic, and the whole of a one-phase commit. The rules are TiKV's.
+ * For each key, the first case that applies decides:
  *
- * Rows in the comments are those of the decision table "Prewrite" in TiKV's rules. Rollback records never overlap with
- * versions in our layout, so the gc_fence and overlapped-rollback rows reduce to looking up the rollback itself.
+ * 1. Another transaction has a lock: 'key-is-locked', or 'pessimistic-lock-not-found' if this one should have held the lock.
+ * 2. This transaction has a pessimistic lock: it becomes a prewrite lock, without a check for conflicts.
+ * 3. This transaction has a prewrite lock: the request is a duplicate and changes nothing, unless it is a later flush.
+ * 4. The pessimistic lock is lost: the prewrite succeeds only if nothing happened on the key since start_ts.
+ * 5. There is no lock: the key is checked for write conflicts and, for an insert, for an existing value.
+ *
+ * Rollback records have keys of their own, so TiKV's rules for gc_fence and overlapped rollbacks reduce to one lookup.
  */
 
 import { assertNever, type Key, NO_TS, type Ts } from '../../../base/index.ts';
@@ -49,6 +55,8 @@ export interface PrewriteRequest {
   readonly isRetryRequest?: boolean;
   /** The client knows that no key was ever written, and that nobody else asks for them; within one process only. */
   readonly areKeysNew?: boolean;
+  /** Turns off the range probe that proves many keys absent with one read. The store sets it; it is not sent. */
+  readonly readsEveryKey?: boolean;
   readonly assertionLevel?: 'off' | 'fast' | 'strict';
   /** Above 0: the number of the flush of a pipelined transaction (`flush.ts`). */
   readonly generation?: number;
@@ -95,7 +103,7 @@ class Prewrite {
   readonly #request: PrewriteRequest;
   readonly #isPessimistic: boolean;
   readonly #promisesCommitTs: boolean;
-  /** The mutations from here on rise, and nothing was ever committed or rolled back on their keys (row P2). */
+  /** The mutations from here on are in ascending order, and nothing was ever committed or rolled back on their keys. */
   #firstNew: number;
 
   constructor(reader: MvccReader, maxTs: MaxTs, request: PrewriteRequest) {
@@ -145,7 +153,7 @@ class Prewrite {
    */
   #lookForNothing(): void {
     const { mutations, areKeysNew } = this.#request;
-    if (mutations.length <= MANY_MUTATIONS) return;
+    if (mutations.length <= MANY_MUTATIONS || this.#request.readsEveryKey === true) return;
     const { key: last, action } = mutations.at(-1)!;
     if (this.#isPessimistic && action !== 'constraint-check') return;
     const kind = last.length > KIND_LENGTH ? last.slice(0, KIND_LENGTH) : '';
@@ -181,7 +189,10 @@ class Prewrite {
     return this.#checkConstraints(mutation, action, undefined, isNew);
   }
 
-  /** Rows 2 and 3. */
+  /**
+   * Handles another transaction's lock. A pessimistic transaction gets it with a TTL of 0, so that it resolves the lock instead of
+   * waiting: a wait during prewrite would be invisible to the deadlock detector.
+   */
   #metLock(key: Key, lock: Lock, action: PessimisticAction): Checked {
     if (action === 'pessimistic-check')
       return failed({ kind: 'pessimistic-lock-not-found', key, reason: 'lock-missing' });
@@ -190,7 +201,8 @@ class Prewrite {
   }
 
   /**
-   * Rows 7 and 8. A pipelined transaction flushes a key as often as it changes it. The constraints hold each time; an
+   * Handles a prewrite lock of this transaction. A repeated request, or a flush whose generation is not newer, changes nothing.
+   * A pipelined transaction flushes a key as often as it changes it. The constraints hold each time; an
    * assertion is about what was there before the transaction, so only the first one counts.
    */
   #metOwnPrewrite(mutation: Mutation, lock: Lock): Checked {
@@ -202,7 +214,7 @@ class Prewrite {
     return { kind: 'done', minCommitTs: usesAsyncCommit(lock) ? lock.minCommitTs : NO_TS };
   }
 
-  /** Row 9: the pessimistic lock was lost (it lived in memory); nobody may have committed since the start. */
+  /** The pessimistic lock was lost with a leader's memory. The prewrite still succeeds if the key has no record at or after start_ts. */
   #amend(mutation: Mutation): Checked {
     const { key } = mutation;
     const newest = this.#reader.newest(key);
@@ -211,7 +223,10 @@ class Prewrite {
     return this.#checkAssertion(mutation, undefined, newest);
   }
 
-  /** Rows 10 to 12. */
+  /**
+   * Checks a key without a lock for conflicts and duplicates, then checks its assertion. A pessimistic transaction skips the conflict
+   * check, unless the mutation asks for it or the request is a retry; it still fails on a rollback record on its primary.
+   */
   #checkConstraints(mutation: Mutation, action: PessimisticAction, own: Lock | undefined, isNew = false): Checked {
     const request = this.#request;
     const needed = this.#isPessimistic
@@ -259,7 +274,7 @@ class Prewrite {
     return undefined;
   }
 
-  /** Row 10d: commits above for_update_ts are conflicts, rollbacks of others are not. */
+  /** For an unlocked key of a pessimistic transaction, a commit above for_update_ts is a conflict. Another transaction's rollback is not. */
   #nonLockKeyConflict(key: Key, newest: Uint8Array): KeyError | undefined {
     const { startTs, forUpdateTs } = this.#request;
     const conflict: KeyError = { kind: 'pessimistic-lock-not-found', key, reason: 'non-lock-key-conflict' };
@@ -273,7 +288,7 @@ class Prewrite {
     return undefined;
   }
 
-  /** Row 11. `newest` is what was loaded so far; a strict level loads it. */
+  /** Checks the client's claim that the key exists or does not. Level 'fast' uses only a record that is loaded already; 'strict' loads it. */
   #checkAssertion(
     mutation: Mutation,
     own: Lock | undefined,
@@ -306,7 +321,10 @@ class Prewrite {
     return { kind: 'prewritten', minCommitTs, changes: NO_CHANGES };
   }
 
-  /** Row 14; undefined when the bound is too low. */
+  /**
+   * Chooses the commit_ts of an async or one-phase commit: above max_ts, start_ts and for_update_ts, and at least the min_commit_ts of
+   * the request and of the lock. Returns undefined if that exceeds the request's max_commit_ts.
+   */
   #promise(own: Lock | undefined): Ts | undefined {
     const { startTs, forUpdateTs, minCommitTs, maxCommitTs } = this.#request;
     let base = this.#maxTs.current;
@@ -398,7 +416,7 @@ class Prewrite {
   }
 
   /**
-   * Row 15, one-phase: writes the versions themselves. Undefined when it has to fall back, as it does when a pessimistic
+   * One-phase commit: writes versions instead of locks. Undefined when it has to fall back, as it does when a pessimistic
    * transaction that neither locked nor checked its key would commit no later than the newest version there.
    */
   #commitAtOnce(checked: readonly Checked[]): PrewriteResult | undefined {

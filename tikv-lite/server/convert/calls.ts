@@ -21,9 +21,10 @@ import {
 } from '../../coprocessor/wire/messages.ts';
 import type { LockInfo } from '../../mvcc/lock.ts';
 import type { ReadTs } from '../../mvcc/read.ts';
+import { LockedRead } from '../../mvcc/read.ts';
 import { RegionError } from '../../raftstore/region-kv.ts';
 import type { RegionArguments, RegionMethod, RegionReply, RequestContext } from '../../txn/kv-service.ts';
-import { type Done, type Failed, LockedRead } from '../../txn/region-service.ts';
+import type { Done, Failed } from '../../txn/region-service.ts';
 import { contextToProto, NO_BYTES } from './basics.ts';
 import { keyErrorFromProto, lockInfoFromProto } from './key-error.ts';
 import { flushToProto, prewriteToProto } from './prewrite.ts';

@@ -4,8 +4,6 @@
  * travels with them at no cost.
  */
 
-import type { StatementOrder } from '../client/storage.ts';
-
 const ROWS_PER_STATEMENT = 2 ** 28;
 const MAX_STATEMENT = 2 ** 20 - 1;
 const ROWS_PER_KIND = 2 ** 20;
@@ -29,3 +27,6 @@ export function nextStatement(order: StatementOrder, sessionKind = 0): Statement
   const next = statementOf(order) + 1;
   return next > MAX_STATEMENT ? order : next * ROWS_PER_STATEMENT + sessionKind * ROWS_PER_KIND;
 }
+
+/** The position of a change in its transaction, by which the binlog restores the order of statements. */
+export type StatementOrder = number;

@@ -5,7 +5,7 @@
 
 import type { Key } from '../../base/index.ts';
 
-export class RisingKeys {
+export class AscendingKeys {
   #greatest = '' as Key;
 
   /** Whether `key` is above all that were asked about. */

@@ -1,0 +1,100 @@
+/** The same work on a real store with its shortcuts on and off. Spies only observe which of them take effect. */
+
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { type TestContext, test } from 'node:test';
+import { type Key, NO_TS, Opened, realEnv, type TableId } from '../../../base/index.ts';
+import { encodeIntHandle, recordKey, recordRange } from '../../../engine/index.ts';
+import { AbsentKeyFilter } from '../../../tikv-lite/cache/absent-key-filter.ts';
+import { MemoryEngine, MemoryStore, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import { DeferredBulkWrites } from '../../../tikv-lite/leveldb/deferred-bulk-writes.ts';
+import { dataKey, familyRange } from '../../../tikv-lite/mvcc/keys.ts';
+import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
+import { TableWriteTimes } from '../../../tikv-lite/txn/table-write-times.ts';
+import { TransactionRegion } from '../../../tikv-lite/txn/transaction-region.ts';
+import { temporaryDirectory } from '../kv/temporary-directory.ts';
+
+const { clock, timers } = realEnv;
+const TABLE = 7 as TableId;
+const VALUE = Buffer.from('row');
+const MEMORY = { maxMemoryBytes: 1 << 26 };
+
+function rows(from: number, count: number): readonly Key[] {
+  return Array.from({ length: count }, (_, i) => recordKey(TABLE, encodeIntHandle(from + i)));
+}
+
+async function insert(storage: Storage, keys: readonly Key[], writesNewKeys = false): Promise<void> {
+  const transaction = storage.begin(await storage.currentTs(), { mode: 'optimistic', writesNewKeys, ...MEMORY });
+  for (const key of keys) transaction.put(key, VALUE);
+  await transaction.commit();
+}
+
+/** Returns for each shortcut whether it was used. */
+async function usedShortcuts(t: TestContext, shortcuts: boolean): Promise<Record<string, boolean>> {
+  const opened = new Opened();
+  t.after(() => opened.close());
+  const { path } = opened.add(await temporaryDirectory(), (it) => it.remove());
+  const options = { directory: path, pdDirectory: join(path, 'pd'), address: '127.0.0.1:0', shortcuts };
+  const { node, pd } = opened.add(await openLoneStore(realEnv, options), (it) => it.close());
+  const storage = opened.add(await openStorage({ host: node.host, oracle: pd, clock, timers }), (it) => it.close());
+  const { engine } = node.store;
+  const prewrites = t.mock.method(TransactionRegion.prototype, 'prewrite').mock;
+  const commits = t.mock.method(TransactionRegion.prototype, 'commit').mock;
+  const locks = t.mock.method(TransactionRegion.prototype, 'pessimisticLock').mock;
+  const unchangedTables = t.mock.method(TableWriteTimes.prototype, 'areOlder').mock;
+  const filter = t.mock.method(AbsentKeyFilter.prototype, 'note').mock;
+  const deferred = t.mock.method(DeferredBulkWrites.prototype, 'noteRun').mock;
+  const writes = t.mock.method(engine, 'write').mock;
+
+  await insert(storage, rows(0, 200));
+  const wroteSortedBatch = writes.calls.some((call) => call.arguments[0].some(({ kind }) => kind === 'run'));
+  await insert(storage, rows(200, 1), true);
+  const startTs = await storage.currentTs();
+  const large = storage.begin(startTs, { mode: 'pessimistic', ...MEMORY });
+  await large.lockKeys(rows(0, 100), { forUpdateTs: startTs, waitTimeoutMs: 0 });
+  await large.lockKeys(rows(100, 1), { forUpdateTs: startTs, waitTimeoutMs: 0 });
+  for (const key of rows(1000, 4100)) large.put(key, VALUE);
+  await large.commit();
+  const bulk = storage.beginBulkWrite(await storage.currentTs());
+  const [bulkKey] = rows(9000, 1);
+  await bulk.write([{ key: bulkKey!, value: VALUE }], false);
+  await bulk.commit();
+
+  const snapshot = storage.snapshot(await storage.currentTs());
+  const scanner = snapshot.scan(recordRange(TABLE), {});
+  let count = 0;
+  for (let page = await scanner.next(500); page.length > 0; page = await scanner.next(500)) count += page.length;
+  assert.equal(count, 4302);
+  await engine.flush();
+  return {
+    rangeAndVersionCache: engine.cache !== undefined,
+    bloomFilter: filter.callCount() > 0,
+    tombstoneRanges: engine.tombstones !== undefined,
+    // The range cache holds only the `d` family, so this page can come only from the files.
+    directScan: (await engine.scanPacked?.(familyRange('h', recordRange(TABLE)), 1 << 20)) !== undefined,
+    rowCounts: storage.snapshot(await storage.currentTs()).countRecords?.(8 as TableId) !== undefined,
+    tableWriteTimes: unchangedTables.calls.some(({ result }) => result),
+    deferredBulkWrites: deferred.callCount() > 0,
+    rangeProbe: wroteSortedBatch,
+    uncheckedNewKeys: prewrites.calls.some((call) => call.arguments[0].areKeysNew),
+    uncheckedLockRetry: locks.calls.some((call) => call.arguments[0].isSentOnce),
+    unreadLocks: commits.calls.some((call) => call.arguments[0].known !== undefined),
+    ingestion: commitTsOf(engine.get(dataKey(bulkKey!))!) === NO_TS,
+  };
+}
+
+for (const shortcuts of [true, false]) {
+  test(`with shortcuts ${shortcuts ? 'on, a store uses each of them' : 'off, a store uses none of them'}`, async (t) => {
+    const used = await usedShortcuts(t, shortcuts);
+    assert.deepEqual(
+      Object.keys(used).filter((name) => used[name] !== shortcuts),
+      [],
+    );
+  });
+
+  test(`a store in memory follows the setting: ${shortcuts}`, () => {
+    const engine = new MemoryEngine();
+    const { host } = new MemoryStore({ engine, clock, timers, shortcuts });
+    assert.deepEqual([engine.tombstones !== undefined, host.hasShortcuts], [shortcuts, shortcuts]);
+  });
+}
