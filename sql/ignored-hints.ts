@@ -24,7 +24,6 @@ function hintsOf(statement: Statement): readonly Hint[] {
 }
 
 function ignoredHint({ name, argument }: Hint): Ignored | undefined {
-  if (name === 'RESOURCE_GROUP') return { what: 'RESOURCE_GROUP hint', instead: "the session's group applies" };
   if (name !== 'SET_VAR') return undefined;
   const variable = /^\w*/.exec(argument)?.[0].toLowerCase() ?? '';
   if (isHarmlessVariable(variable)) return undefined;

@@ -76,6 +76,7 @@ test('statements count for the group of their account, their session or their hi
   assert.ok(written > 1, `${written}`);
   assert.equal(await unitsOf('other'), 0);
   await app.query('SELECT /*+ RESOURCE_GROUP(other) */ * FROM t');
+  assert.deepEqual((await app.query('SHOW WARNINGS'))[0], [], 'the hint is not reported as ignored');
   const hinted = await unitsOf('other');
   assert.ok(hinted > 0);
   await app.query('SET RESOURCE GROUP other');
