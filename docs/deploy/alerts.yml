@@ -1,5 +1,5 @@
 # Alert rules for Prometheus. Scrape every process of the cluster under a job whose name begins with "shoal", as in prometheus.yml
-# beside this file. Severity "page": something does not work, or is about to; "ticket": it can wait for the morning.
+# in this folder. Severity "page" means that something is failing or about to fail; "ticket" can wait for working hours.
 groups:
   - name: shoal
     rules:
@@ -8,16 +8,16 @@ groups:
         for: 1m
         labels: { severity: ticket }
         annotations:
-          summary: '{{ $labels.instance }} does not answer'
-          remedy: Look at its log and start it again. The other processes go on without it as long as majorities are there.
+          summary: '{{ $labels.instance }} does not respond'
+          remedy: Check its log and restart it. The cluster keeps working as long as PD and every region have a quorum.
 
       - alert: ShoalNoLeadingDriver
         expr: sum(shoal_pd_leader) == 0
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: No placement driver leads, so no transaction can begin
-          remedy: A majority of them has to run and reach each other. Where their directories are lost, begin them anew from the stores (docs/placement-drivers.md).
+          summary: PD has no leader, so no transaction can start
+          remedy: A majority of the PD members must be running and connected. If their data is lost, rebuild PD from the stores (docs/placement-drivers.md).
 
       - alert: ShoalDriverQuorumAtRisk
         expr: |
@@ -26,8 +26,8 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: With {{ $value }} placement drivers left, the loss of one more stops the cluster
-          remedy: Start the missing one, or remove it and let another one join (docs/placement-drivers.md).
+          summary: Only {{ $value }} PD members are up, and losing one more stops the cluster
+          remedy: Start the missing member, or remove it and add a new one (docs/placement-drivers.md).
 
       - alert: ShoalStoreDown
         expr: sum by (state) (shoal_pd_store_states{state=~"disconnected|down"}) > 0
@@ -35,15 +35,15 @@ groups:
         labels: { severity: page }
         annotations:
           summary: '{{ $value }} stores are {{ $labels.state }}'
-          remedy: '`shoal ctl stores` names them. Start them again, or a new one with an empty directory on the same address.'
+          remedy: '`shoal ctl stores` lists them. Restart each one, or start a new store with an empty directory at the same address.'
 
       - alert: ShoalRegionWithoutMajority
         expr: sum(shoal_pd_regions_without_majority) > 0
         for: 15s
         labels: { severity: page }
         annotations:
-          summary: '{{ $value }} regions have lost most of their replicas, and what is in them can be neither read nor written'
-          remedy: Bring the stores back that are down. What never comes back, `shoal ctl recover` makes anew from what survives.
+          summary: '{{ $value }} regions have lost their quorum, and can be neither read nor written'
+          remedy: Restart the stores that are down. If they are permanently lost, run `shoal ctl recover` (docs/operation.md).
 
       - alert: ShoalDiskNearlyFull
         expr: |
@@ -52,16 +52,16 @@ groups:
         for: 5m
         labels: { severity: page }
         annotations:
-          summary: The disk of {{ $labels.instance }} is full within a day, or nearly so now
-          remedy: Make room, add a store, or purge binary logs. A store that is full refuses writes.
+          summary: The disk of {{ $labels.instance }} is nearly full, or will be full within a day
+          remedy: Free some space, add a store, or purge binary logs. A store with a full disk refuses writes.
 
       - alert: ShoalStoreSlow
         expr: shoal_store_slow_score > 80
         for: 2m
         labels: { severity: ticket }
         annotations:
-          summary: The disk of {{ $labels.instance }} takes long to write
-          remedy: Look for what else uses it. `shoal ctl scheduler evict-leaders` takes the load from the store.
+          summary: Disk writes on {{ $labels.instance }} are slow
+          remedy: Check for other users of the disk. `shoal ctl scheduler evict-leaders` moves load away from the store.
 
       - alert: ShoalBinlogBehind
         expr: shoal_binlog_delay_seconds > 60
@@ -69,7 +69,7 @@ groups:
         labels: { severity: page }
         annotations:
           summary: The binary log of {{ $labels.instance }} is {{ $value | humanizeDuration }} behind
-          remedy: '`shoal_binlog_held_up_by` names the regions that it waits for.'
+          remedy: '`shoal_binlog_held_up_by` gives the id of the region that the binlog is waiting for.'
 
       - alert: ShoalBinlogHistoryLost
         expr: shoal_binlog_history_lost == 1
@@ -92,30 +92,30 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: A replica that reads from {{ $labels.instance }} is {{ $value | humanizeDuration }} behind
-          remedy: SHOW PROCESSLIST names it. It is slower than the writers, or stands still.
+          remedy: Find it in information_schema.BINLOG_READERS. It has stalled, or cannot keep up with the writes.
 
       - alert: ShoalColumnarCopyBehind
         expr: shoal_columnar_delay_seconds > 60
         for: 5m
         labels: { severity: ticket }
         annotations:
-          summary: The columnar copies of {{ $labels.instance }} are {{ $value | humanizeDuration }} behind
-          remedy: Large queries read rows meanwhile, and take longer. A long transaction or a region without a leader may hold them up.
+          summary: The columnar replicas of {{ $labels.instance }} are {{ $value | humanizeDuration }} behind
+          remedy: Look for a long transaction or a region without a leader. Until then, large queries use the row store and are slower.
 
       - alert: ShoalBackupLogBehind
         expr: min by (target) (shoal_backup_log_lag_seconds) > 300
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: What was committed in the last {{ $value | humanizeDuration }} is not in the backup {{ $labels.target }}
-          remedy: SHOW BACKUP LOGS STATUS says why.
+          summary: The commits of the last {{ $value | humanizeDuration }} are not in the backup {{ $labels.target }}
+          remedy: SHOW BACKUP LOGS STATUS shows the reason.
 
       - alert: ShoalBackupFailed
         expr: shoal_backup_failed == 1
         labels: { severity: ticket }
         annotations:
           summary: The last backup of {{ $labels.instance }} has failed
-          remedy: SHOW BACKUPS says why. The same command goes on where it was.
+          remedy: SHOW BACKUPS shows the reason. Run the same command again to resume the backup.
 
       - alert: ShoalManyErrors
         expr: |
@@ -124,20 +124,20 @@ groups:
         for: 2m
         labels: { severity: page }
         annotations:
-          summary: '{{ $labels.instance }} answers more than a tenth of all statements with an error'
-          remedy: The label errno of shoal_sql_errors says with which, events_statements_summary_by_digest for which statements.
+          summary: More than 10% of the statements on {{ $labels.instance }} fail
+          remedy: The errno label of shoal_sql_errors shows the errors, and events_statements_summary_by_digest shows the statements.
 
       - alert: ShoalConnectionsNearLimit
         expr: shoal_sql_connections > 0.8 * shoal_sql_connection_limit
         for: 1m
         labels: { severity: page }
         annotations:
-          summary: '{{ $labels.instance }} has {{ $value }} connections, and soon refuses more'
+          summary: '{{ $labels.instance }} has {{ $value }} connections, which is close to its limit'
           remedy: Add a gateway, raise `max_connections`, or find the client that does not close its connections (SHOW PROCESSLIST).
 
       - alert: ShoalCertificateExpires
         expr: shoal_certificate_expires_seconds - time() < 14 * 24 * 3600
         labels: { severity: page }
         annotations:
-          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} ends in {{ $value | humanizeDuration }}
-          remedy: Put a new one in its place and restart the process.
+          summary: The {{ $labels.use }} certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}
+          remedy: Replace the certificate and restart the process.

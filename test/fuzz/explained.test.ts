@@ -105,8 +105,8 @@ describe('excuses of the fuzzer', () => {
     assert.equal(await explain('SELECT {GREATEST({t1.id}, {t1.c1})} FROM r1 t1', rows(['0'], ['1'])), undefined);
   });
 
-  it('are the kinds that docs/mysql.md lists', () => {
-    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql.md'), 'utf8');
+  it('are the kinds that docs/mysql-edge-cases.md lists', () => {
+    const page = readFileSync(join(import.meta.dirname, '..', '..', '..', 'docs', 'mysql-edge-cases.md'), 'utf8');
     const section = page.split(/^## /m).find((text) => text.startsWith('Differences that the fuzzer')) ?? '';
     const listed = [...section.matchAll(/^\| `([a-z-]+)` \|/gm)].map(([, kind]) => kind);
     assert.deepEqual(listed.toSorted(), EXCUSES.map(({ kind }) => kind).toSorted());

@@ -1,6 +1,6 @@
 /**
  * Decides whether a difference between Shoal and MySQL 8.0 is a known one. Every excuse inspects types, values or error numbers, and has a
- * row in `docs/mysql.md`. An internal error is never excused.
+ * row in `docs/mysql-edge-cases.md`. An internal error is never excused.
  */
 
 import { type Difference, isInternalError } from './answers.ts';

@@ -1,4 +1,4 @@
-# What all processes share. Every key is one of `--config`; a change takes effect when they restart.
+# The configuration file of all processes (docs/configuration.md). A change takes effect when they restart.
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -8,13 +8,13 @@ data:
   shoal.toml: |
     [pd]
     endpoints = ["shoal-pd-0.shoal-pd:2379", "shoal-pd-1.shoal-pd:2379", "shoal-pd-2.shoal-pd:2379"]
-    # A store that is away for longer is replaced by others.
+    # The replicas of a store that is unreachable for longer are recreated on other stores.
     max-store-down-s = 1800
 
     [server]
     host = "0.0.0.0"
-    # Unready, but serving as before, until every load balancer has noticed; then connections end between their transactions.
-    # terminationGracePeriodSeconds of the gateways is more than both together.
+    # A stopping gateway keeps serving until the load balancers notice, then closes connections between transactions.
+    # terminationGracePeriodSeconds of the gateways must exceed the sum of these two.
     graceful-wait-s = 15
     drain-s = 30
 

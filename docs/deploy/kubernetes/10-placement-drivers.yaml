@@ -1,4 +1,4 @@
-# Three placement drivers, of which any two keep the cluster going. Their number stays: more of them join as docs/placement-drivers.md says.
+# Three PD members, of which two must be up. Do not scale this set; add members as docs/placement-drivers.md describes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -6,7 +6,7 @@ metadata:
   labels: &labels { app.kubernetes.io/name: shoal, app.kubernetes.io/component: pd }
 spec:
   clusterIP: None
-  # They need each other to become ready.
+  # The members must find each other before they can become ready.
   publishNotReadyAddresses: true
   selector: *labels
   ports:
@@ -65,7 +65,7 @@ spec:
             - { name: grpc, containerPort: 2379 }
             - { name: status, containerPort: 2378 }
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 1, failureThreshold: 120 }
-          # Not /health: that fails while nobody leads, and whoever restarts the others then makes it worse.
+          # /health fails while PD has no leader, and restarting members then would prolong the outage.
           livenessProbe: { httpGet: { path: /live, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 5, timeoutSeconds: 3 }
           resources:

@@ -1,4 +1,4 @@
-# Three stores, each with all of the data; with more of them each has a part. Before you make them fewer empty the last one with
+# With three stores, each holds all data; with more, each holds a part. Before you scale down, empty the last store with
 # `shoal ctl store remove`, and wait until it is a tombstone.
 apiVersion: v1
 kind: Service
@@ -31,7 +31,7 @@ spec:
   serviceName: shoal-store
   replicas: 3
   podManagementPolicy: Parallel
-  # One that was updated has caught up before the next one goes.
+  # Gives an updated store time to catch up before the next one is stopped.
   minReadySeconds: 30
   selector:
     matchLabels: *labels
@@ -53,7 +53,7 @@ spec:
           whenUnsatisfiable: ScheduleAnyway
           labelSelector: { matchLabels: *labels }
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
-      # It hands the leadership of its regions over first.
+      # A stopping store first transfers its Raft leaders.
       terminationGracePeriodSeconds: 60
       containers:
         - name: store
@@ -73,9 +73,9 @@ spec:
           ports:
             - { name: grpc, containerPort: 20160 }
             - { name: status, containerPort: 20180 }
-          # The status port opens when a placement driver knows the store, which may take until the log is replayed.
+          # The status port opens once the store has replayed its log and registered with PD.
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 2, failureThreshold: 900 }
-          # A store whose disk has failed it says so itself, whatever the others do.
+          # This fails if the store's disk has failed, and does not depend on other processes.
           livenessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 5, timeoutSeconds: 3 }
           resources:

@@ -1,4 +1,4 @@
-# Writers of the binary log, for replicas, CDC tools and backups to a second. Two of them write the same files.
+# Binlog nodes, for replicas, CDC tools and point-in-time recovery. Both write identical files.
 apiVersion: v1
 kind: Service
 metadata:

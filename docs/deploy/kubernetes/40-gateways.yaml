@@ -1,4 +1,4 @@
-# Gateways speak MySQL and keep nothing but their certificate and temporary files. Clients connect to the service `shoal`, port 3306.
+# MySQL gateways, which store no table data. Clients connect to the service `shoal` on port 3306.
 apiVersion: v1
 kind: Service
 metadata:
@@ -56,7 +56,7 @@ spec:
                 topologyKey: kubernetes.io/hostname
                 labelSelector: { matchLabels: *labels }
       securityContext: { runAsNonRoot: true, runAsUser: 1000, runAsGroup: 1000, fsGroup: 1000 }
-      # More than graceful-wait-s and drain-s together.
+      # This must exceed the sum of graceful-wait-s and drain-s.
       terminationGracePeriodSeconds: 60
       containers:
         - name: sql
@@ -66,7 +66,7 @@ spec:
             - --config=/etc/shoal/shoal.toml
             - --data-dir=/data/sql
           env:
-            # For backups to a bucket; the secret may be missing.
+            # Credentials for backups to S3. The secret is optional.
             - name: AWS_ACCESS_KEY_ID
               valueFrom: { secretKeyRef: { name: shoal-backup, key: access-key, optional: true } }
             - name: AWS_SECRET_ACCESS_KEY
@@ -76,7 +76,7 @@ spec:
             - { name: status, containerPort: 10080 }
           startupProbe: { httpGet: { path: /live, port: status }, periodSeconds: 1, failureThreshold: 600 }
           livenessProbe: { httpGet: { path: /live, port: status }, periodSeconds: 10, timeoutSeconds: 5, failureThreshold: 6 }
-          # Fails as soon as it is asked to stop, and while it cannot reach the data.
+          # This fails once the gateway is asked to stop, and while it cannot reach PD or the stores.
           readinessProbe: { httpGet: { path: /health, port: status }, periodSeconds: 3, timeoutSeconds: 3, failureThreshold: 2 }
           resources:
             requests: { cpu: 500m, memory: 2Gi }

@@ -10,7 +10,7 @@ export interface Case extends Difference, Evidence {
 }
 
 export interface Excuse {
-  /** The name under which `docs/mysql.md` lists it. */
+  /** The name under which `docs/mysql-edge-cases.md` lists it. */
   readonly kind: string;
   readonly holds: (found: Case) => boolean;
 }
