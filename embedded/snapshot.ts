@@ -13,7 +13,7 @@ import { readWithLog } from './snapshot-with-log.ts';
 
 const MAGIC = 'SHOALSNP';
 /** The version of the file format. Format 1 also contained a Raft log. */
-const FORMAT = 2;
+export const FORMAT = 2;
 const HEADER_BYTES = MAGIC.length + 4;
 const FULL_SCAN = { start: '' as Key };
 /** Level 1 already shrinks the data a lot and is five times as fast as the default. */

@@ -32,7 +32,7 @@ export interface Checkpoint {
 
 const NAME = 'checkpoint.json';
 /** Format 1 has no checksum. */
-const FORMAT = 2;
+export const FORMAT = 2;
 
 interface Stored {
   readonly format: number;

@@ -17,7 +17,7 @@ import { mapInJournal } from './rebuild.ts';
 import { encodeMap, type MapChange, type SharedMap, withChange } from './shared-map.ts';
 import { mapOfState, newBound, newMember } from './shared-state.ts';
 
-const FORMAT = 1;
+export const FORMAT = 1;
 
 interface MemberRecord extends Member {
   readonly format: number;

@@ -15,9 +15,9 @@ import type { RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { groupJson, groupsOfRecord, type RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 
-const FORMAT = 1;
+export const FORMAT = 1;
 /** The format of the marker file that is left when the state moves into a PD group. It has no other content. */
-const MEMBER_FORMAT = 2;
+export const MEMBER_FORMAT = 2;
 const MEMBER_MARK = Buffer.from(`{ "format": ${MEMBER_FORMAT} }\n`);
 /** The checksum is the last field and covers everything before it. Files of earlier versions have none. */
 const CHECKSUM = /,\n "checksum": "([0-9a-f]{8})"\n\}\n$/;

@@ -48,7 +48,7 @@ export function distributionOf(collected: CollectedTable, table: TableInfo, offs
   return found?.type === (column && keyTypeOf(column.type)) ? found?.distribution : undefined;
 }
 
-const FORMAT = 1;
+export const FORMAT = 1;
 
 interface StoredColumn {
   readonly id: number;

@@ -17,13 +17,14 @@ import { promisify } from 'node:util';
 import { createConnection } from 'mysql2/promise';
 import { freePorts, type RoleLine } from '../support/role-process.ts';
 import { checkTypes, exampleRun, examplesOf, installTools, writeExamples } from './examples.ts';
+import { brokenLinks } from './links.ts';
 
 const run = promisify(execFile);
 const repository = join(import.meta.dirname, '..', '..', '..');
 const STOP_LIMIT_MS = 10_000;
 const MAX_PACKAGE_BYTES = 3e6;
 const MAX_INSTALLED_BYTES = 30e6;
-const PAGES = ['README.md', 'docs/in-tests.md'];
+const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
 
 /** As on a machine of its own: this process runs below an npm, whose settings its children would take for theirs. */
 const environment: NodeJS.ProcessEnv = {
@@ -151,8 +152,17 @@ async function rolesStart(directory: string): Promise<void> {
 
 async function holdsWhatRuns(directory: string): Promise<void> {
   const names = await readdir(join(directory, 'node_modules', 'shoal'), { recursive: true });
-  const strange = names.filter((name) => /\.(map|ts)$|^(test|bench|scripts)|^dist\/(test|bench)/.test(name));
+  const strange = names.filter((name) =>
+    /\.(map|ts)$|^(test|scripts)|^bench\/(?!README\.md$)|^dist\/(test|bench)/.test(name),
+  );
   if (strange.length > 0) throw new Error(`not needed to run: ${strange.slice(0, 5).join(', ')}`);
+}
+
+async function linksResolve(directory: string): Promise<void> {
+  const root = join(directory, 'node_modules', 'shoal');
+  const files = (await readdir(root, { recursive: true })).filter((name) => !name.startsWith('node_modules'));
+  const broken = brokenLinks(root, files);
+  if (broken.length > 0) throw new Error(`broken links:\n${broken.join('\n')}`);
 }
 
 async function sizeOf(directory: string): Promise<number> {
@@ -200,6 +210,7 @@ async function fromFile(directory: string): Promise<void> {
     await run('npm', ['install', packed], { cwd: installed, env: environment });
   });
   await check('it holds what runs', () => holdsWhatRuns(installed));
+  await check('the links of its manual resolve', () => linksResolve(installed));
   await check('it is small', () => isSmall(installed, packed));
   await check('npx shoal start', () => servesWhileNpmRuns(installed, 'npx', ['shoal', 'start']));
   await check('shoal pd, store and sql', () => rolesStart(installed));

@@ -23,7 +23,7 @@ export interface KeptWrites {
   readonly summary?: SpanSummary | undefined;
 }
 
-const FORMAT = 1;
+export const FORMAT = 1;
 
 export function encodeKeptWrites(all: readonly KeptWrites[]): Uint8Array {
   const writer = new ByteWriter(1024);

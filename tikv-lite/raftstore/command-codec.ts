@@ -25,7 +25,7 @@ export type RegionCommand =
   | { readonly kind: 'destroy-range'; readonly epochVersion: number; readonly range: KeyRange }
   | AdminCommand;
 
-const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 1;
 const KIND_WRITE = 1;
 const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;

@@ -11,7 +11,7 @@ import { filesOf } from '../copy-frames.ts';
 import { decodeBlock, encodeBlock } from './arrow-block.ts';
 
 /** Of the list and of what it names; others are not read. */
-const FORMAT = 1;
+export const FORMAT = 1;
 const LIST = 'blocks';
 
 interface FileEntry {

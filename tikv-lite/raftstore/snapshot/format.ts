@@ -13,7 +13,7 @@ import type { Region } from '../../../pd/index.ts';
 import { ByteReader, ByteWriter } from '../byte-writer.ts';
 import { readRegion, writeRegion } from '../region-codec.ts';
 
-const FORMAT_VERSION = 1;
+export const FORMAT_VERSION = 1;
 const HEADER_BYTES = 8;
 /** A block is closed once it has this much; only a single large pair makes a longer one. */
 const BLOCK_BYTES = 256 << 10;

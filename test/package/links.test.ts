@@ -1,0 +1,32 @@
+import assert from 'node:assert/strict';
+import { readdirSync, readFileSync, statSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { brokenLinks } from './links.ts';
+
+const root = join(import.meta.dirname, '..', '..', '..');
+
+/** Returns what `files` in package.json selects outside dist/. `npm run test:package` checks the real package. */
+function packedFiles(): readonly string[] {
+  const { files } = JSON.parse(readFileSync(join(root, 'package.json'), 'utf8')) as { readonly files: string[] };
+  const expand = (path: string): readonly string[] =>
+    statSync(join(root, path)).isDirectory()
+      ? [path, ...readdirSync(join(root, path)).flatMap((name) => expand(join(path, name)))]
+      : [path];
+  const listed = files.filter((entry) => !/^(!|dist\/)/.test(entry)).flatMap(expand);
+  return ['README.md', 'LICENSE', ...listed].filter((path) => !files.includes(`!${path}`));
+}
+
+test('the pages in the package link only to files and headings that it contains', () => {
+  assert.deepEqual(brokenLinks(root, packedFiles()), []);
+});
+
+test('a link to a file outside the package is reported', () => {
+  assert.ok(brokenLinks(root, ['README.md']).includes('README.md: docs/mysql.md'));
+});
+
+test('the README links to every page of the manual', () => {
+  const readme = readFileSync(join(root, 'README.md'), 'utf8');
+  const missing = packedFiles().filter((path) => /^docs\/.*\.md$/.test(path) && !readme.includes(`(${path})`));
+  assert.deepEqual(missing, []);
+});

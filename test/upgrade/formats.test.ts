@@ -1,0 +1,55 @@
+/** The package version must change with each storage or protocol format. docs/upgrade.md records the formats of each version. */
+
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { FORMAT as BACKUP } from '../../backup/layout.ts';
+import { version } from '../../base/index.ts';
+import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
+import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
+import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
+import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/server/durable-state.ts';
+import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
+import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/copy-files.ts';
+import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';
+import { FORMAT as CHANGE_FEED_CHECKPOINT } from '../../tikv-lite/feed/persisted-writes.ts';
+import { FORMAT_VERSION as RAFT_COMMANDS } from '../../tikv-lite/raftstore/command-codec.ts';
+import { LOG_FORMAT_VERSION as RAFT_LOG } from '../../tikv-lite/raftstore/log/segment-format.ts';
+import { STORE_FORMAT_VERSION as STORE_DIRECTORY } from '../../tikv-lite/raftstore/open-store.ts';
+import { FORMAT_VERSION as RAFT_SNAPSHOTS } from '../../tikv-lite/raftstore/snapshot/format.ts';
+
+const FORMATS = {
+  'Store directory': STORE_DIRECTORY,
+  'Raft log': RAFT_LOG,
+  'Raft commands': RAFT_COMMANDS,
+  'Raft snapshots': RAFT_SNAPSHOTS,
+  'Change feed checkpoint': CHANGE_FEED_CHECKPOINT,
+  'PD state': PD_STATE,
+  'PD directory': PD_DIRECTORY,
+  'PD members': PD_MEMBERS,
+  'Binlog events': BINLOG_EVENTS,
+  'Binlog checkpoint': BINLOG_CHECKPOINT,
+  Backup: BACKUP,
+  'Embedded snapshot': EMBEDDED_SNAPSHOT,
+  'Columnar replica files': COLUMNAR_REPLICA_FILES,
+  'Table statistics': TABLE_STATISTICS,
+};
+
+const root = join(import.meta.dirname, '..', '..', '..');
+
+test('the last column of the format table is this version, with the formats that it writes', () => {
+  const page = readFileSync(join(root, 'docs', 'upgrade.md'), 'utf8');
+  const section = page.split(/^## /m).find((text) => text.startsWith('Format versions')) ?? '';
+  const lastColumn = [...section.matchAll(/^\| (.+?) \|.* (\S+) \|$/gm)].map(([, name, value]) => [name, value]);
+  assert.deepEqual(
+    Object.fromEntries(lastColumn),
+    { Format: version, ...Object.fromEntries(Object.entries(FORMATS).map(([name, format]) => [name, String(format)])) },
+    'raise the version in package.json, and add a column for it to the format table of docs/upgrade.md',
+  );
+});
+
+test('the lock file has the version of the package', () => {
+  const lock = JSON.parse(readFileSync(join(root, 'package-lock.json'), 'utf8')) as { readonly version: string };
+  assert.equal(lock.version, version);
+});
