@@ -7,6 +7,7 @@
 
 import type { TableId } from '../base/index.ts';
 import {
+  callsFunction,
   type IndexInfo,
   identityOf,
   isOrderedIndex,
@@ -19,7 +20,6 @@ import type { LoadData } from '../parser/index.ts';
 import type { Transaction } from '../tikv-lite/index.ts';
 import type { PlanEnvironment } from './binder/bind-context.ts';
 import { type BoundInsert, bindLoad, type LoadOptions } from './binder/bind-insert.ts';
-import { mayWait } from './binder/stored-calls.ts';
 import { writeBinlogNote } from './catalog/binlog-records.ts';
 import type { Catalog } from './catalog/catalog.ts';
 import type { CatalogSnapshot } from './catalog/catalog-snapshot.ts';
@@ -53,7 +53,7 @@ export async function loadAside(load: AsideLoad, fill: (insert: InsertBatch) => 
   const { database, table, initial, sets } = bindLoad(statement, environment, options);
   if (!mayGoAside(environment.catalog, database, table) || initial.initial.length > 0) return false;
   // Nobody here would run a suspended batch again.
-  if (sets.some(({ value }) => value !== undefined && mayWait(value))) return false;
+  if (sets.some(({ value }) => value !== undefined && callsFunction(value, ({ waits }) => waits))) return false;
   context.access.check([...environment.needs]);
   context.transaction.refuseWhenReadOnly();
   const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;

@@ -16,7 +16,7 @@ import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
 import { compileKeyedOr } from './keyed-or.ts';
 import { compileLongIn } from './long-in.ts';
-import { findFunction } from './registry.ts';
+import { findFunction, functionTraits } from './registry.ts';
 import { asTruthValue, truthOf } from './truth.ts';
 import { withOwnText, withRoomFor } from './working-memory.ts';
 
@@ -76,7 +76,7 @@ function compileNode(expression: Expression): CompiledNode {
 /** Whether the same columns make the same value, whoever asks and however often. */
 export function isPure(expression: Expression): boolean {
   if (expression.kind !== 'call') return true;
-  return findFunction(expression.name)?.pure === true && expression.args.every(isPure);
+  return functionTraits(expression.name).volatility === 'immutable' && expression.args.every(isPure);
 }
 
 export function compileExpression(expression: Expression): CompiledExpression {

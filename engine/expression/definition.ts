@@ -16,6 +16,7 @@ import type { Json } from '../types/json.ts';
 import type { CompiledNode } from './compiled-node.ts';
 import type { EvaluationContext, SqlMode } from './evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from './expression.ts';
+import type { FunctionTraits } from './function-traits.ts';
 
 /** What binding an expression needs to know of the session. */
 export interface ResolveOptions {
@@ -34,12 +35,7 @@ export interface FunctionDefinition {
   readonly name: string;
   readonly minArgs: number;
   readonly maxArgs: number;
-  /** The same arguments give the same answer and nothing else happens: may be folded. */
-  readonly pure: boolean;
-  /** Must run row by row in order. */
-  readonly sequential: boolean;
-  /** Short arguments may keep it busy for milliseconds. */
-  readonly mayTakeLong?: boolean;
+  readonly traits: FunctionTraits;
   resolve(args: readonly Expression[], options: ResolveOptions): Expression;
   compile(call: CallExpression, args: readonly CompiledNode[]): CompiledNode;
 }

@@ -4,13 +4,13 @@ import type { Datum } from '../types/datum.ts';
 import { type CompiledNode, NO_ROW } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
-import { findFunction } from './registry.ts';
+import { functionTraits } from './registry.ts';
 
 export type Compile = (expression: Expression) => CompiledNode;
 
 export function isSameForAllRows(value: Expression): boolean {
   if (value.kind !== 'call') return value.kind !== 'column';
-  return findFunction(value.name)?.pure === true && value.args.every(isSameForAllRows);
+  return functionTraits(value.name).volatility === 'immutable' && value.args.every(isSameForAllRows);
 }
 
 export interface FixedValues {

@@ -6,7 +6,7 @@ import { compileExpression } from './compile.ts';
 import { NO_ROW } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
-import { findFunction } from './registry.ts';
+import { functionTraits } from './registry.ts';
 
 /**
  * Replaces constant sub-trees by their values. Parameters are not constants: their values change between executions.
@@ -22,7 +22,8 @@ export function foldConstants(expression: Expression, context: EvaluationContext
     return folded;
   });
   const call = changed ? { ...expression, args } : expression;
-  if (findFunction(call.name)?.pure !== true || !args.every((arg) => arg.kind === 'constant')) return call;
+  if (functionTraits(call.name).volatility !== 'immutable' || !args.every((arg) => arg.kind === 'constant'))
+    return call;
   let warned = false;
   const quiet: EvaluationContext = Object.create(context, {
     warn: { value: () => (warned = true) },

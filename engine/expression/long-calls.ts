@@ -2,7 +2,7 @@
 
 import type { FieldType } from '../types/field-type.ts';
 import type { CallExpression, Expression } from './expression.ts';
-import { findFunction } from './registry.ts';
+import { functionTraits } from './registry.ts';
 
 /** Of all calls in an expression that is slow by its width. */
 const MANY_OPERANDS = 1000;
@@ -22,7 +22,7 @@ export function mayTakeLong(expression: Expression): boolean {
     operands += part.name === 'in' ? 1 : part.args.length;
     isSlow ||=
       operands > MANY_OPERANDS ||
-      findFunction(part.name)?.mayTakeLong === true ||
+      functionTraits(part.name).duration === 'pattern' ||
       part.args.some(isLong) ||
       makesLong(part);
     return true;

@@ -5,6 +5,8 @@ import { explicitCastFunctions } from './cast/explicit-cast.ts';
 import { losslessCastFunction } from './cast/lossless-cast.ts';
 import { operandCastFunctions } from './cast/operand-cast.ts';
 import type { FunctionDefinition } from './definition.ts';
+import type { Expression } from './expression.ts';
+import { DEPENDS_ON_SETTINGS, type FunctionTraits } from './function-traits.ts';
 import { amountFunctions } from './functions/amounts.ts';
 import { arithmeticFunctions } from './functions/arithmetic.ts';
 import { bitFunctions } from './functions/bit.ts';
@@ -93,4 +95,15 @@ export function findFunction(name: string): FunctionDefinition | undefined {
 /** Names of everything that can be called, sorted. */
 export function functionNames(): string[] {
   return [...functions.keys(), ...Object.keys(ALIASES)].sort();
+}
+
+/** A name that is not in the registry is a form that the binder replaces, such as GROUPING(), and counts as stable. */
+export function functionTraits(name: string): FunctionTraits {
+  return findFunction(name)?.traits ?? DEPENDS_ON_SETTINGS;
+}
+
+/** Whether the expression calls a function whose traits pass `test`. */
+export function callsFunction(expression: Expression, test: (traits: FunctionTraits) => boolean): boolean {
+  if (expression.kind !== 'call') return false;
+  return test(functionTraits(expression.name)) || expression.args.some((arg) => callsFunction(arg, test));
 }

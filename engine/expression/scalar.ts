@@ -16,6 +16,7 @@ import type {
 } from './definition.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { CallExpression, Expression } from './expression.ts';
+import type { FunctionTraits } from './function-traits.ts';
 import { binaryStringOf, bytesOfBinaryString } from './text/binary-string.ts';
 
 export interface ScalarSpec<K extends readonly ArgumentKind[]> {
@@ -24,7 +25,7 @@ export interface ScalarSpec<K extends readonly ArgumentKind[]> {
   /** How many of the last `args` may be left out. */
   readonly optional?: number;
   readonly result: ResultRule;
-  readonly pure?: boolean;
+  readonly traits: FunctionTraits;
   /** The function changes its first argument, whose collation the other texts take on. */
   readonly followsFirst?: boolean;
   readonly evaluate: ScalarBody<K>;
@@ -41,13 +42,13 @@ type AnyBody = (context: EvaluationContext, ...values: never[]) => Datum;
 export function scalar<const K extends readonly ArgumentKind[]>(
   spec: ScalarSpec<K> | BoundScalarSpec<K>,
 ): FunctionDefinition {
-  const { name, args: kinds, optional = 0, pure = true } = spec;
+  const { name, args: kinds, optional = 0, traits } = spec;
+  const pure = traits.volatility === 'immutable';
   return {
     name,
     minArgs: kinds.length - optional,
     maxArgs: kinds.length,
-    pure,
-    sequential: false,
+    traits,
     resolve: (args, options) => resolveWithKinds(name, args, (i) => kinds[i]!, spec, options),
     compile: (call, args) => {
       const body = ('bind' in spec ? spec.bind(call) : spec.evaluate) as unknown as AnyBody;
@@ -63,7 +64,7 @@ export interface VariadicSpec<K extends ArgumentKind> {
   /** The kind of all arguments, or by position. */
   readonly kind: K | ((index: number, count: number) => K);
   readonly result: ResultRule;
-  readonly pure?: boolean;
+  readonly traits: FunctionTraits;
 }
 
 /** Any number of arguments, NULL if one of them is. */
@@ -95,15 +96,15 @@ function many<K extends ArgumentKind>(
   nullRule: 'propagate' | 'pass',
   bodyOf: (call: CallExpression) => ManyBody,
 ): FunctionDefinition {
-  const { name, pure = true } = spec;
+  const { name, traits } = spec;
+  const pure = traits.volatility === 'immutable';
   const kindOf = (index: number, count: number) =>
     typeof spec.kind === 'function' ? spec.kind(index, count) : spec.kind;
   return {
     name,
     minArgs: spec.minArgs,
     maxArgs: spec.maxArgs ?? Number.POSITIVE_INFINITY,
-    pure,
-    sequential: false,
+    traits,
     resolve: (args, options) => resolveWithKinds(name, args, (i) => kindOf(i, args.length), spec, options),
     compile: (call, args) => {
       const plain = bodyOf(call);

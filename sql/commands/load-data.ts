@@ -8,6 +8,7 @@ import {
   type Charset,
   type ColumnInfo,
   type Datum,
+  functionTraits,
   type SqlError,
   sqlErrors,
   type TableInfo,
@@ -15,7 +16,7 @@ import {
 import type { ColumnReference, FunctionCall, LoadData } from '../../parser/index.ts';
 import { containsNode } from '../binder/ast-walk.ts';
 import { columnOffset } from '../binder/bind-insert.ts';
-import { isStoredCall, WAITING } from '../binder/stored-calls.ts';
+import { isStoredCall } from '../binder/stored-calls.ts';
 import { type LoadBatch, LoadTotals } from '../dml/load-rows.ts';
 import { type DelimitedFormat, DelimitedReader, type RowReader } from '../files/delimited-rows.ts';
 import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../files/file-format.ts';
@@ -158,7 +159,7 @@ function rowsPerBatch({ assignments }: LoadData): number {
   const calls = (test: (call: FunctionCall) => boolean): boolean =>
     containsNode(assignments, (node) => node.kind === 'call' && test(node as FunctionCall));
   if (calls(isStoredCall)) return 1;
-  return calls(({ name }) => WAITING.has(name)) ? ROWS_PER_WAITING_BATCH : ROWS_PER_BATCH;
+  return calls(({ name }) => functionTraits(name).waits) ? ROWS_PER_WAITING_BATCH : ROWS_PER_BATCH;
 }
 
 type InsertBatch = (batch: LoadBatch) => Promise<void>;

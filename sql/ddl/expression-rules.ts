@@ -3,7 +3,7 @@
  * no queries and no variables. Each owner has errors of its own.
  */
 
-import { type ColumnInfo, type SqlError, sqlErrors } from '../../engine/index.ts';
+import { type ColumnInfo, functionTraits, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Expression, FunctionCall, WindowFunction } from '../../parser/index.ts';
 import { isCondition } from '../binder/expression-text.ts';
 import { isStoredCall } from '../binder/stored-calls.ts';
@@ -73,47 +73,6 @@ function errorsFor({ kind, name, isAdded }: ExpressionOwner): OwnerErrors {
   }
 }
 
-/** Functions that wait, lock or leave something behind. */
-const NEVER: ReadonlySet<string> = new Set([
-  'name_const',
-  'sleep',
-  'benchmark',
-  'get_lock',
-  'release_lock',
-  'release_all_locks',
-  'is_free_lock',
-  'is_used_lock',
-  'load_file',
-  'found_rows',
-  'row_count',
-  'last_insert_id',
-  'master_pos_wait',
-]);
-
-/** Functions whose answer depends on more than their arguments: for defaults only. */
-const VOLATILE: ReadonlySet<string> = new Set([
-  'connection_id',
-  'curdate',
-  'current_role',
-  'current_user',
-  'curtime',
-  'database',
-  'now',
-  'rand',
-  'random_bytes',
-  'session_user',
-  'sysdate',
-  'system_user',
-  'unix_timestamp',
-  'user',
-  'utc_date',
-  'utc_time',
-  'utc_timestamp',
-  'uuid',
-  'uuid_short',
-  'version',
-]);
-
 const QUERIES: ReadonlySet<string> = new Set(['subquery', 'exists', 'in-subquery', 'quantified', 'match']);
 const VARIABLES: ReadonlySet<string> = new Set(['user-variable', 'system-variable', 'variable-assignment']);
 
@@ -140,7 +99,8 @@ function checkParts(owner: ExpressionOwner, errors: OwnerErrors, value: unknown)
     if (value.kind === 'call' && 'name' in value && typeof value.name === 'string') {
       const { name } = value;
       if (isStoredCall(value as FunctionCall)) throw errors.namedFunction(quoteIdentifier(name));
-      if (NEVER.has(name) || (owner.kind !== 'default' && VOLATILE.has(name))) throw errors.namedFunction(name);
+      const use = functionTraits(name).inTableDefinitions;
+      if (use === 'refused' || (use === 'defaults only' && owner.kind !== 'default')) throw errors.namedFunction(name);
     }
   }
   for (const item of Object.values(value)) checkParts(owner, errors, item);

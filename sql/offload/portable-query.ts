@@ -1,20 +1,11 @@
 /** Query plans made ready to travel: packed once, however often they run. */
 
+import { functionTraits } from '../../engine/index.ts';
 import { callsPrograms, type SelectPlan } from '../executor/select-plan.ts';
 import type { CteDefinition } from '../plan/logical-plan.ts';
 import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
 import { NotPortable, pack } from './packing.ts';
 import type { PortableQuery } from './task.ts';
-
-/** Functions that wait, or whose state is the server's. */
-const AT_HOME: ReadonlySet<string> = new Set([
-  'sleep',
-  'get_lock',
-  'release_lock',
-  'release_all_locks',
-  'is_free_lock',
-  'is_used_lock',
-]);
 
 const packed = new WeakMap<SelectPlan, Buffer | 'stays'>();
 
@@ -41,7 +32,7 @@ function packQuery({ physical, columns, readTables, isAnalyzed }: SelectPlan): B
   collectDefinitions(plan, definitions);
   for (const subquery of initial) collectDefinitions(subquery.plan, definitions);
   try {
-    return pack(query, { instead: definitions, refuses: (call) => AT_HOME.has(call) });
+    return pack(query, { instead: definitions, refuses: (call) => functionTraits(call).runsOn === 'gateway' });
   } catch (error) {
     if (error instanceof NotPortable) return undefined;
     throw error;

@@ -1,5 +1,6 @@
 /** Calls in a plan that cannot be cut into slices: nothing else runs meanwhile. */
 
+import { functionTraits } from '../../engine/index.ts';
 import type { PreparedPlan } from '../binder/prepare-query.ts';
 
 export interface UnslicedCalls {
@@ -16,13 +17,12 @@ export function unslicedCalls(prepared: PreparedPlan): UnslicedCalls {
   if (calls === undefined) {
     const names = new Set<string>();
     for (const { plan } of [prepared, ...prepared.initial]) addCalls(plan, names);
-    calls = { isEndless: names.has('benchmark'), hasPatterns: [...names].some((name) => PATTERNS.test(name)) };
+    const durations = [...names].map((name) => functionTraits(name).duration);
+    calls = { isEndless: durations.includes('unbounded'), hasPatterns: durations.includes('pattern') };
     known.set(prepared, calls);
   }
   return calls;
 }
-
-const PATTERNS = /^(?:regexp|json_schema_)/;
 
 /** Of a plan's nodes and expressions; what they say of tables and types calls nothing. */
 const WITHOUT_CALLS: ReadonlySet<string> = new Set([

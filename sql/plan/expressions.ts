@@ -1,6 +1,13 @@
 /** Walking, comparing and rewriting bound expressions. All functions are pure and share unchanged subtrees. */
 
-import { type CallExpression, type ColumnExpression, type Expression, operandsOf } from '../../engine/index.ts';
+import {
+  type CallExpression,
+  type ColumnExpression,
+  callsFunction,
+  type Expression,
+  functionTraits,
+  operandsOf,
+} from '../../engine/index.ts';
 import type { PlanColumn } from './logical-plan.ts';
 
 export function columnOf(column: PlanColumn): ColumnExpression {
@@ -82,46 +89,18 @@ export function conjuncts(expression: Expression): Expression[] {
   return operandsOf('and', expression);
 }
 
-/** Functions whose value is not a function of their arguments alone: never moved, merged or folded. */
-const VOLATILE: ReadonlySet<string> = new Set([
-  'rand',
-  'uuid',
-  'uuid_short',
-  'sleep',
-  'sysdate',
-  '@',
-  ':=',
-  'last_insert_id',
-  'row_count',
-  'found_rows',
-  'benchmark',
-  'get_lock',
-  'release_lock',
-]);
-
+/** A volatile expression is never moved, merged or folded. */
 export function isVolatile(expression: Expression): boolean {
-  return expression.kind === 'call' && (VOLATILE.has(expression.name) || expression.args.some(isVolatile));
+  return callsFunction(expression, ({ volatility }) => volatility === 'volatile');
 }
 
-/** Functions that each call of counts. */
-const SIDE_EFFECTS: ReadonlySet<string> = new Set([
-  'rand',
-  'uuid',
-  'uuid_short',
-  'sleep',
-  ':=',
-  'benchmark',
-  'get_lock',
-  'release_lock',
-]);
-
-export function doesMore(expression: Expression): boolean {
-  return expression.kind === 'call' && (SIDE_EFFECTS.has(expression.name) || expression.args.some(doesMore));
+export function callsWithSideEffects(expression: Expression): boolean {
+  return callsFunction(expression, (traits) => traits.hasSideEffects);
 }
 
 /** No columns and nothing volatile: one value per execution (free columns count as columns). */
 export function isExecutionConstant(expression: Expression): boolean {
   if (expression.kind === 'column') return false;
   if (expression.kind !== 'call') return true;
-  return !VOLATILE.has(expression.name) && expression.args.every(isExecutionConstant);
+  return functionTraits(expression.name).volatility !== 'volatile' && expression.args.every(isExecutionConstant);
 }

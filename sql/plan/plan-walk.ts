@@ -1,7 +1,7 @@
 /** Rebuilding plans: the same node over other children, and the columns a plan needs from outside. */
 
 import { type Expression, isPure, type WindowDescriptor } from '../../engine/index.ts';
-import { doesMore, forEachColumn } from './expressions.ts';
+import { callsWithSideEffects, forEachColumn } from './expressions.ts';
 import {
   type ApplyMode,
   type CteDefinition,
@@ -136,7 +136,8 @@ export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
 
 /** Whether a plan calls functions that do more than answer a value, or another one each time. */
 export function hasSideEffects(plan: LogicalPlan): boolean {
-  for (const node of nodesOf(plan)) if (isUnsteadyCall(node) || expressionsOf(node).some(doesMore)) return true;
+  for (const node of nodesOf(plan))
+    if (isUnsteadyCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
   return false;
 }
 

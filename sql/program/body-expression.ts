@@ -10,6 +10,7 @@ import {
   type Datum,
   type Expression,
   type FieldType,
+  functionTraits,
   sqlErrors,
   type TypedValue,
 } from '../../engine/index.ts';
@@ -19,7 +20,7 @@ import { ExpressionBinder } from '../binder/bind-expression.ts';
 import { newBlock } from '../binder/block.ts';
 import { newBindContext } from '../binder/prepare-query.ts';
 import { FromScope } from '../binder/scope.ts';
-import { isStoredCall, WAITING } from '../binder/stored-calls.ts';
+import { isStoredCall } from '../binder/stored-calls.ts';
 import type { Activation } from './activation.ts';
 import type { BodySql, ProgramHost } from './program-host.ts';
 import { type Names, slotName, type Variable, withMarkers, withSlots } from './variable-names.ts';
@@ -48,7 +49,7 @@ function look(node: unknown, found: Found): void {
     if (kind === 'user-variable') found.userVariables.push((node as ast.UserVariable).name);
     if (kind === 'call') {
       const call = node as ast.FunctionCall;
-      if (isStoredCall(call) || WAITING.has(call.name)) found.needsQuery = true;
+      if (isStoredCall(call) || functionTraits(call.name).waits) found.needsQuery = true;
     }
   }
   for (const child of Object.values(node)) look(child, found);

@@ -16,6 +16,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import { reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { compareJson } from '../json/compare-json.ts';
 import { printExpression } from '../print.ts';
 import { bytesOfBinaryString } from '../text/binary-string.ts';
@@ -289,8 +290,7 @@ export function castDefinition(name: string, convert: (call: CallExpression) => 
     name,
     minArgs: 1,
     maxArgs: 1,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args) => args[0]!,
     compile: (call, args) => {
       const converted = convert(call);

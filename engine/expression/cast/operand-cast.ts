@@ -17,6 +17,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { isTextual } from '../functions/type-groups.ts';
 import { bigintType, datetimeType, decimalType, doubleType, timeType, withNullable } from '../result-types.ts';
 import { type Converter, castDefinition, converter } from './cast.ts';
@@ -209,8 +210,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
     name: 'date or text',
     minArgs: 2,
     maxArgs: 2,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: ([date, text]) => dateOrText(date!, text!),
     compile: (call, [date, text]) => {
       const print = textFunction(call.args[0]!.type);

@@ -1,6 +1,7 @@
 /** FORMAT_BYTES and FORMAT_PICO_TIME: amounts in the unit that suits them. */
 
 import type { FunctionDefinition } from '../definition.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { stringType } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
@@ -29,6 +30,7 @@ const PICOSECONDS: readonly Unit[] = [
 function amount(name: string, units: readonly Unit[], smallest: string, width: number): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['real'],
     result: ({ options }) => stringType(11, options.collationConnection),
     evaluate: (_context, value) => {

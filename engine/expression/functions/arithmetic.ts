@@ -16,6 +16,7 @@ import { hasComputedScale } from '../computed-scale.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { divisionByZero } from '../diagnostics.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { printExpression } from '../print.ts';
 import { asDouble, bigintType, binaryCollation, decimalType, textLength, withNullable } from '../result-types.ts';
 import {
@@ -66,8 +67,7 @@ function define(
     name,
     minArgs: 2,
     maxArgs: 2,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => resolveArithmetic(name, args, options),
     compile: (call, args) => compile(call, args[0]!, args[1]!),
   };
@@ -345,8 +345,7 @@ const integerDivide: FunctionDefinition = {
   name: 'div',
   minArgs: 2,
   maxArgs: 2,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => {
     const [left, right] = args as [Expression, Expression];
     const bothInts = numericClassOf(left) === 'int' && numericClassOf(right) === 'int';
@@ -382,8 +381,7 @@ const negate: FunctionDefinition = {
   name: 'unary -',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => {
     const arg = args[0]!;
     const meeting = numericClassOf(arg);
@@ -425,8 +423,7 @@ const unaryPlus: FunctionDefinition = {
   name: 'unary +',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => args[0]!,
   compile: (_call, args) => args[0]!,
 };

@@ -6,6 +6,7 @@ import { castTo } from '../cast/implicit-cast.ts';
 import { lift1, lift2 } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, binaryCollation, bytesType, withNullable } from '../result-types.ts';
 
 type Int = number | bigint;
@@ -55,8 +56,7 @@ function define(
     name,
     minArgs: 2,
     maxArgs: 2,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args) => {
       const nullable = args.some((arg) => arg.type.nullable);
       const operands = onBytes(args);
@@ -116,8 +116,7 @@ const invert: FunctionDefinition = {
   name: '~',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => {
     const arg = args[0]!;
     if (isByteOperand(arg)) return { kind: 'call', name: '~', args, type: arg.type };
@@ -137,8 +136,7 @@ const bitCount: FunctionDefinition = {
   name: 'bit_count',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => ({
     kind: 'call',
     name: 'bit_count',

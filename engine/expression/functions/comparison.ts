@@ -29,6 +29,7 @@ import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, kernel2, lift2, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { CallExpression, ConstantExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import {
   bigintType,
   binaryCollation,
@@ -270,8 +271,7 @@ function define(name: ComparisonOperator): FunctionDefinition {
     name,
     minArgs: 2,
     maxArgs: 2,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => compareExpressions(name, args[0]!, args[1]!, options),
     compile: (call, args) =>
       name === '<=>' ? compileNullSafe(call, args[0]!, args[1]!) : compileComparison(name, call, args[0]!, args[1]!),
@@ -377,8 +377,7 @@ const between: FunctionDefinition = {
   name: 'between',
   minArgs: 3,
   maxArgs: 3,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => {
     const [value, low, high] = listComparable(args, 'between', options) as [Expression, Expression, Expression];
     return call('and', [call('>=', [value, low]), call('<=', [value, high])]);
@@ -403,8 +402,7 @@ const inList: FunctionDefinition = {
   name: 'in',
   minArgs: 2,
   maxArgs: Number.POSITIVE_INFINITY,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => {
     const [value, ...items] = args as [Expression, ...Expression[]];
     if (items.length === 1) return compareExpressions('=', value, items[0]!, options);

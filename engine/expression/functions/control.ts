@@ -10,6 +10,7 @@ import { comparatorOf } from '../compare.ts';
 import { type CompiledNode, liftMany, liftRows, type RowFunction } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, binaryCollation, dateType, datetimeType, withNullable } from '../result-types.ts';
 import { asTruthValue, truthOf } from '../truth.ts';
 import { aggregateTypes, castToAggregated } from '../type-aggregation.ts';
@@ -31,8 +32,7 @@ function control(spec: ControlSpec): FunctionDefinition {
     name,
     minArgs,
     maxArgs,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve,
     compile: (call, args) => liftRows({ type: call.type, pure: true, quiet: true }, args, spec.row(call, args)),
   };
@@ -207,8 +207,7 @@ function extreme(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
     name,
     minArgs: 2,
     maxArgs: Number.POSITIVE_INFINITY,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => {
       const { type: common, coercibility } = aggregateTypes(args, name, options);
       const type = inDigits(common);
@@ -239,8 +238,7 @@ const intervalFunction: FunctionDefinition = {
   name: 'interval',
   minArgs: 2,
   maxArgs: Number.POSITIVE_INFINITY,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args) => {
     const meeting = args.map(numericClassOf).reduce(commonNumericClass);
     return {

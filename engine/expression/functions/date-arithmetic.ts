@@ -16,6 +16,7 @@ import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, dateType, datetimeType, stringType, timeType, wholeType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 import {
@@ -72,8 +73,7 @@ function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
     name,
     minArgs: 2,
     maxArgs: 3,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => {
       const [value, amount, unitArgument] = args as [Expression, Expression, Expression | undefined];
       const unit = unitOf(unitArgument);
@@ -161,6 +161,7 @@ function monthDifference(from: DateTime, to: DateTime): number {
 /** TIMESTAMPDIFF(unit, from, to): called with the unit as a constant in front. */
 const timestampDiff = scalar({
   name: 'timestampdiff',
+  traits: IMMUTABLE,
   args: ['any', 'datetime', 'datetime'],
   result: withNullable(bigintType(false, 21), true),
   bind: (call) => {
@@ -210,8 +211,7 @@ const timeDiff: FunctionDefinition = {
   name: 'timediff',
   minArgs: 2,
   maxArgs: 2,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => ({
     kind: 'call',
     name: 'timediff',
@@ -245,8 +245,7 @@ function timeSum(name: string, sign: 1 | -1): FunctionDefinition {
     name,
     minArgs: 2,
     maxArgs: 2,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: ([value, amount], options) => {
       const operand = temporalArgument(value!, options);
       const scale = Math.max(fractionOf(value!), fractionOf(amount!));
@@ -297,6 +296,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
   timestampDiff,
   scalar({
     name: 'datediff',
+    traits: IMMUTABLE,
     args: ['datetime', 'datetime'],
     result: withNullable(bigintType(false, 9), true),
     evaluate: (_context, left, right) => dayDifference(left, right),
@@ -306,6 +306,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
   timeSum('subtime', -1),
   scalar({
     name: 'period_add',
+    traits: IMMUTABLE,
     args: ['int', 'int'],
     result: wholeType(),
     evaluate: (_context, period, months) => {
@@ -320,6 +321,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
   }),
   scalar({
     name: 'period_diff',
+    traits: IMMUTABLE,
     args: ['int', 'int'],
     result: wholeType(),
     evaluate: (_context, left, right) => checkedPeriod('period_diff', left) - checkedPeriod('period_diff', right),

@@ -14,6 +14,7 @@ import type { FunctionDefinition, ResultRequest } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext, TimeZone } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
+import { DEPENDS_ON_SETTINGS, IMMUTABLE, STABLE } from '../function-traits.ts';
 import {
   bigintType,
   dateType,
@@ -64,6 +65,7 @@ function formattedText({ originals, options }: ResultRequest): FieldType {
 
 const dateFormat = scalar({
   name: 'date_format',
+  traits: IMMUTABLE,
   args: ['datetime', 'text'],
   result: formattedText,
   evaluate: (context, value, format) => (format === '' ? null : formatDateTime(value, format, context)),
@@ -71,6 +73,7 @@ const dateFormat = scalar({
 
 const timeFormat = scalar({
   name: 'time_format',
+  traits: IMMUTABLE,
   args: ['time', 'text'],
   result: formattedText,
   evaluate: (_context, value, format) => formatTime(value, format),
@@ -84,6 +87,7 @@ function formatTypeOf(format: Expression | undefined): FieldType {
 
 const strToDate = scalar({
   name: 'str_to_date',
+  traits: IMMUTABLE,
   args: ['text', 'text'],
   result: ({ originals }) => withNullable(formatTypeOf(originals[1]), true),
   bind: (call) => (context, text, format) => {
@@ -116,8 +120,7 @@ const fromUnixTime: FunctionDefinition = {
   name: 'from_unixtime',
   minArgs: 1,
   maxArgs: 2,
-  pure: false,
-  sequential: false,
+  traits: DEPENDS_ON_SETTINGS,
   resolve: ([seconds, format], options) => {
     const args = [castTo(seconds!, 'decimal', options.collationConnection)];
     if (format === undefined) {
@@ -151,8 +154,7 @@ const unixTimestamp: FunctionDefinition = {
   name: 'unix_timestamp',
   minArgs: 0,
   maxArgs: 1,
-  pure: false,
-  sequential: false,
+  traits: STABLE,
   resolve: ([value], options) => {
     if (value === undefined) {
       return { kind: 'call', name: 'unix_timestamp', args: [], type: withNullable(wholeType(), false) };
@@ -190,6 +192,7 @@ const unixTimestamp: FunctionDefinition = {
 
 const makeDate = scalar({
   name: 'makedate',
+  traits: IMMUTABLE,
   args: ['int', 'int'],
   result: withNullable(dateType(), true),
   evaluate: (_context, yearArgument, days) => {
@@ -202,6 +205,7 @@ const makeDate = scalar({
 
 const makeTime = scalar({
   name: 'maketime',
+  traits: IMMUTABLE,
   args: ['int', 'int', 'decimal'],
   result: ({ originals }) => withNullable(timeType(numericFractionOf(originals[2]!)), true),
   evaluate: (context, hour, minute, second) => {
@@ -220,6 +224,7 @@ const makeTime = scalar({
 
 const fromDays = scalar({
   name: 'from_days',
+  traits: IMMUTABLE,
   args: ['int'],
   result: withNullable(dateType(), true),
   evaluate: (_context, days) => (days <= 365 ? DateTime.zero : (DateTime.fromDayNumber(Number(days)) ?? null)),
@@ -227,6 +232,7 @@ const fromDays = scalar({
 
 const secToTime = scalar({
   name: 'sec_to_time',
+  traits: IMMUTABLE,
   args: ['decimal'],
   result: ({ originals }) => withNullable(timeType(numericFractionOf(originals[0]!)), true),
   bind: (call) => (context, seconds) => {
@@ -241,6 +247,7 @@ const secToTime = scalar({
 
 const timeToSec = scalar({
   name: 'time_to_sec',
+  traits: IMMUTABLE,
   args: ['time'],
   result: withNullable(bigintType(false, 10), true),
   evaluate: (_context, micros) => Math.trunc(micros / MICROS_PER_SECOND) + 0,
@@ -249,6 +256,7 @@ const timeToSec = scalar({
 /** TIMESTAMP(value [, time]). */
 const timestamp = scalar({
   name: 'timestamp',
+  traits: IMMUTABLE,
   args: ['datetime', 'time'],
   optional: 1,
   result: ({ originals }) => withNullable(datetimeType(Math.max(...originals.map(fractionOf))), true),
@@ -279,7 +287,7 @@ function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefin
 const convertTz = scalar({
   name: 'convert_tz',
   args: ['datetime', 'text', 'text'],
-  pure: false,
+  traits: DEPENDS_ON_SETTINGS,
   result: ({ originals }) => withNullable(datetimeType(fractionOf(originals[0]!)), true),
   evaluate: (context, value, fromName, toName) => {
     const from = zoneNamed(context, fromName);
@@ -302,6 +310,7 @@ const FORMATS: Readonly<Record<string, readonly [string, string, string]>> = {
 /** GET_FORMAT(DATE | TIME | DATETIME, 'EUR' …): the first argument is the word as a string. */
 const getFormat = scalar({
   name: 'get_format',
+  traits: IMMUTABLE,
   args: ['text', 'text'],
   result: ({ options }) => withNullable(stringType(17, options.collationConnection), true),
   evaluate: (_context, kind, region) => {

@@ -17,6 +17,7 @@ import { liftNullary } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultRule } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
+import { IMMUTABLE, STABLE, VOLATILE } from '../function-traits.ts';
 import { bigintType, dateType, datetimeType, stringType, timeType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 import { hasMicroseconds } from '../temporal/interval.ts';
@@ -36,8 +37,7 @@ function clock(
     name,
     minArgs: 0,
     maxArgs: 1,
-    pure: false,
-    sequential: false,
+    traits: isFixed ? STABLE : VOLATILE,
     resolve: ([digits]) => {
       const fsp = digits?.kind === 'constant' ? Number(digits.value ?? 0) : 0;
       if (fsp > 6) throw sqlErrors.tooBigPrecision(fsp, name, 6);
@@ -66,6 +66,7 @@ function datePart(
 ): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['datetime'],
     result: typeof result === 'function' ? result : withNullable(result, true),
     evaluate: (context, value) => evaluate(value, context),
@@ -75,6 +76,7 @@ function datePart(
 function timePart(name: string, length: number, evaluate: (magnitude: number) => number): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['time'],
     result: withNullable(bigintType(false, length), true),
     evaluate: (_context, micros) => evaluate(Math.abs(micros)),
@@ -105,6 +107,7 @@ function withWeekMode(definition: FunctionDefinition): FunctionDefinition {
 
 const week = scalar({
   name: 'week',
+  traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
   result: withNullable(int(3), true),
@@ -120,6 +123,7 @@ function defaultWeek(context: EvaluationContext): number {
 
 const yearWeek = scalar({
   name: 'yearweek',
+  traits: IMMUTABLE,
   args: ['datetime', 'int'],
   optional: 1,
   result: withNullable(int(7), true),
@@ -158,6 +162,7 @@ const LENGTHS: Readonly<Record<string, number>> = {
 const extract: FunctionDefinition = {
   ...scalar({
     name: 'extract',
+    traits: IMMUTABLE,
     args: ['any', 'any'],
     result: withNullable(int(21), true),
     bind: (call) => {
@@ -280,12 +285,14 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
   clock('utc_time', timeType, (context, fsp) => truncateMicros(utcDateTime(context).micros, fsp)),
   scalar({
     name: 'date',
+    traits: IMMUTABLE,
     args: ['datetime'],
     result: withNullable(dateType(), true),
     evaluate: (context, value) => strictDate(context, value)?.dateOnly() ?? null,
   }),
   scalar({
     name: 'time',
+    traits: IMMUTABLE,
     args: ['time'],
     result: ({ originals }) => withNullable(timeType(fractionOf(originals[0]!)), true),
     evaluate: (_context, value) => value,
@@ -338,6 +345,7 @@ export const datePartFunctions: readonly FunctionDefinition[] = [
   withWeekMode(week),
   scalar({
     name: 'weekofyear',
+    traits: IMMUTABLE,
     args: ['datetime'],
     result: withNullable(int(3), true),
     evaluate: (_context, value) => (value.hasZeroPart ? null : weekOf(value, weekFlags(3)).week),

@@ -7,6 +7,7 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { DEPENDS_ON_SETTINGS, GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import type { CipherRequest, KeyDerivation } from '../host-codecs.ts';
 import { bigintType, binaryCollation, byteLength, bytesType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
@@ -65,8 +66,7 @@ function aes(
     name,
     minArgs: 2,
     maxArgs: 6,
-    pure: false,
-    sequential: false,
+    traits: DEPENDS_ON_SETTINGS,
     resolve: (args) => {
       const converted = args.map((arg) => castTo(arg, 'bytes', binaryCollation));
       const length = (Math.floor(byteLength(args[0]!.type) / BLOCK) + 1) * BLOCK;
@@ -117,18 +117,21 @@ export const encryptionFunctions: readonly FunctionDefinition[] = [
   validatePasswordStrength,
   scalar({
     name: 'compress',
+    traits: IMMUTABLE,
     args: ['bytes'],
     result: ({ originals }) => bytesType(byteLength(originals[0]!.type) + 120),
     evaluate: compress,
   }),
   scalar({
     name: 'uncompress',
+    traits: IMMUTABLE,
     args: ['bytes'],
     result: withNullable(bytesType(16_777_216), true),
     evaluate: uncompress,
   }),
   scalar({
     name: 'uncompressed_length',
+    traits: IMMUTABLE,
     args: ['bytes'],
     result: bigintType(false, 10),
     evaluate: (context, bytes) => (bytes.length === 0 ? 0 : (statedLength(context, bytes) ?? 0)),
@@ -136,7 +139,7 @@ export const encryptionFunctions: readonly FunctionDefinition[] = [
   scalar({
     name: 'uuid_short',
     args: [],
-    pure: false,
+    traits: GENERATES_VALUES,
     result: withNullable(bigintType(true, 21), false),
     evaluate: (context) => context.codecs.nextShortId(context.currentMicros()),
   }),

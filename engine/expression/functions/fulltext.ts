@@ -4,6 +4,7 @@ import { relevanceOf, SearchedRow } from '../../fulltext/relevance.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { doubleType } from '../result-types.ts';
 
 export const MATCH = 'match against';
@@ -12,8 +13,7 @@ export const matchFunction: FunctionDefinition = {
   name: MATCH,
   minArgs: 2,
   maxArgs: 17,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => ({
     kind: 'call',
     name: MATCH,

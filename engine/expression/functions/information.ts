@@ -13,11 +13,21 @@ import { liftMany, liftNullary, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResolveOptions } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import {
+  DEPENDS_ON_SETTINGS,
+  type FunctionTraits,
+  IMMUTABLE,
+  READS_SESSION,
+  STABLE,
+  WAITS,
+  WRITES_SESSION,
+} from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
 interface SessionSpec {
   readonly name: string;
+  readonly traits?: FunctionTraits;
   readonly type: (options: ResolveOptions) => FieldType;
   readonly evaluate: (context: EvaluationContext) => Datum;
 }
@@ -28,8 +38,7 @@ function sessionFunction(spec: SessionSpec): FunctionDefinition {
     name: spec.name,
     minArgs: 0,
     maxArgs: 0,
-    pure: false,
-    sequential: false,
+    traits: spec.traits ?? STABLE,
     resolve: (_args, options) => ({
       kind: 'call',
       name: spec.name,
@@ -67,8 +76,7 @@ const lastInsertId: FunctionDefinition = {
   name: 'last_insert_id',
   minArgs: 0,
   maxArgs: 1,
-  pure: false,
-  sequential: false,
+  traits: READS_SESSION,
   resolve: (args) => ({
     kind: 'call',
     name: 'last_insert_id',
@@ -92,8 +100,7 @@ function typeProperty(name: string, length: number, property: (arg: Expression) 
     name,
     minArgs: 1,
     maxArgs: 1,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: ([arg], options) => {
       const value = property(arg!);
       const type = typeof value === 'number' ? { ...integer(), length: 10 } : text(length)(options);
@@ -115,8 +122,7 @@ const benchmark: FunctionDefinition = {
   name: 'benchmark',
   minArgs: 2,
   maxArgs: 2,
-  pure: false,
-  sequential: true,
+  traits: { ...WAITS, runsOn: 'anywhere', duration: 'unbounded' },
   resolve: ([count, expression]) => ({
     kind: 'call',
     name: 'benchmark',
@@ -145,8 +151,7 @@ const sleep: FunctionDefinition = {
   name: 'sleep',
   minArgs: 1,
   maxArgs: 1,
-  pure: false,
-  sequential: true,
+  traits: WAITS,
   resolve: ([seconds]) => ({
     kind: 'call',
     name: 'sleep',
@@ -229,8 +234,7 @@ const getUserVariable: FunctionDefinition = {
   name: '@',
   minArgs: 1,
   maxArgs: 1,
-  pure: false,
-  sequential: true,
+  traits: READS_SESSION,
   resolve: (args) => args[0]!,
   compile: (call) => {
     const name = nameOf(call);
@@ -246,8 +250,7 @@ const setUserVariable: FunctionDefinition = {
   name: ':=',
   minArgs: 2,
   maxArgs: 2,
-  pure: false,
-  sequential: true,
+  traits: WRITES_SESSION,
   resolve: ([name, value], options) => setVariable(name!, value!, options),
   compile: (call, [, source]) => {
     const name = nameOf(call);
@@ -265,8 +268,7 @@ const anyValue: FunctionDefinition = {
   name: 'any_value',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: ([arg]) => arg!,
   compile: (_call, [arg]) => arg!,
 };
@@ -275,6 +277,7 @@ const anyValue: FunctionDefinition = {
 const nameConst: FunctionDefinition = {
   ...anyValue,
   name: 'name_const',
+  traits: { ...IMMUTABLE, inTableDefinitions: 'refused' },
   minArgs: 2,
   maxArgs: 2,
   resolve: ([name, value]) => {
@@ -294,14 +297,14 @@ export const informationFunctions: readonly FunctionDefinition[] = [
   scalar({
     name: 'statement_digest_text',
     args: ['text'],
-    pure: false,
+    traits: DEPENDS_ON_SETTINGS,
     result: ({ options }) => text(DIGEST_CHARACTERS, true)(options),
     evaluate: (context, statement) => context.session.statementDigestText?.(statement) ?? null,
   }),
   scalar({
     name: 'statement_digest',
     args: ['text'],
-    pure: false,
+    traits: DEPENDS_ON_SETTINGS,
     result: ({ options }) => text(64, true)(options),
     evaluate: (context, statement) => {
       const shown = context.session.statementDigestText?.(statement);
@@ -319,8 +322,18 @@ export const informationFunctions: readonly FunctionDefinition[] = [
     type: unsigned,
     evaluate: (context) => context.session.connectionId(),
   }),
-  sessionFunction({ name: 'row_count', type: integer, evaluate: (context) => context.session.rowCount() }),
-  sessionFunction({ name: 'found_rows', type: integer, evaluate: (context) => context.session.foundRows() }),
+  sessionFunction({
+    name: 'row_count',
+    traits: READS_SESSION,
+    type: integer,
+    evaluate: (context) => context.session.rowCount(),
+  }),
+  sessionFunction({
+    name: 'found_rows',
+    traits: READS_SESSION,
+    type: integer,
+    evaluate: (context) => context.session.foundRows(),
+  }),
   sessionFunction({ name: 'icu_version', type: text(60), evaluate: () => '77.1' }),
   anyValue,
   nameConst,

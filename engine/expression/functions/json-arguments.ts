@@ -16,6 +16,7 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultShape } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { type JsonPath, parseJsonPath } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 
@@ -72,8 +73,7 @@ export function jsonFunction(spec: JsonFunctionSpec): FunctionDefinition {
     name,
     minArgs,
     maxArgs,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args) => {
       const { type, coercibility } = spec.result(args);
       const converted = args.map((arg, i) => {

@@ -64,4 +64,4 @@ export const jsonSchemaFunctions: readonly FunctionDefinition[] = [
     nullPropagates: true,
     evaluate: (args, context) => reportOf(findForReport(args, context)),
   }),
-].map((definition) => ({ ...definition, mayTakeLong: true }));
+];

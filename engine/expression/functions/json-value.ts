@@ -13,6 +13,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import { strictly } from '../derived-evaluation.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { parseJsonPath, selectJson } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 import { stringType } from '../result-types.ts';
@@ -68,8 +69,7 @@ export const jsonValue: FunctionDefinition = {
   name: NAME,
   minArgs: 2,
   maxArgs: 6,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: ([document, path]) => {
     const nothing: JsonResponse = { kind: 'null' };
     return resolveJsonValue(document as Expression, path as Expression, {

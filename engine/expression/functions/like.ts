@@ -9,6 +9,7 @@ import { aggregateCollations } from '../collation-aggregation.ts';
 import { type CompiledNode, lift1, lift2, liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
 import { indexOfText } from '../text/find-characters.ts';
@@ -134,8 +135,7 @@ export const like: FunctionDefinition = {
   name: 'like',
   minArgs: 2,
   maxArgs: 3,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => {
     const [text, pattern, mark] = args as [Expression, Expression, Expression | undefined];
     const { collation } = aggregateCollations([text, pattern], 'like', options, true);

@@ -7,6 +7,7 @@ import { castTo } from '../cast/implicit-cast.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
+import { WAITS } from '../function-traits.ts';
 import { bytesType, withNullable } from '../result-types.ts';
 
 const LONGEST_BYTES = 16_777_216;
@@ -15,8 +16,7 @@ export const loadFile: FunctionDefinition = {
   name: 'load_file',
   minArgs: 1,
   maxArgs: 1,
-  pure: false,
-  sequential: true,
+  traits: WAITS,
   resolve: (args, options) => ({
     kind: 'call',
     name: 'load_file',

@@ -4,6 +4,7 @@ import type { Datum } from '../../types/datum.ts';
 import { type CompiledNode, lift1, lift2, liftRows, type NodeTraits } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { booleanType, withNullable } from '../result-types.ts';
 import { asTruthValue, type Truth, truthOf } from '../truth.ts';
 
@@ -17,8 +18,7 @@ function logical(
     name,
     minArgs,
     maxArgs,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args) => {
       if (args.length === 1 && minArgs === 2) return args[0]!;
       return logicalCall(name, args);
@@ -122,8 +122,7 @@ function nullTest(name: string, answerForNull: 0 | 1): FunctionDefinition {
     name,
     minArgs: 1,
     maxArgs: 1,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args) => ({ kind: 'call', name, args, type: withNullable(booleanType(), false) }),
     compile: (call, args) => {
       const arg = args[0]!;

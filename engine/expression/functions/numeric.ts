@@ -11,6 +11,7 @@ import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError, reportTruncated } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import {
   asDouble,
   bigintType,
@@ -39,7 +40,7 @@ interface NumericSpec {
 }
 
 function numeric(spec: NumericSpec): FunctionDefinition {
-  return { ...spec, pure: true, sequential: false };
+  return { ...spec, traits: IMMUTABLE };
 }
 
 const abs = numeric({
@@ -202,6 +203,7 @@ const sign = numeric({
 function real1(name: string, evaluate: (x: number) => number, isDomain: (x: number) => boolean = () => true) {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['real'],
     result: doubleType(),
     bind: (call) => (_context, x) => (isDomain(x) ? checkedReal(call, evaluate(x)) : null),
@@ -217,6 +219,7 @@ function logarithm(context: EvaluationContext, isValid: boolean, compute: () => 
 function log1(name: string, evaluate: (x: number) => number) {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['real'],
     result: doubleType(),
     evaluate: (context, x) => logarithm(context, x > 0, () => evaluate(x)),
@@ -225,6 +228,7 @@ function log1(name: string, evaluate: (x: number) => number) {
 
 const log = scalar({
   name: 'log',
+  traits: IMMUTABLE,
   args: ['real', 'real'],
   optional: 1,
   result: doubleType(),
@@ -244,6 +248,7 @@ function nearestPower(x: number, y: number): number {
 function power(name: string) {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['real', 'real'],
     result: doubleType(),
     bind: (call) => (_context, x, y) => checkedReal({ ...call, name: 'pow' }, nearestPower(x, y)),
@@ -253,6 +258,7 @@ function power(name: string) {
 function arcTangent(name: string, minArgs: number): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['real', 'real'],
     optional: 2 - minArgs,
     result: doubleType(),
@@ -283,8 +289,7 @@ const rand: FunctionDefinition = {
   name: 'rand',
   minArgs: 0,
   maxArgs: 1,
-  pure: false,
-  sequential: false,
+  traits: GENERATES_VALUES,
   resolve: (args) => ({
     kind: 'call',
     name: 'rand',
@@ -355,6 +360,7 @@ function ofDigits(definition: FunctionDefinition): FunctionDefinition {
 function radix(name: string, base: number): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['text'],
     result: ({ options }) => stringType(65, options.collationConnection),
     evaluate: (_context, text) => convert(text, 10, base),
@@ -363,6 +369,7 @@ function radix(name: string, base: number): FunctionDefinition {
 
 const conv = scalar({
   name: 'conv',
+  traits: IMMUTABLE,
   args: ['text', 'int', 'int'],
   result: ({ options }) => stringType(65, options.collationConnection),
   evaluate: (context, text, from, to) => {
@@ -380,6 +387,7 @@ const CRC_TABLE = Uint32Array.from({ length: 256 }, (_, index) => {
 
 const crc32 = scalar({
   name: 'crc32',
+  traits: IMMUTABLE,
   args: ['bytes'],
   result: bigintType(true, 10),
   evaluate: (_context, bytes) => {
@@ -419,7 +427,7 @@ export const numericFunctions: readonly FunctionDefinition[] = [
   arcTangent('atan2', 1),
   real1('degrees', (x) => x * (180 / Math.PI)),
   real1('radians', (x) => x * (Math.PI / 180)),
-  scalar({ name: 'pi', args: [], result: { ...doubleType(6), length: 8 }, evaluate: () => Math.PI }),
+  scalar({ name: 'pi', traits: IMMUTABLE, args: [], result: { ...doubleType(6), length: 8 }, evaluate: () => Math.PI }),
   rand,
   ofDigits(conv),
   ofDigits(radix('bin', 2)),

@@ -2,6 +2,7 @@
 
 import type { Datum } from '../../types/datum.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import { DEPENDS_ON_SETTINGS } from '../function-traits.ts';
 import { bigintType, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
@@ -40,7 +41,7 @@ export function isStrongEnough(password: string, user: string, setting: Password
 export const validatePasswordStrength: FunctionDefinition = scalar({
   name: 'validate_password_strength',
   args: ['text'],
-  pure: false,
+  traits: DEPENDS_ON_SETTINGS,
   result: withNullable(bigintType(), true),
   evaluate: ({ session }, password) => {
     const setting: PasswordSetting = (name) => session.systemVariable('global', `validate_password.${name}`).value;

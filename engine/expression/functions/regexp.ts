@@ -11,6 +11,7 @@ import { type CompiledNode, liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { MATCHES_PATTERN } from '../function-traits.ts';
 import type { Limits } from '../regex/machine.ts';
 import type { Flags } from '../regex/pattern-reader.ts';
 import { type Found, Regex, type Search } from '../regex/regex.ts';
@@ -90,9 +91,7 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
     name: spec.name,
     minArgs: spec.minArgs,
     maxArgs: spec.maxArgs,
-    pure: true,
-    sequential: false,
-    mayTakeLong: true,
+    traits: MATCHES_PATTERN,
     resolve: (args, options) => {
       const texts = args.filter((_, i) => i < 2 || (i === 2 && spec.name === 'regexp_replace'));
       refuseMixedBytes(spec.name, texts);

@@ -8,6 +8,7 @@ import { GtidSet } from '../../types/gtid-set.ts';
 import { castTo } from '../cast/implicit-cast.ts';
 import { liftMany, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
+import { IMMUTABLE, WAITS } from '../function-traits.ts';
 import { bigintType, binaryCollation, stringType, textLength, withNullable } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
@@ -23,8 +24,7 @@ function nothing(name: string, minArgs: number, maxArgs: number): FunctionDefini
     name,
     minArgs,
     maxArgs,
-    pure: true,
-    sequential: false,
+    traits: WAITS,
     resolve: (args, options) => ({
       kind: 'call',
       name,
@@ -40,8 +40,7 @@ const waitForGtids: FunctionDefinition = {
   name: 'wait_for_executed_gtid_set',
   minArgs: 1,
   maxArgs: 2,
-  pure: false,
-  sequential: true,
+  traits: WAITS,
   resolve: ([gtids, timeout], options) => ({
     kind: 'call',
     name: 'wait_for_executed_gtid_set',
@@ -64,12 +63,14 @@ export const replicationFunctions: readonly FunctionDefinition[] = [
   waitForGtids,
   scalar({
     name: 'gtid_subset',
+    traits: IMMUTABLE,
     args: ['text', 'text'],
     result: bigintType(false, 21),
     evaluate: (_context, part, whole) => (parseGtids(whole).contains(parseGtids(part)) ? 1 : 0),
   }),
   scalar({
     name: 'gtid_subtract',
+    traits: IMMUTABLE,
     args: ['text', 'text'],
     result: ({ originals, collation }) => stringType(textLength(originals[0]!.type) * 2, collation),
     evaluate: (_context, set, removed) => parseGtids(set).minus(parseGtids(removed)).toString(),

@@ -11,6 +11,7 @@ import type { FunctionDefinition, ResultRequest } from '../definition.ts';
 import { tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { CallExpression, Expression } from '../expression.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { scalar, variadic, variadicWithNulls } from '../scalar.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
@@ -57,6 +58,7 @@ function bounded(count: Int): number {
 
 const concat = variadic({
   name: 'concat',
+  traits: IMMUTABLE,
   minArgs: 1,
   kind: 'text',
   result: textResult(({ originals }) => originals.reduce((sum, arg) => sum + lengthOf(arg), 0)),
@@ -69,6 +71,7 @@ const concat = variadic({
 
 const concatWs = variadicWithNulls({
   name: 'concat_ws',
+  traits: IMMUTABLE,
   minArgs: 2,
   kind: 'text',
   result: textResult(
@@ -80,17 +83,30 @@ const concatWs = variadicWithNulls({
 });
 
 function byteLength(name: string, factor: number): FunctionDefinition {
-  return scalar({ name, args: ['bytes'], result: LENGTH, evaluate: (_context, bytes) => bytes.length * factor });
+  return scalar({
+    name,
+    traits: IMMUTABLE,
+    args: ['bytes'],
+    result: LENGTH,
+    evaluate: (_context, bytes) => bytes.length * factor,
+  });
 }
 
 function characterLength(name: string): FunctionDefinition {
-  return scalar({ name, args: ['text'], result: LENGTH, evaluate: (_context, text) => codePointLength(text) });
+  return scalar({
+    name,
+    traits: IMMUTABLE,
+    args: ['text'],
+    result: LENGTH,
+    evaluate: (_context, text) => codePointLength(text),
+  });
 }
 
 /** Case mapping leaves binary strings alone. */
 function letterCase(name: string, map: (text: string) => string): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['text'],
     result: sameLength,
     bind: (call) => (_context, text) => (call.type.class === 'bytes' ? text : map(text)),
@@ -129,6 +145,7 @@ function substring(text: string, position: number, count: number): string {
 function substringFunction(name: string): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['text', 'int', 'int'],
     optional: 1,
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[2], UNKNOWN_LENGTH))),
@@ -163,6 +180,7 @@ function trim(text: string, remove: string, side: Side): string {
 function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinition {
   const definition = scalar({
     name,
+    traits: IMMUTABLE,
     args: ['text', 'text'],
     optional: 1,
     followsFirst: true,
@@ -175,6 +193,7 @@ function trimFunction(name: string, side: Side, maxArgs: 1 | 2): FunctionDefinit
 function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['text', 'int', 'text'],
     followsFirst: true,
     result: (request) =>
@@ -241,8 +260,7 @@ function search(name: string, textAt: 0 | 1): FunctionDefinition {
     name,
     minArgs: 2,
     maxArgs,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => {
       const searched = args[textAt]!;
       const isText = isTextual(searched.type.class);
@@ -267,6 +285,7 @@ function search(name: string, textAt: 0 | 1): FunctionDefinition {
 
 const insert = scalar({
   name: 'insert',
+  traits: IMMUTABLE,
   args: ['text', 'int', 'int', 'text'],
   followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) + lengthOf(originals[3])),
@@ -302,6 +321,7 @@ function replaceInPieces(text: string, from: string, to: string): string {
 
 const replace = scalar({
   name: 'replace',
+  traits: IMMUTABLE,
   args: ['text', 'text', 'text'],
   followsFirst: true,
   result: textResult(({ originals }) => lengthOf(originals[0]) * Math.max(1, lengthOf(originals[2]))),
@@ -315,6 +335,7 @@ const replace = scalar({
 
 const elt = variadicWithNulls({
   name: 'elt',
+  traits: IMMUTABLE,
   minArgs: 2,
   kind: (index) => (index === 0 ? 'int' : 'text'),
   result: (request) =>
@@ -335,8 +356,7 @@ const field: FunctionDefinition = {
   name: 'field',
   minArgs: 2,
   maxArgs: Number.POSITIVE_INFINITY,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: (args, options) => {
     const type = withNullable(PLACE, false);
     if (!args.some((arg) => isNumeric(arg.type.class))) {
@@ -361,6 +381,7 @@ const field: FunctionDefinition = {
 const findInList = compared(
   scalar({
     name: 'find_in_set',
+    traits: IMMUTABLE,
     args: ['text', 'text'],
     result: PLACE,
     bind: (call) => {
@@ -389,6 +410,7 @@ const findInSet: FunctionDefinition = {
 
 const makeSet = variadicWithNulls({
   name: 'make_set',
+  traits: IMMUTABLE,
   minArgs: 2,
   kind: (index) => (index === 0 ? 'int' : 'text'),
   result: textResult(({ originals }) => originals.slice(1).reduce((sum, arg) => sum + lengthOf(arg) + 1, 0)),
@@ -401,6 +423,7 @@ const makeSet = variadicWithNulls({
 
 const exportSet = scalar({
   name: 'export_set',
+  traits: IMMUTABLE,
   args: ['int', 'text', 'text', 'text', 'int'],
   optional: 2,
   result: textResult(({ originals: [, on, off, separator] }) => {
@@ -422,6 +445,7 @@ const exportSet = scalar({
 
 const strcmp = scalar({
   name: 'strcmp',
+  traits: IMMUTABLE,
   args: ['text', 'text'],
   result: bigintType(false, 2),
   bind: (call) => {
@@ -432,6 +456,7 @@ const strcmp = scalar({
 
 const quote = variadicWithNulls({
   name: 'quote',
+  traits: IMMUTABLE,
   minArgs: 1,
   maxArgs: 1,
   kind: 'text',
@@ -466,12 +491,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   letterCase('lcase', toLower),
   scalar({
     name: 'left',
+    traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => (count <= 0 ? '' : takeCodePoints(text, bounded(count))),
   }),
   scalar({
     name: 'right',
+    traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => Math.min(lengthOf(originals[0]), constantOr(originals[1], UNKNOWN_LENGTH))),
     evaluate: (_context, text, count) => right(text, bounded(count)),
@@ -481,6 +508,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   substringFunction('mid'),
   scalar({
     name: 'substring_index',
+    traits: IMMUTABLE,
     args: ['text', 'text', 'int'],
     followsFirst: true,
     result: sameLength,
@@ -496,12 +524,14 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   padFunction('rpad'),
   scalar({
     name: 'repeat',
+    traits: IMMUTABLE,
     args: ['text', 'int'],
     result: textResult(({ originals }) => lengthOf(originals[0]) * constantOr(originals[1], 65_535)),
     evaluate: (context, text, count) => repeatText(context, 'repeat', text, bounded(count)),
   }),
   scalar({
     name: 'space',
+    traits: IMMUTABLE,
     args: ['int'],
     result: textResult(({ originals }) => constantOr(originals[0], 65_535)),
     evaluate: space,
@@ -509,6 +539,7 @@ export const stringBasicFunctions: readonly FunctionDefinition[] = [
   replace,
   scalar({
     name: 'reverse',
+    traits: IMMUTABLE,
     args: ['text'],
     result: sameLength,
     evaluate: (_context, text) => reverseCodePoints(text),

@@ -15,6 +15,7 @@ import type { FunctionDefinition, ResultRequest } from '../definition.ts';
 import { reportDataError, tooLongForPacket } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
+import { GENERATES_VALUES, IMMUTABLE } from '../function-traits.ts';
 import { printExpression } from '../print.ts';
 import {
   bigintType,
@@ -55,8 +56,7 @@ const hex: FunctionDefinition = {
   name: 'hex',
   minArgs: 1,
   maxArgs: 1,
-  pure: true,
-  sequential: false,
+  traits: IMMUTABLE,
   resolve: ([arg], options) => {
     const { class: typeClass } = arg!.type;
     const isNumber = isNumeric(typeClass);
@@ -80,6 +80,7 @@ const hex: FunctionDefinition = {
 
 const unhex = scalar({
   name: 'unhex',
+  traits: IMMUTABLE,
   args: ['text'],
   result: ({ originals }) => nullableBytes(Math.ceil(textLength(originals[0]!.type) / 2)),
   evaluate: (context, text) => {
@@ -99,6 +100,7 @@ function base64Length(bytes: number): number {
 
 const toBase64 = scalar({
   name: 'to_base64',
+  traits: IMMUTABLE,
   args: ['bytes'],
   result: ({ originals, options }) =>
     stringType(base64Length(byteLength(originals[0]!.type)), options.collationConnection),
@@ -124,6 +126,7 @@ function withoutSpaces(text: string): string {
 
 const fromBase64 = scalar({
   name: 'from_base64',
+  traits: IMMUTABLE,
   args: ['text'],
   result: ({ originals }) => nullableBytes(Math.ceil(textLength(originals[0]!.type) / 4) * 3),
   evaluate: (_context, text) => {
@@ -135,6 +138,7 @@ const fromBase64 = scalar({
 
 const asciiFunction = scalar({
   name: 'ascii',
+  traits: IMMUTABLE,
   args: ['bytes'],
   result: bigintType(false, 3),
   evaluate: (_context, bytes) => bytes[0] ?? 0,
@@ -169,6 +173,7 @@ const ord: FunctionDefinition = {
 /** CHAR(n, …): big-endian bytes of each number without leading zeros. CHAR(… USING x) is a cast around it. */
 const char = variadicWithNulls({
   name: 'char',
+  traits: IMMUTABLE,
   minArgs: 1,
   kind: 'int',
   result: ({ originals }) => withNullable(bytesType(originals.length * 4), false),
@@ -189,6 +194,7 @@ const char = variadicWithNulls({
 function digest(name: string, algorithm: 'md5' | 'sha1', length: number): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['bytes'],
     result: ascii(length),
     evaluate: (context, bytes) => hexOf(context.digest(algorithm, bytes)),
@@ -205,6 +211,7 @@ const SHA2 = new Map([
 
 const sha2 = scalar({
   name: 'sha2',
+  traits: IMMUTABLE,
   args: ['bytes', 'int'],
   result: (request) => {
     const bits = constantNumber(request.originals[1]!) ?? 512;
@@ -238,7 +245,7 @@ const UUID_EPOCH = 122_192_928_000_000_000n;
 const uuid = scalar({
   name: 'uuid',
   args: [],
-  pure: false,
+  traits: GENERATES_VALUES,
   result: (request) => withNullable(ascii(36)(request), false),
   evaluate: (context) => {
     const random = context.randomBytes(9);
@@ -253,6 +260,7 @@ const uuid = scalar({
 /** With the swap flag the time parts change places so that values made in order sort in order. */
 const uuidToBin = scalar({
   name: 'uuid_to_bin',
+  traits: IMMUTABLE,
   args: ['text', 'int'],
   optional: 1,
   result: bytesType(16),
@@ -267,6 +275,7 @@ const uuidToBin = scalar({
 
 const binToUuid = scalar({
   name: 'bin_to_uuid',
+  traits: IMMUTABLE,
   args: ['bytes', 'int'],
   optional: 1,
   result: ascii(36),
@@ -281,6 +290,7 @@ const binToUuid = scalar({
 
 const isUuid = scalar({
   name: 'is_uuid',
+  traits: IMMUTABLE,
   args: ['text'],
   result: booleanType(),
   evaluate: (_context, text) => (parseUuid(text) === undefined ? 0 : 1),
@@ -293,6 +303,7 @@ function noAddress(context: EvaluationContext, kind: string, value: string, name
 
 const inetAton = scalar({
   name: 'inet_aton',
+  traits: IMMUTABLE,
   args: ['text'],
   result: withNullable(bigintType(true, 21), true),
   evaluate: (context, text) => {
@@ -307,6 +318,7 @@ const inetAton = scalar({
 
 const inetNtoa = scalar({
   name: 'inet_ntoa',
+  traits: IMMUTABLE,
   args: ['int'],
   result: (request) => withNullable(ascii(31)(request), true),
   bind: (call) => (context, value) => {
@@ -372,6 +384,7 @@ function formatInet6(bytes: Uint8Array): string {
 
 const inet6Aton = scalar({
   name: 'inet6_aton',
+  traits: IMMUTABLE,
   args: ['text'],
   result: nullableBytes(16),
   evaluate: (context, text) => {
@@ -383,6 +396,7 @@ const inet6Aton = scalar({
 
 const inet6OfBytes = scalar({
   name: 'inet6_ntoa',
+  traits: IMMUTABLE,
   args: ['bytes'],
   result: (request) => withNullable(ascii(39)(request), true),
   evaluate: (_context, bytes) => {
@@ -403,6 +417,7 @@ const inet6Ntoa: FunctionDefinition = {
 function addressTest(name: string, test: (text: string) => boolean): FunctionDefinition {
   return variadicWithNulls({
     name,
+    traits: IMMUTABLE,
     minArgs: 1,
     maxArgs: 1,
     kind: 'text',
@@ -417,6 +432,7 @@ const IPV4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
 const format: FunctionDefinition = {
   ...scalar({
     name: 'format',
+    traits: IMMUTABLE,
     args: ['decimal', 'int', 'text'],
     optional: 1,
     result: ascii(64),
@@ -488,6 +504,7 @@ function soundexOf(text: string): string {
 
 const soundex = scalar({
   name: 'soundex',
+  traits: IMMUTABLE,
   args: ['text'],
   result: ({ originals, collation }) => stringType(Math.max(4, textLength(originals[0]!.type)), collation),
   evaluate: (_context, text) => soundexOf(text),
@@ -496,6 +513,7 @@ const soundex = scalar({
 /** `a SOUNDS LIKE b`. */
 const soundsLike = scalar({
   name: 'sounds like',
+  traits: IMMUTABLE,
   args: ['text', 'text'],
   result: booleanType(),
   evaluate: (_context, left, right) => (soundexOf(left) === soundexOf(right) ? 1 : 0),
@@ -546,6 +564,7 @@ function packedNumber(value: Datum, { class: typeClass }: FieldType): bigint {
 
 const weightOfValue = scalar({
   name: 'weight of value',
+  traits: IMMUTABLE,
   args: ['any'],
   result: nullableBytes(8),
   bind: (call) => {
@@ -557,6 +576,7 @@ const weightOfValue = scalar({
 /** WEIGHT_STRING(text), of so many characters where a second argument says so: the sort key as bytes. */
 const weightOfText = scalar({
   name: 'weight_string',
+  traits: IMMUTABLE,
   args: ['text', 'int'],
   optional: 1,
   result: nullableBytes(1024),
@@ -582,7 +602,7 @@ const weightString: FunctionDefinition = {
 const randomBytes = scalar({
   name: 'random_bytes',
   args: ['int'],
-  pure: false,
+  traits: GENERATES_VALUES,
   result: bytesType(1024),
   evaluate: (context, length) => {
     if (length < 1 || length > 1024) throw sqlErrors.dataOutOfRange('length', 'random_bytes');
@@ -593,6 +613,7 @@ const randomBytes = scalar({
 function addressByteTest(name: string, test: (bytes: Uint8Array) => boolean): FunctionDefinition {
   return scalar({
     name,
+    traits: IMMUTABLE,
     args: ['bytes'],
     result: booleanType(),
     evaluate: (_context, bytes) => (bytes.length === 16 && test(bytes) ? 1 : 0),

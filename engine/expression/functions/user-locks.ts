@@ -7,6 +7,7 @@ import { castTo } from '../cast/implicit-cast.ts';
 import { liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { SessionFunctions } from '../evaluation-context.ts';
+import { WAITS } from '../function-traits.ts';
 import { binaryCollation, booleanType, wholeType, withNullable } from '../result-types.ts';
 
 const MAX_NAME_CHARACTERS = 64;
@@ -32,8 +33,7 @@ function lockFunction(spec: LockFunction): FunctionDefinition {
     name: spec.name,
     minArgs: spec.arguments,
     maxArgs: spec.arguments,
-    pure: false,
-    sequential: true,
+    traits: WAITS,
     resolve: ([name, timeout], options) => ({
       kind: 'call',
       name: spec.name,

@@ -9,6 +9,7 @@ import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { stringType, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { parseXml, XmlError, type XmlNode } from '../xml/document.ts';
@@ -34,8 +35,7 @@ function xmlFunction(
     name,
     minArgs: count,
     maxArgs: count,
-    pure: true,
-    sequential: false,
+    traits: IMMUTABLE,
     resolve: (args, options) => {
       if (!isFixed(args[1]!)) throw sqlErrors.unknownError('Only constant XPATH queries are supported');
       const { collation } = aggregateCollations(args, name, options, false);

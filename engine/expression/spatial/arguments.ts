@@ -11,6 +11,7 @@ import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import type { FunctionDefinition } from '../definition.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
+import { IMMUTABLE } from '../function-traits.ts';
 import { bigintType, booleanType, bytesType, doubleType, UNKNOWN_LENGTH } from '../result-types.ts';
 import { variadic } from '../scalar.ts';
 
@@ -54,7 +55,7 @@ export function spatial(
       throw error instanceof SqlError ? error : spatialErrors.invalidData(name);
     }
   };
-  return variadic({ name, minArgs, maxArgs, kind, result, evaluate });
+  return variadic({ traits: IMMUTABLE, name, minArgs, maxArgs, kind, result, evaluate });
 }
 
 /** Where the byte order stands, behind the SRID. */
