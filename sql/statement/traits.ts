@@ -177,9 +177,13 @@ const TRAITS: {
   }),
   'table-maintenance': tableMaintenance,
   flush,
-  reset: { ...COMMAND, refusedInFunctions: 'RESET' },
+  reset: ({ target }) => ({
+    ...COMMAND,
+    commitsImplicitly: !target.startsWith('persist'),
+    refusedInFunctions: 'RESET',
+  }),
   'purge-binary-logs': UNPREPARABLE,
-  replication: COMMAND,
+  replication: COMMITTING,
   'resource-group': { ...GLOBAL_CHANGE, logged: 'never' },
   'set-resource-group': COMMAND,
   'query-watch': COMMAND,
@@ -188,13 +192,16 @@ const TRAITS: {
   admin: COMMAND,
   'set-config': COMMAND,
   kill: COMMAND,
-  other: ({ command }) => (UNPREPARABLE_COMMAND.test(command) ? UNPREPARABLE : COMMAND),
+  other: ({ command }) => {
+    if (command === 'ALTER INSTANCE') return COMMITTING;
+    return UNPREPARABLE_COMMAND.test(command) ? UNPREPARABLE : COMMAND;
+  },
 
   // Transactions and locks
   'start-transaction': ({ access }) => (access === 'read write' ? { ...BEGIN, refusedOnReadOnlyServer: true } : BEGIN),
   commit: ENDS_TRANSACTION,
   rollback: ENDS_TRANSACTION,
-  xa: BEGIN,
+  xa: ({ action }) => (action === 'recover' ? UNPREPARABLE : BEGIN),
   savepoint: UNPREPARABLE,
   'rollback-to-savepoint': UNPREPARABLE,
   'release-savepoint': UNPREPARABLE,

@@ -319,6 +319,7 @@ export const informationFunctions: readonly FunctionDefinition[] = [
   }),
   sessionFunction({
     name: 'ps_current_thread_id',
+    traits: DEPENDS_ON_SETTINGS,
     type: unsigned,
     evaluate: (context) => context.session.connectionId(),
   }),

@@ -40,7 +40,7 @@ const waitForGtids: FunctionDefinition = {
   name: 'wait_for_executed_gtid_set',
   minArgs: 1,
   maxArgs: 2,
-  traits: WAITS,
+  traits: { ...WAITS, inTableDefinitions: 'allowed' },
   resolve: ([gtids, timeout], options) => ({
     kind: 'call',
     name: 'wait_for_executed_gtid_set',
