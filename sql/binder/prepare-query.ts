@@ -7,6 +7,7 @@ import { pushDown } from '../optimizer/push-down.ts';
 import { delaySubqueries } from '../optimizer/rules/late-subqueries.ts';
 import { optimize } from '../optimizer/rules/optimize.ts';
 import { unnestScalars } from '../optimizer/rules/unnest-scalar.ts';
+import { checkPlanHeight } from '../plan/expansion-limit.ts';
 import type { CteDefinition, FoundRowsOf, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
@@ -112,6 +113,7 @@ function* optimizeAndChoose(
   choose: (optimized: LogicalPlan) => PhysicalPlan,
 ): Steps<PhysicalPlan> {
   const trace = context.environment.trace?.bind(context.environment);
+  checkPlanHeight(bound);
   yield;
   trace?.('bound', bound);
   const unnested = unnestScalars(delaySubqueries(bound), context);

@@ -6,6 +6,7 @@
 
 import type { Expression } from '../../engine/index.ts';
 import { nestingTooDeep } from '../../parser/index.ts';
+import { childrenOf, type LogicalPlan } from './logical-plan.ts';
 
 /** Nodes that an expression may have in any case, and for each one that the statement spells out. */
 const MAX_NODES = 1 << 17;
@@ -55,5 +56,17 @@ export class Expansion {
 
   view(): void {
     this.name(QUERIES_PER_VIEW, { isRepeated: true });
+  }
+}
+
+/** Each correlated subquery of a block adds a level. The optimizer's rules recurse, and overflow the stack near 1,700. */
+const MAX_PLAN_HEIGHT = 1_536;
+
+/** Throws 1436 for a plan that is too high for recursive passes. The check itself does not recurse. */
+export function checkPlanHeight(plan: LogicalPlan): void {
+  let level: readonly LogicalPlan[] = [plan];
+  for (let height = 1; level.length > 0; height++) {
+    if (height > MAX_PLAN_HEIGHT) throw nestingTooDeep();
+    level = level.flatMap(childrenOf);
   }
 }

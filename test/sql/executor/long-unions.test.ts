@@ -39,3 +39,9 @@ test('the type of a long chain is that of all its branches at once, in a view to
   await sql.query(`CREATE VIEW v AS ${union('UNION ALL', values)}`);
   assert.deepEqual(await valuesOf('SELECT * FROM v'), expected);
 });
+
+test('a plan too high for the optimizer is refused with 1436 instead of overflowing the stack', async () => {
+  await sql.query('CREATE TABLE high (id INT PRIMARY KEY)');
+  const subqueries = numbers.map(() => '(SELECT id)').join();
+  await assert.rejects(sql.query(`SELECT COALESCE(${subqueries}) FROM high`), { errno: 1436 });
+});
