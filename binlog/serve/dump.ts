@@ -113,13 +113,16 @@ export class Dump {
     while (!client.isGone) {
       const from = this.#reader.position;
       this.#isNews = false;
+      // A file can still grow until it is rotated, so only a read that starts after the rotation sees its real end.
+      const isRotated = (files.files.at(-1)?.number ?? 0) > this.#reader.file;
       const events = await this.#reader.next();
       if (events !== undefined) {
         await this.#sendEvents(events, from);
         continue;
       }
       if (this.#skippedTo > 0) await this.#sendHeartbeat(this.#skippedTo);
-      if ((files.files.at(-1)?.number ?? 0) > this.#reader.file) return true;
+      if (isRotated) return true;
+      if ((files.files.at(-1)?.number ?? 0) > this.#reader.file) continue;
       if (!request.waits) return false;
       // Clients reconnect after this error, whereas they give up after error 1236.
       if (files.isClosed) throw sqlErrors.serverShutdown();

@@ -116,3 +116,25 @@ test('a snapshot has its own place in the log', async () => {
     else assert.ok(found.file < file);
   }
 });
+
+test('a slow client misses nothing when the file grows and rotates while it receives a heartbeat', async () => {
+  const { world, files, log } = await open();
+  await world.settle(writeHistory(files, history.slice(0, 5)));
+  const known = log.written.executed;
+  const client = new CollectingClient();
+  let growth: Promise<unknown> | undefined;
+  const slowClient = {
+    isGone: false,
+    onGone: () => undefined,
+    send: async (event: Uint8Array): Promise<void> => {
+      client.send(event);
+      if (event[4] === EVENT.heartbeat) await (growth ??= writeHistory(files, history));
+    },
+  };
+  await world.settle(log.dump({ ...REQUEST, gtids: known }, slowClient));
+  assert.ok(growth !== undefined);
+  const punctual = new CollectingClient();
+  await world.settle(log.dump({ ...REQUEST, gtids: known }, punctual));
+  const gtids = (events: CollectingClient): number => events.read().filter(({ type }) => type === EVENT.gtid).length;
+  assert.equal(gtids(client), gtids(punctual));
+});
