@@ -23,7 +23,7 @@ export { PLACEMENT_COUNTS, PLACEMENT_TEXTS } from './placement-names.ts';
 export type { PlainValue } from './plain-rows.ts';
 export { printExpression, printQuery, printStatement } from './print.ts';
 export { namesPassword, textForLists, textForLogs } from './secret-text.ts';
-export { type ScriptStatement, splitScript } from './split-script.ts';
+export { indexOfDelimiter, type ScriptStatement, splitScript } from './split-script.ts';
 export type { ParserMode } from './sql-mode.ts';
 export type * from './statement.ts';
 export { statementSource, withoutVersionedComments } from './statement-source.ts';

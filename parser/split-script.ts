@@ -34,15 +34,31 @@ export function splitScript(script: Uint8Array | string, mode: ParserMode = DEFA
       at = command.lastIndex;
       continue;
     }
-    const end = delimiter === ';' ? tokens.statementEnd : delimitedEnd(source, at, delimiter);
+    const next = delimiter === ';' ? tokens.statementEnd : indexOfDelimiter(source, delimiter, at, mode);
+    const end = next < 0 ? source.length : next;
     if (tokens.types[0] !== TOKEN.end) statements.push({ sql: sourceBytes(source.slice(at, end)), offset: at });
     at = end + delimiter.length;
   }
   return statements;
 }
 
-/** Returns the offset of the next custom delimiter, without regard to quotes or comments. */
-function delimitedEnd(source: string, from: number, delimiter: string): number {
-  const end = source.indexOf(delimiter, from);
-  return end < 0 ? source.length : end;
+/** Quoted text and comments, up to the end of the source if they are not closed. Versioned comments count as code. */
+function skippedText({ noBackslashEscapes }: ParserMode): RegExp {
+  const quoted = (quote: string): string =>
+    noBackslashEscapes
+      ? `${quote}[^${quote}]*${quote}?`
+      : String.raw`${quote}[^${quote}\\]*(?:\\[^][^${quote}\\]*)*${quote}?`;
+  const comments = String.raw`(?:#|--\s)[^\n]*|/\*(?!!)[^]*?(?:\*/|$)`;
+  return new RegExp([quoted("'"), quoted('"'), '`[^`]*`?', comments].join('|'), 'y');
+}
+
+/** Returns the offset of the next delimiter outside quotes and comments, or -1. */
+export function indexOfDelimiter(source: string, delimiter: string, from = 0, mode = DEFAULT_PARSER_MODE): number {
+  const skipped = skippedText(mode);
+  for (let at = from; at < source.length; ) {
+    if (source.startsWith(delimiter, at)) return at;
+    skipped.lastIndex = at;
+    at = skipped.test(source) ? skipped.lastIndex : at + 1;
+  }
+  return -1;
 }

@@ -5,7 +5,7 @@ import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface, type Interface } from 'node:readline';
 import type { Connection, FieldPacket, ResultSetHeader } from 'mysql2/promise';
-import { firstStatement, type TypedStatement } from '../../parser/index.ts';
+import { firstStatement, indexOfDelimiter, type TypedStatement } from '../../parser/index.ts';
 import { logIn } from './log-in.ts';
 import type { LoginFlags } from './login-flags.ts';
 import { scriptLines } from './script-lines.ts';
@@ -114,7 +114,7 @@ class Shell {
 
   #next(): TypedStatement | undefined {
     if (this.#delimiter === ';') return firstStatement(this.#text);
-    const end = this.#text.indexOf(this.#delimiter);
+    const end = indexOfDelimiter(this.#text, this.#delimiter);
     if (end < 0) return undefined;
     const rest = this.#text.slice(end + this.#delimiter.length);
     return { sql: this.#text.slice(0, end), isVertical: false, rest };
