@@ -7,7 +7,6 @@
 import { chain, isPromise, type Key, type KeyRange, type KvPair, type ValueOrPromise } from '../../base/index.ts';
 import { type Batch, emptyVectors, type FieldType, type Operator } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
-import { keyParts } from '../optimizer/access-path.ts';
 import type { PhysicalScan } from '../plan/physical-plan.ts';
 import { countPairs } from './examined-rows.ts';
 import type { ExecutionContext } from './execution-context.ts';
@@ -29,13 +28,6 @@ export function hasManyRanges({ lock, ranges, givenBy }: PhysicalScan): boolean 
   return (
     lock === undefined && (ranges.condition !== undefined || ranges.points.some(({ values }) => values.length > 1))
   );
-}
-
-/** All parts of a unique key are given, so that each of its ranges holds one pair at most. NULL is not unique. */
-export function hasWholeKeys({ table, index, ranges }: PhysicalScan): boolean {
-  const parts = keyParts(table, index);
-  if (parts.length === 0 || ranges.points.length < parts.length || index?.unique === false) return false;
-  return ranges.points.every(({ nullSafe }) => !nullSafe) && parts.every(({ prefix }) => !prefix);
 }
 
 interface StartedScan {

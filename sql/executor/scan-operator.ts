@@ -32,6 +32,7 @@ import {
   recordAppender,
 } from '../../engine/index.ts';
 import type { Scanner } from '../../tikv-lite/index.ts';
+import { hasWholeKeys } from '../optimizer/physical-cost.ts';
 import { findsRecords, type PhysicalScan } from '../plan/physical-plan.ts';
 import { type TableCodec, tableCodec } from '../table/table-codec.ts';
 import { countPacked, countPairs } from './examined-rows.ts';
@@ -39,7 +40,7 @@ import type { ExecutionContext } from './execution-context.ts';
 import { compileFoundRecords } from './index-merge-operator.ts';
 import { compileScanRanges } from './key-ranges.ts';
 import { type PackedReader, packedReader } from './packed-reader.ts';
-import { hasManyRanges, hasWholeKeys, RangesOperator } from './ranges-operator.ts';
+import { hasManyRanges, RangesOperator } from './ranges-operator.ts';
 import { lockRows } from './row-locker.ts';
 import { batchOf, gather } from './table-access.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import { type Expression, printExpression } from '../../engine/index.ts';
+import { shownCost } from '../optimizer/physical-cost.ts';
 import { type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
-import { planCost } from './plan-cost.ts';
 
 type JsonValue = string | number | boolean | readonly JsonValue[] | JsonObject;
 interface JsonObject {
@@ -23,7 +23,7 @@ export function explainJson(plan: PhysicalPlan | undefined, subqueries: readonly
 
 function queryBlock(plan: PhysicalPlan | undefined, id: number): JsonObject {
   if (plan === undefined) return { select_id: id };
-  return { select_id: id, cost_info: { query_cost: planCost(plan).toFixed(2) }, ...stepOf(plan) };
+  return { select_id: id, cost_info: { query_cost: shownCost(plan).toFixed(2) }, ...stepOf(plan) };
 }
 
 function inner(plan: PhysicalPlan, id: number): JsonObject {

@@ -3,6 +3,7 @@
 import { assertNever } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
 import type { OperatorWatch } from '../executor/instrumented-operator.ts';
+import { shownCost } from '../optimizer/physical-cost.ts';
 import { isRestricted } from '../plan/key-ranges.ts';
 import type {
   PhysicalHashJoin,
@@ -15,7 +16,6 @@ import type {
 import { rangeText } from '../plan/range-text.ts';
 import { nameParameters, printOver } from './column-names.ts';
 import { mergedKeys } from './index-merge-text.ts';
-import { planCost } from './plan-cost.ts';
 
 interface Step {
   readonly text: string;
@@ -38,7 +38,7 @@ function draw({ text, plan, children }: Step, depth: number, watch: OperatorWatc
 
 /** Averages of one loop, as MySQL has them. */
 function figuresOf(plan: PhysicalPlan, watch: OperatorWatch | undefined): string {
-  const estimated = `  (cost=${short(planCost(plan))} rows=${short(plan.estimatedRows)})`;
+  const estimated = `  (cost=${short(shownCost(plan))} rows=${short(plan.estimatedRows)})`;
   if (watch === undefined) return estimated;
   const figures = watch.figuresOf(plan);
   if (figures === undefined || figures.loops === 0) return `${estimated} (never executed)`;

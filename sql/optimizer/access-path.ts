@@ -31,6 +31,7 @@ import {
 } from '../plan/physical-plan.ts';
 import { arrayPosition } from '../table/array-index.ts';
 import { type KeyFact, keyFacts } from './column-conditions.ts';
+import { COLUMNAR_ROW, LOOKUP_COST, SEEK_COST, scannedRowCost } from './cost-units.ts';
 import { MAX_RANGES, rangeCount, rangesBehind } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
@@ -50,9 +51,6 @@ export interface AccessPath {
   readonly estimatedRows: number;
   readonly cost: number;
 }
-
-const LOOKUP_COST = 3;
-const SEEK_COST = 2;
 
 export function choosePath(source: DataSource, order: readonly SortItem[] | undefined): AccessPath {
   const paths = accessPaths(source);
@@ -263,9 +261,6 @@ export function readsAnyColumns(plan: LogicalPlan): boolean {
   return plan.kind === 'data-source' ? readsColumns(plan) : childrenOf(plan).some(readsAnyColumns);
 }
 
-/** All rows of a column cost less than a tenth of what they do one by one. */
-const COLUMNAR_ROW = 0.05;
-
 function columnsOf({ conditions, estimatedRows }: DataSource): AccessPath {
   return {
     index: undefined,
@@ -331,7 +326,7 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
   const offsets = parts.map(({ offset }) => offset);
   const found = rowsInRanges(source, offsets, ranges);
   const rows = full ? Math.min(alternatives, found) : found;
-  const perRow = index === undefined || covering ? 1 : 1 + LOOKUP_COST;
+  const perRow = scannedRowCost(index, covering);
   const seeks = alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition));
   // Rows that are locked are read themselves in any case.
   const saved = covering && source.lock === undefined ? 0.1 : 0;

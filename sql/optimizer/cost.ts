@@ -1,22 +1,8 @@
-/**
- * What work costs, in rows read in key order and decoded: estimates. Every choice between plans adds these up.
- */
+/** The cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
 
 import { childrenOf, type LogicalPlan } from '../plan/logical-plan.ts';
 import { accessPaths } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-
-/** A row kept in a hash table. */
-export const HASHED_ROW = 1.5;
-/** A row that looks for its key in another table, beside what it finds there. */
-export const ASKING_ROW = 3;
-
-/** Beyond so many rows a sort keeps only those that are wanted. */
-const SORTED_ROW = 0.2;
-
-export function sortCost(rows: number, wanted: number | undefined): number {
-  return rows * SORTED_ROW * Math.log2(2 + Math.min(rows, wanted ?? rows));
-}
 
 const known = new WeakMap<LogicalPlan, number>();
 

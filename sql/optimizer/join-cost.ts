@@ -3,7 +3,8 @@
 import type { Expression } from '../../engine/index.ts';
 import type { JoinType, LogicalPlan } from '../plan/logical-plan.ts';
 import { estimateRows } from './cardinality.ts';
-import { HASHED_ROW, readCost } from './cost.ts';
+import { readCost } from './cost.ts';
+import { hashJoinCost, JOINED_ROW } from './cost-units.ts';
 
 export interface JoinStep {
   readonly left: LogicalPlan;
@@ -12,11 +13,9 @@ export interface JoinStep {
   readonly conditions: readonly Expression[];
 }
 
-const ANSWERED_ROW = 0.5;
-
 /** `rows`: what the join answers; `lookupCost`: what each left row pays that asks a key of the right side. */
 export function stepCost({ left, right, type }: JoinStep, rows: number, lookupCost: number): number {
   const [asking, kept] = [estimateRows(left), estimateRows(right)];
-  const hashed = readCost(right) + (type === 'inner' ? Math.min(asking, kept) : kept) * HASHED_ROW + asking;
-  return Math.min(hashed, asking * lookupCost) + rows * ANSWERED_ROW;
+  const hashed = readCost(right) + hashJoinCost(type === 'inner' ? Math.min(asking, kept) : kept, asking);
+  return Math.min(hashed, asking * lookupCost) + rows * JOINED_ROW;
 }

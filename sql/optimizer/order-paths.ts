@@ -6,7 +6,8 @@ import type { Aggregation, DataSource, LogicalPlan, SortItem } from '../plan/log
 import { findsRecords } from '../plan/physical-plan.ts';
 import { type AccessPath, accessPaths, choosePath, keyParts, providesOrder, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { HASHED_ROW, readCost, sortCost } from './cost.ts';
+import { readCost } from './cost.ts';
+import { HASHED_ROW, sortCost } from './cost-units.ts';
 
 /** The table whose rows `plan` passes on. */
 function sourceBelow(plan: LogicalPlan): DataSource | undefined {

@@ -7,7 +7,7 @@ import { coveredBy, uidsOf } from '../plan/expressions.ts';
 import type { LogicalPlan, SortItem } from '../plan/logical-plan.ts';
 import { choosePath, providesOrder } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { sortCost } from './cost.ts';
+import { sortCost } from './cost-units.ts';
 import { APPLIED_ROW } from './nested-loop-join.ts';
 import { findLookup } from './physical-index-join.ts';
 import { joinCost, turned } from './physical-join.ts';

@@ -11,7 +11,7 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { type AccessPath, accessPaths } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { ASKING_ROW } from './cost.ts';
+import { DISK_SEEK, PROBING_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { positionsOf, Resolver } from './resolve.ts';
@@ -45,7 +45,7 @@ export function findLookup(plan: Join): KeyLookup | undefined {
   );
   if (named.length === 0) return undefined;
   const path = named.reduce((best, next) => (next.cost < best.cost ? next : best));
-  const costPerRow = ASKING_ROW + path.cost + diskCost(source, path);
+  const costPerRow = PROBING_ROW + path.cost + diskCost(source, path);
   return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
 }
 
@@ -57,8 +57,6 @@ export function askedSource({ type, right, conditions }: Join): DataSource | und
 
 /** Rows of a table that a server's cache has room for. */
 const ROWS_AT_HAND = 300_000;
-/** A key that is looked for on disk, where neighbours come with it that nobody wants. */
-const DISK_SEEK = 20;
 
 /** Beyond what the path costs in memory: the larger the table, the less of it is at hand. */
 function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: AccessPath): number {

@@ -6,7 +6,8 @@
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalHashJoin, PhysicalPlan } from '../plan/physical-plan.ts';
 import { estimateRows } from './cardinality.ts';
-import { HASHED_ROW, readCost } from './cost.ts';
+import { readCost } from './cost.ts';
+import { COMPARED_PAIR, HASHED_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
 import { APPLIED_ROW, buildAppliedJoin, mergedLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
@@ -80,9 +81,6 @@ export function joinCost(plan: LogicalPlan): number {
     plan.type === 'inner' ? right + asked(turned(plan)) : Number.POSITIVE_INFINITY,
   );
 }
-
-/** Two rows that nested loops compare. */
-const COMPARED_PAIR = 0.2;
 
 function plainCost(plan: Join): number {
   const [asking, kept] = [estimateRows(plan.left), estimateRows(plan.right)];

@@ -14,6 +14,7 @@ import { freeUids, hasSideEffects, mapChildren } from '../../plan/plan-walk.ts';
 import { readsAnyColumns } from '../access-path.ts';
 import { estimateRows } from '../cardinality.ts';
 import { readCost } from '../cost.ts';
+import { RUN_COST } from '../cost-units.ts';
 import type { OptimizerContext } from '../optimizer-context.ts';
 import { findLookup } from '../physical-index-join.ts';
 import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
@@ -39,8 +40,6 @@ function asksForKeys({ child }: Projection): boolean {
   return child.kind === 'join' && findLookup(child) !== undefined;
 }
 
-/** To run a subquery once, beside what it reads. */
-const RUN_COST = 40;
 /** To read all rows and keep them by their keys, in times of reading them. */
 const GROUPING = 2;
 

@@ -1,0 +1,161 @@
+/** Adds up the cost of a finished physical plan, in the units of `cost-units.ts`. */
+
+import { type PhysicalLimit, type PhysicalPlan, type PhysicalScan, physicalChildren } from '../plan/physical-plan.ts';
+import { keyParts } from './access-path.ts';
+import {
+  BUFFERED_ROW,
+  COMPARED_PAIR,
+  EVALUATED_ROW,
+  HASHED_ROW,
+  hashJoinCost,
+  JOINED_ROW,
+  PROBING_ROW,
+  SEEK_COST,
+  scannedRowCost,
+  sortCost,
+  TRANSFERRED_ROW,
+} from './cost-units.ts';
+
+export interface PlanCost {
+  readonly total: number;
+  /** The rows that the plan reads from storage, and the number of scans and point reads that it starts for them. */
+  readonly rowsRead: number;
+  readonly reads: number;
+}
+
+/** What an execution knows better than the optimizer did when it made the plan. */
+export interface CurrentEstimates {
+  scannedRows(scan: PhysicalScan): number;
+  /** The number of rows that the LIMIT consumes, including its offset. */
+  limitedRows(limit: PhysicalLimit): number;
+}
+
+const AS_PLANNED: CurrentEstimates = {
+  scannedRows: ({ estimatedRows }) => estimatedRows,
+  limitedRows: ({ estimatedRows }) => estimatedRows,
+};
+
+export class PhysicalCosts {
+  readonly #estimates: CurrentEstimates;
+  readonly #known = new WeakMap<PhysicalPlan, PlanCost>();
+
+  constructor(estimates: CurrentEstimates = AS_PLANNED) {
+    this.#estimates = estimates;
+  }
+
+  of(plan: PhysicalPlan): PlanCost {
+    let cost = this.#known.get(plan);
+    if (cost === undefined) {
+      cost = this.#compute(plan);
+      this.#known.set(plan, cost);
+    }
+    return cost;
+  }
+
+  #compute(plan: PhysicalPlan): PlanCost {
+    switch (plan.kind) {
+      case 'point-get':
+        return reading(1, 1);
+      case 'scan':
+        return reading(this.#estimates.scannedRows(plan), scannedRowCost(plan.index, plan.covering));
+      case 'reader':
+        return reading(plan.estimatedRows, TRANSFERRED_ROW);
+      case 'apply':
+        return sumCosts([
+          this.of(plan.left),
+          times(this.of(plan.right), plan.isRepeated ? plan.left.estimatedRows : 1),
+        ]);
+      case 'index-join': {
+        const { estimatedRows: probes } = plan.left;
+        const lookups = times(this.of(plan.right), probes);
+        // Unique keys are fetched in batches instead of with one scan each.
+        return sumCosts(
+          [this.of(plan.left), readsWholeKeys(plan.right) ? { ...lookups, reads: 1 } : lookups],
+          probes * PROBING_ROW,
+        );
+      }
+      case 'cte-scan':
+        return sumCosts(plan.plan === undefined ? [] : [this.of(plan.plan)]);
+      case 'limit': {
+        const share = isStreaming(plan.child)
+          ? this.#estimates.limitedRows(plan) / Math.max(1, plan.child.estimatedRows)
+          : 1;
+        return times(this.of(plan.child), Math.min(1, share));
+      }
+      default:
+        return sumCosts(
+          physicalChildren(plan).map((child) => this.of(child)),
+          operatorCost(plan),
+        );
+    }
+  }
+}
+
+/** The cost of an operator without that of its inputs. */
+function operatorCost(plan: PhysicalPlan): number {
+  const rows = physicalChildren(plan).reduce((all, child) => all + child.estimatedRows, 0);
+  switch (plan.kind) {
+    case 'hash-join':
+      return hashJoinCost(plan.right.estimatedRows, plan.left.estimatedRows) + plan.estimatedRows * JOINED_ROW;
+    case 'loop-join':
+      return plan.left.estimatedRows * plan.right.estimatedRows * COMPARED_PAIR + plan.estimatedRows * JOINED_ROW;
+    case 'aggregate':
+      return (rows + plan.estimatedRows) * HASHED_ROW;
+    case 'top-n':
+      return sortCost(rows, plan.estimatedRows);
+    case 'sort':
+      return sortCost(rows, undefined) + rows * BUFFERED_ROW;
+    case 'window':
+    case 'distinct':
+    case 'set-operation':
+      return rows * (HASHED_ROW + BUFFERED_ROW);
+    default:
+      return Math.max(rows, plan.estimatedRows) * EVALUATED_ROW;
+  }
+}
+
+function reading(rows: number, rowCost: number): PlanCost {
+  return { total: SEEK_COST + rows * rowCost, rowsRead: rows, reads: 1 };
+}
+
+function readsWholeKeys(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'filter' || plan.kind === 'project') return readsWholeKeys(plan.child);
+  return plan.kind === 'scan' && hasWholeKeys(plan);
+}
+
+/** Whether the plan returns its first rows before it has read its last. */
+function isStreaming(plan: PhysicalPlan): boolean {
+  if (plan.kind === 'filter' || plan.kind === 'project' || plan.kind === 'limit') return isStreaming(plan.child);
+  return plan.kind === 'scan' || plan.kind === 'reader' || (plan.kind === 'apply' && isStreaming(plan.left));
+}
+
+function times({ total, rowsRead, reads }: PlanCost, factor: number): PlanCost {
+  return { total: total * factor, rowsRead: rowsRead * factor, reads: reads * factor };
+}
+
+export function sumCosts(costs: readonly PlanCost[], own = 0): PlanCost {
+  return costs.reduce(
+    (all, { total, rowsRead, reads }) => ({
+      total: all.total + total,
+      rowsRead: all.rowsRead + rowsRead,
+      reads: all.reads + reads,
+    }),
+    { total: own, rowsRead: 0, reads: 0 },
+  );
+}
+
+const planned = new PhysicalCosts();
+/** MySQL's EXPLAIN counts 0.1 for a row that is read in order. */
+const MYSQL_UNITS = 0.1;
+
+/** Returns the cost that EXPLAIN shows. */
+export function shownCost(plan: PhysicalPlan): number {
+  return planned.of(plan).total * MYSQL_UNITS;
+}
+
+/** All parts of a unique key are given, so that each of its ranges holds one pair at most. NULL is not unique. */
+export function hasWholeKeys({ table, index, ranges }: PhysicalScan): boolean {
+  const parts = keyParts(table, index);
+  if (parts.length === 0 || ranges.points.length < parts.length || index?.unique === false) return false;
+  return ranges.points.every(({ nullSafe }) => !nullSafe) && parts.every(({ prefix }) => !prefix);
+}
