@@ -2,7 +2,7 @@
 
 import type { DatabaseId } from '../../../base/index.ts';
 import { type ProgramInfo, programKey, type RoutineInfo } from '../../statement/program-info.ts';
-import { SYS_DEFINER } from './view-lines.ts';
+import { SYS_DEFINER } from './parse-views.ts';
 
 interface Routine {
   readonly name: string;

@@ -6,15 +6,15 @@
 import type { DatabaseId } from '../../../base/index.ts';
 import type { TableInfo } from '../../../engine/index.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
-import { virtualDatabaseId } from '../table-lines.ts';
+import { virtualDatabaseId } from '../definitions/parse-tables.ts';
 import type { RowProviders } from '../virtual-rows.ts';
 import { ACCOUNT_VIEWS } from './account-views.ts';
 import { INSTRUMENT_VIEWS } from './instrument-views.ts';
+import { parseViewLines } from './parse-views.ts';
 import { sysRoutines } from './routines.ts';
 import { SESSION_VIEWS } from './session-views.ts';
 import { STATEMENT_VIEWS } from './statement-views.ts';
 import { TABLE_VIEWS } from './table-views.ts';
-import { parseViewLines } from './view-lines.ts';
 
 /** Its only table. */
 export const SYS_LINES = `

@@ -8,7 +8,7 @@
  * utf8mb3_general_ci. `^` marks what MySQL does not have: it shows where it is asked for by name.
  */
 
-import { type DatabaseId, defined, type TableId } from '../../base/index.ts';
+import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
 import {
   type Collation,
   type ColumnInfo,
@@ -18,7 +18,7 @@ import {
   plainColumn,
   plainTable,
   type TableInfo,
-} from '../../engine/index.ts';
+} from '../../../engine/index.ts';
 
 const COLLATIONS: Readonly<Record<string, string>> = {
   '': 'utf8mb3_general_ci',

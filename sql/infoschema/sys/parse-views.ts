@@ -14,7 +14,7 @@
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
 import { plainTable, type TableInfo } from '../../../engine/index.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
-import { parseColumn } from '../table-lines.ts';
+import { parseColumn } from '../definitions/parse-tables.ts';
 
 /** Whom MySQL names as the definer. The views run with the rights of whoever asks, so that there need not be such an account. */
 export const SYS_DEFINER = 'mysql.sys@localhost';

@@ -1,6 +1,6 @@
 /** The tables of information_schema in MySQL's shape; the format is that of `table-lines.ts`. */
 
-import { LOG_LINES } from './log-lines.ts';
+import { LOG_LINES } from './log-tables.ts';
 
 /** What is told of a connection, of this server or of any. */
 const CONNECTIONS = `  ID bigint unsigned!
