@@ -9,11 +9,11 @@ import type { StatementContext } from '../statement/statement-context.ts';
 import { accountRows } from './account-rows.ts';
 import type { CatalogView } from './catalog-view.ts';
 import { columnarRows } from './columnar-rows.ts';
-import { EVENT_LINES } from './definitions/event-tables.ts';
-import { INFORMATION_SCHEMA_LINES } from './definitions/information-schema.ts';
-import { MYSQL_SCHEMA_LINES } from './definitions/mysql-schema.ts';
-import { type LineTable, parseTableLines } from './definitions/parse-tables.ts';
-import { PERFORMANCE_SCHEMA_LINES } from './definitions/performance-schema.ts';
+import { EVENT_TABLES } from './definitions/event-tables.ts';
+import { INFORMATION_SCHEMA_TABLES } from './definitions/information-schema.ts';
+import { MYSQL_SCHEMA_TABLES } from './definitions/mysql-schema.ts';
+import { type DefinedTable, parseTables } from './definitions/parse-tables.ts';
+import { PERFORMANCE_SCHEMA_TABLES } from './definitions/performance-schema.ts';
 import { jobRows } from './job-rows.ts';
 import { lockRows, transactionRows } from './lock-rows.ts';
 import { logRows, logTables } from './log-rows.ts';
@@ -29,7 +29,7 @@ import { serverRows } from './server-rows.ts';
 import { spatialRows } from './spatial-rows.ts';
 import { digestRows, failureRows } from './statement-rows.ts';
 import { innodbStatisticsRows, statisticsRows } from './statistics-rows.ts';
-import { SYS_LINES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
+import { SYS_TABLES, SysDefinitions, sysRows } from './sys/sys-schema.ts';
 import { threadRows } from './thread-rows.ts';
 import { orderedRows, type RowProvider, type RowProviders, type VirtualContext } from './virtual-rows.ts';
 
@@ -56,10 +56,10 @@ type Describing = StatementContext & { readonly described?: CatalogView | undefi
 
 const NO_ROWS: RowProvider = () => [];
 
-const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
+export const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowProviders])[] = [
   [
     'information_schema',
-    INFORMATION_SCHEMA_LINES,
+    INFORMATION_SCHEMA_TABLES,
     {
       ...schemaRows,
       ...serverRows,
@@ -81,20 +81,20 @@ const SCHEMAS: readonly (readonly [name: string, lines: string, providers: RowPr
   ],
   [
     'performance_schema',
-    EVENT_LINES + PERFORMANCE_SCHEMA_LINES,
+    EVENT_TABLES + PERFORMANCE_SCHEMA_TABLES,
     { ...performanceRows, ...accountRows, ...threadRows, ...lockRows, ...digestRows },
   ],
-  ['mysql', MYSQL_SCHEMA_LINES, { ...mysqlRows, ...innodbStatisticsRows, ...logTables, ...runawayTables }],
-  ['sys', SYS_LINES, sysRows],
+  ['mysql', MYSQL_SCHEMA_TABLES, { ...mysqlRows, ...innodbStatisticsRows, ...logTables, ...runawayTables }],
+  ['sys', SYS_TABLES, sysRows],
 ];
 
 const sysDefinitions = new SysDefinitions(SCHEMAS.length - 1);
 
 /** The same for all servers of a process, and read at the first. */
 const tablesOf = SCHEMAS.map(([, lines], i) => {
-  let tables: readonly LineTable[] | undefined;
+  let tables: readonly DefinedTable[] | undefined;
   return () => {
-    tables ??= parseTableLines(lines, i);
+    tables ??= parseTables(lines, i);
     return tables;
   };
 });

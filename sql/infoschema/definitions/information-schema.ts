@@ -1,68 +1,68 @@
-/** The tables of information_schema in MySQL's shape; the format is that of `table-lines.ts`. */
+/** The tables of information_schema in MySQL's shape; the format is that of `parse-tables.ts`. */
 
-import { LOG_LINES } from './log-tables.ts';
+import { LOG_TABLES } from './log-tables.ts';
 
 /** What is told of a connection, of this server or of any. */
-const CONNECTIONS = `  ID bigint unsigned!
-  USER varchar(32)!
-  HOST varchar(261)!
+const CONNECTIONS = `  ID bigint unsigned NOT NULL
+  USER varchar(32) NOT NULL
+  HOST varchar(261) NOT NULL
   DB varchar(64)
-  COMMAND varchar(16)!
-  TIME int!
+  COMMAND varchar(16) NOT NULL
+  TIME int NOT NULL
   STATE varchar(64)
   INFO varchar(65535)`;
 
-export const INFORMATION_SCHEMA_LINES = `
+export const INFORMATION_SCHEMA_TABLES = `
 ADMINISTRABLE_ROLE_AUTHORIZATIONS
   USER varchar(97)
   HOST varchar(256)
-  GRANTEE varchar(97)~n
-  GRANTEE_HOST varchar(256)~n
-  ROLE_NAME varchar(255)~n
-  ROLE_HOST varchar(256)~n
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(97) COLLATE utf8mb4_0900_ai_ci
+  GRANTEE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
+  ROLE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  IS_GRANTABLE varchar(3) NOT NULL
   IS_DEFAULT varchar(3)
-  IS_MANDATORY varchar(3)!
+  IS_MANDATORY varchar(3) NOT NULL
 APPLICABLE_ROLES
   USER varchar(97)
   HOST varchar(256)
-  GRANTEE varchar(97)~n
-  GRANTEE_HOST varchar(256)~n
-  ROLE_NAME varchar(255)~n
-  ROLE_HOST varchar(256)~n
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(97) COLLATE utf8mb4_0900_ai_ci
+  GRANTEE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
+  ROLE_HOST varchar(256) COLLATE utf8mb4_0900_ai_ci
+  IS_GRANTABLE varchar(3) NOT NULL
   IS_DEFAULT varchar(3)
-  IS_MANDATORY varchar(3)!
+  IS_MANDATORY varchar(3) NOT NULL
 CHARACTER_SETS
-  CHARACTER_SET_NAME varchar(64)!
-  DEFAULT_COLLATE_NAME varchar(64)!
-  DESCRIPTION varchar(2048)!
-  MAXLEN int unsigned!
+  CHARACTER_SET_NAME varchar(64) NOT NULL
+  DEFAULT_COLLATE_NAME varchar(64) NOT NULL
+  DESCRIPTION varchar(2048) NOT NULL
+  MAXLEN int unsigned NOT NULL
 CHECK_CONSTRAINTS
-  CONSTRAINT_CATALOG varchar(64)!~b
-  CONSTRAINT_SCHEMA varchar(64)!~b
-  CONSTRAINT_NAME varchar(64)!
-  CHECK_CLAUSE longtext!~b
+  CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_NAME varchar(64) NOT NULL
+  CHECK_CLAUSE longtext COLLATE utf8mb3_bin NOT NULL
 COLLATIONS
-  COLLATION_NAME varchar(64)!
-  CHARACTER_SET_NAME varchar(64)!
-  ID bigint unsigned!
-  IS_DEFAULT varchar(3)!
-  IS_COMPILED varchar(3)!
-  SORTLEN int unsigned!
-  PAD_ATTRIBUTE enum('PAD SPACE','NO PAD')!~b
+  COLLATION_NAME varchar(64) NOT NULL
+  CHARACTER_SET_NAME varchar(64) NOT NULL
+  ID bigint unsigned NOT NULL
+  IS_DEFAULT varchar(3) NOT NULL
+  IS_COMPILED varchar(3) NOT NULL
+  SORTLEN int unsigned NOT NULL
+  PAD_ATTRIBUTE enum('PAD SPACE','NO PAD') COLLATE utf8mb3_bin NOT NULL
 COLLATION_CHARACTER_SET_APPLICABILITY
-  COLLATION_NAME varchar(64)!
-  CHARACTER_SET_NAME varchar(64)!
+  COLLATION_NAME varchar(64) NOT NULL
+  CHARACTER_SET_NAME varchar(64) NOT NULL
 COLUMNS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   COLUMN_NAME varchar(64)
-  ORDINAL_POSITION int unsigned!
-  COLUMN_DEFAULT text~b
-  IS_NULLABLE varchar(3)!
-  DATA_TYPE longtext~b
+  ORDINAL_POSITION int unsigned NOT NULL
+  COLUMN_DEFAULT text COLLATE utf8mb3_bin
+  IS_NULLABLE varchar(3) NOT NULL
+  DATA_TYPE longtext COLLATE utf8mb3_bin
   CHARACTER_MAXIMUM_LENGTH bigint
   CHARACTER_OCTET_LENGTH bigint
   NUMERIC_PRECISION bigint unsigned
@@ -70,81 +70,81 @@ COLUMNS
   DATETIME_PRECISION int unsigned
   CHARACTER_SET_NAME varchar(64)
   COLLATION_NAME varchar(64)
-  COLUMN_TYPE mediumtext!~b
-  COLUMN_KEY enum('','PRI','UNI','MUL')!~b
+  COLUMN_TYPE mediumtext COLLATE utf8mb3_bin NOT NULL
+  COLUMN_KEY enum('','PRI','UNI','MUL') COLLATE utf8mb3_bin NOT NULL
   EXTRA varchar(256)
   PRIVILEGES varchar(154)
-  COLUMN_COMMENT text!~b
-  GENERATION_EXPRESSION longtext!~b
+  COLUMN_COMMENT text COLLATE utf8mb3_bin NOT NULL
+  GENERATION_EXPRESSION longtext COLLATE utf8mb3_bin NOT NULL
   SRS_ID int unsigned
 COLUMNS_EXTENSIONS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   COLUMN_NAME varchar(64)
   ENGINE_ATTRIBUTE json
   SECONDARY_ENGINE_ATTRIBUTE json
 COLUMN_PRIVILEGES
-  GRANTEE varchar(292)!
-  TABLE_CATALOG varchar(512)!
-  TABLE_SCHEMA varchar(64)!
-  TABLE_NAME varchar(64)!
-  COLUMN_NAME varchar(64)!
-  PRIVILEGE_TYPE varchar(64)!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(292) NOT NULL
+  TABLE_CATALOG varchar(512) NOT NULL
+  TABLE_SCHEMA varchar(64) NOT NULL
+  TABLE_NAME varchar(64) NOT NULL
+  COLUMN_NAME varchar(64) NOT NULL
+  PRIVILEGE_TYPE varchar(64) NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 COLUMN_STATISTICS
-  SCHEMA_NAME varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  COLUMN_NAME varchar(64)!
-  HISTOGRAM json!
+  SCHEMA_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  COLUMN_NAME varchar(64) NOT NULL
+  HISTOGRAM json NOT NULL
 ENABLED_ROLES
-  ROLE_NAME varchar(255)~n
-  ROLE_HOST varchar(255)~n
+  ROLE_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
+  ROLE_HOST varchar(255) COLLATE utf8mb4_0900_ai_ci
   IS_DEFAULT varchar(3)
-  IS_MANDATORY varchar(3)!
+  IS_MANDATORY varchar(3) NOT NULL
 ENGINES
-  ENGINE varchar(64)!
-  SUPPORT varchar(8)!
-  COMMENT varchar(80)!
+  ENGINE varchar(64) NOT NULL
+  SUPPORT varchar(8) NOT NULL
+  COMMENT varchar(80) NOT NULL
   TRANSACTIONS varchar(3)
   XA varchar(3)
   SAVEPOINTS varchar(3)
 EVENTS
-  EVENT_CATALOG varchar(64)!~b
-  EVENT_SCHEMA varchar(64)!~b
-  EVENT_NAME varchar(64)!
-  DEFINER varchar(288)!~b
-  TIME_ZONE varchar(64)!~b
-  EVENT_BODY varchar(3)!
-  EVENT_DEFINITION longtext!~b
-  EVENT_TYPE varchar(9)!
+  EVENT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  EVENT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  EVENT_NAME varchar(64) NOT NULL
+  DEFINER varchar(288) COLLATE utf8mb3_bin NOT NULL
+  TIME_ZONE varchar(64) COLLATE utf8mb3_bin NOT NULL
+  EVENT_BODY varchar(3) NOT NULL
+  EVENT_DEFINITION longtext COLLATE utf8mb3_bin NOT NULL
+  EVENT_TYPE varchar(9) NOT NULL
   EXECUTE_AT datetime
   INTERVAL_VALUE varchar(256)
-  INTERVAL_FIELD enum('YEAR','QUARTER','MONTH','DAY','HOUR','MINUTE','WEEK','SECOND','MICROSECOND','YEAR_MONTH','DAY_HOUR','DAY_MINUTE','DAY_SECOND','HOUR_MINUTE','HOUR_SECOND','MINUTE_SECOND','DAY_MICROSECOND','HOUR_MICROSECOND','MINUTE_MICROSECOND','SECOND_MICROSECOND')~b
-  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4')!~b
+  INTERVAL_FIELD enum('YEAR','QUARTER','MONTH','DAY','HOUR','MINUTE','WEEK','SECOND','MICROSECOND','YEAR_MONTH','DAY_HOUR','DAY_MINUTE','DAY_SECOND','HOUR_MINUTE','HOUR_SECOND','MINUTE_SECOND','DAY_MICROSECOND','HOUR_MICROSECOND','MINUTE_MICROSECOND','SECOND_MICROSECOND') COLLATE utf8mb3_bin
+  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4') COLLATE utf8mb3_bin NOT NULL
   STARTS datetime
   ENDS datetime
-  STATUS varchar(21)!~b
-  ON_COMPLETION varchar(12)!
-  CREATED timestamp!
-  LAST_ALTERED timestamp!
+  STATUS varchar(21) COLLATE utf8mb3_bin NOT NULL
+  ON_COMPLETION varchar(12) NOT NULL
+  CREATED timestamp NOT NULL
+  LAST_ALTERED timestamp NOT NULL
   LAST_EXECUTED datetime
-  EVENT_COMMENT varchar(2048)!~b
-  ORIGINATOR int unsigned!
-  CHARACTER_SET_CLIENT varchar(64)!
-  COLLATION_CONNECTION varchar(64)!
-  DATABASE_COLLATION varchar(64)!
+  EVENT_COMMENT varchar(2048) COLLATE utf8mb3_bin NOT NULL
+  ORIGINATOR int unsigned NOT NULL
+  CHARACTER_SET_CLIENT varchar(64) NOT NULL
+  COLLATION_CONNECTION varchar(64) NOT NULL
+  DATABASE_COLLATION varchar(64) NOT NULL
 FILES
   FILE_ID bigint
-  FILE_NAME text~b
+  FILE_NAME text COLLATE utf8mb3_bin
   FILE_TYPE varchar(256)
-  TABLESPACE_NAME varchar(268)!~b
-  TABLE_CATALOG varchar(0)!
+  TABLESPACE_NAME varchar(268) COLLATE utf8mb3_bin NOT NULL
+  TABLE_CATALOG varchar(0) NOT NULL
   TABLE_SCHEMA varbinary(0)
   TABLE_NAME varbinary(0)
   LOGFILE_GROUP_NAME varchar(256)
   LOGFILE_GROUP_NUMBER bigint
-  ENGINE varchar(64)!
+  ENGINE varchar(64) NOT NULL
   FULLTEXT_KEYS varbinary(0)
   DELETED_ROWS varbinary(0)
   UPDATE_COUNT varbinary(0)
@@ -174,198 +174,198 @@ FILES
   STATUS varchar(256)
   EXTRA varchar(256)
 INNODB_BUFFER_PAGE
-  POOL_ID bigint unsigned!
-  BLOCK_ID bigint unsigned!
-  SPACE bigint unsigned!
-  PAGE_NUMBER bigint unsigned!
+  POOL_ID bigint unsigned NOT NULL
+  BLOCK_ID bigint unsigned NOT NULL
+  SPACE bigint unsigned NOT NULL
+  PAGE_NUMBER bigint unsigned NOT NULL
   PAGE_TYPE varchar(64)
-  FLUSH_TYPE bigint unsigned!
-  FIX_COUNT bigint unsigned!
+  FLUSH_TYPE bigint unsigned NOT NULL
+  FIX_COUNT bigint unsigned NOT NULL
   IS_HASHED varchar(3)
-  NEWEST_MODIFICATION bigint unsigned!
-  OLDEST_MODIFICATION bigint unsigned!
-  ACCESS_TIME bigint unsigned!
+  NEWEST_MODIFICATION bigint unsigned NOT NULL
+  OLDEST_MODIFICATION bigint unsigned NOT NULL
+  ACCESS_TIME bigint unsigned NOT NULL
   TABLE_NAME varchar(1024)
   INDEX_NAME varchar(1024)
-  NUMBER_RECORDS bigint unsigned!
-  DATA_SIZE bigint unsigned!
-  COMPRESSED_SIZE bigint unsigned!
+  NUMBER_RECORDS bigint unsigned NOT NULL
+  DATA_SIZE bigint unsigned NOT NULL
+  COMPRESSED_SIZE bigint unsigned NOT NULL
   PAGE_STATE varchar(64)
   IO_FIX varchar(64)
   IS_OLD varchar(3)
-  FREE_PAGE_CLOCK bigint unsigned!
+  FREE_PAGE_CLOCK bigint unsigned NOT NULL
   IS_STALE varchar(3)
 INNODB_BUFFER_PAGE_LRU
-  POOL_ID bigint unsigned!
-  LRU_POSITION bigint unsigned!
-  SPACE bigint unsigned!
-  PAGE_NUMBER bigint unsigned!
+  POOL_ID bigint unsigned NOT NULL
+  LRU_POSITION bigint unsigned NOT NULL
+  SPACE bigint unsigned NOT NULL
+  PAGE_NUMBER bigint unsigned NOT NULL
   PAGE_TYPE varchar(64)
-  FLUSH_TYPE bigint unsigned!
-  FIX_COUNT bigint unsigned!
+  FLUSH_TYPE bigint unsigned NOT NULL
+  FIX_COUNT bigint unsigned NOT NULL
   IS_HASHED varchar(3)
-  NEWEST_MODIFICATION bigint unsigned!
-  OLDEST_MODIFICATION bigint unsigned!
-  ACCESS_TIME bigint unsigned!
+  NEWEST_MODIFICATION bigint unsigned NOT NULL
+  OLDEST_MODIFICATION bigint unsigned NOT NULL
+  ACCESS_TIME bigint unsigned NOT NULL
   TABLE_NAME varchar(1024)
   INDEX_NAME varchar(1024)
-  NUMBER_RECORDS bigint unsigned!
-  DATA_SIZE bigint unsigned!
-  COMPRESSED_SIZE bigint unsigned!
+  NUMBER_RECORDS bigint unsigned NOT NULL
+  DATA_SIZE bigint unsigned NOT NULL
+  COMPRESSED_SIZE bigint unsigned NOT NULL
   COMPRESSED varchar(3)
   IO_FIX varchar(64)
   IS_OLD varchar(3)
-  FREE_PAGE_CLOCK bigint unsigned!
+  FREE_PAGE_CLOCK bigint unsigned NOT NULL
 INNODB_BUFFER_POOL_STATS
-  POOL_ID bigint unsigned!
-  POOL_SIZE bigint unsigned!
-  FREE_BUFFERS bigint unsigned!
-  DATABASE_PAGES bigint unsigned!
-  OLD_DATABASE_PAGES bigint unsigned!
-  MODIFIED_DATABASE_PAGES bigint unsigned!
-  PENDING_DECOMPRESS bigint unsigned!
-  PENDING_READS bigint unsigned!
-  PENDING_FLUSH_LRU bigint unsigned!
-  PENDING_FLUSH_LIST bigint unsigned!
-  PAGES_MADE_YOUNG bigint unsigned!
-  PAGES_NOT_MADE_YOUNG bigint unsigned!
-  PAGES_MADE_YOUNG_RATE float(12,0)!
-  PAGES_MADE_NOT_YOUNG_RATE float(12,0)!
-  NUMBER_PAGES_READ bigint unsigned!
-  NUMBER_PAGES_CREATED bigint unsigned!
-  NUMBER_PAGES_WRITTEN bigint unsigned!
-  PAGES_READ_RATE float(12,0)!
-  PAGES_CREATE_RATE float(12,0)!
-  PAGES_WRITTEN_RATE float(12,0)!
-  NUMBER_PAGES_GET bigint unsigned!
-  HIT_RATE bigint unsigned!
-  YOUNG_MAKE_PER_THOUSAND_GETS bigint unsigned!
-  NOT_YOUNG_MAKE_PER_THOUSAND_GETS bigint unsigned!
-  NUMBER_PAGES_READ_AHEAD bigint unsigned!
-  NUMBER_READ_AHEAD_EVICTED bigint unsigned!
-  READ_AHEAD_RATE float(12,0)!
-  READ_AHEAD_EVICTED_RATE float(12,0)!
-  LRU_IO_TOTAL bigint unsigned!
-  LRU_IO_CURRENT bigint unsigned!
-  UNCOMPRESS_TOTAL bigint unsigned!
-  UNCOMPRESS_CURRENT bigint unsigned!
+  POOL_ID bigint unsigned NOT NULL
+  POOL_SIZE bigint unsigned NOT NULL
+  FREE_BUFFERS bigint unsigned NOT NULL
+  DATABASE_PAGES bigint unsigned NOT NULL
+  OLD_DATABASE_PAGES bigint unsigned NOT NULL
+  MODIFIED_DATABASE_PAGES bigint unsigned NOT NULL
+  PENDING_DECOMPRESS bigint unsigned NOT NULL
+  PENDING_READS bigint unsigned NOT NULL
+  PENDING_FLUSH_LRU bigint unsigned NOT NULL
+  PENDING_FLUSH_LIST bigint unsigned NOT NULL
+  PAGES_MADE_YOUNG bigint unsigned NOT NULL
+  PAGES_NOT_MADE_YOUNG bigint unsigned NOT NULL
+  PAGES_MADE_YOUNG_RATE float(12,0) NOT NULL
+  PAGES_MADE_NOT_YOUNG_RATE float(12,0) NOT NULL
+  NUMBER_PAGES_READ bigint unsigned NOT NULL
+  NUMBER_PAGES_CREATED bigint unsigned NOT NULL
+  NUMBER_PAGES_WRITTEN bigint unsigned NOT NULL
+  PAGES_READ_RATE float(12,0) NOT NULL
+  PAGES_CREATE_RATE float(12,0) NOT NULL
+  PAGES_WRITTEN_RATE float(12,0) NOT NULL
+  NUMBER_PAGES_GET bigint unsigned NOT NULL
+  HIT_RATE bigint unsigned NOT NULL
+  YOUNG_MAKE_PER_THOUSAND_GETS bigint unsigned NOT NULL
+  NOT_YOUNG_MAKE_PER_THOUSAND_GETS bigint unsigned NOT NULL
+  NUMBER_PAGES_READ_AHEAD bigint unsigned NOT NULL
+  NUMBER_READ_AHEAD_EVICTED bigint unsigned NOT NULL
+  READ_AHEAD_RATE float(12,0) NOT NULL
+  READ_AHEAD_EVICTED_RATE float(12,0) NOT NULL
+  LRU_IO_TOTAL bigint unsigned NOT NULL
+  LRU_IO_CURRENT bigint unsigned NOT NULL
+  UNCOMPRESS_TOTAL bigint unsigned NOT NULL
+  UNCOMPRESS_CURRENT bigint unsigned NOT NULL
 INNODB_CACHED_INDEXES
-  SPACE_ID int unsigned!
-  INDEX_ID bigint unsigned!
-  N_CACHED_PAGES bigint unsigned!
+  SPACE_ID int unsigned NOT NULL
+  INDEX_ID bigint unsigned NOT NULL
+  N_CACHED_PAGES bigint unsigned NOT NULL
 INNODB_CMP
-  page_size int!
-  compress_ops int!
-  compress_ops_ok int!
-  compress_time int!
-  uncompress_ops int!
-  uncompress_time int!
+  page_size int NOT NULL
+  compress_ops int NOT NULL
+  compress_ops_ok int NOT NULL
+  compress_time int NOT NULL
+  uncompress_ops int NOT NULL
+  uncompress_time int NOT NULL
 INNODB_CMPMEM
-  page_size int!
-  buffer_pool_instance int!
-  pages_used int!
-  pages_free int!
-  relocation_ops bigint!
-  relocation_time int!
+  page_size int NOT NULL
+  buffer_pool_instance int NOT NULL
+  pages_used int NOT NULL
+  pages_free int NOT NULL
+  relocation_ops bigint NOT NULL
+  relocation_time int NOT NULL
 INNODB_CMPMEM_RESET
-  page_size int!
-  buffer_pool_instance int!
-  pages_used int!
-  pages_free int!
-  relocation_ops bigint!
-  relocation_time int!
+  page_size int NOT NULL
+  buffer_pool_instance int NOT NULL
+  pages_used int NOT NULL
+  pages_free int NOT NULL
+  relocation_ops bigint NOT NULL
+  relocation_time int NOT NULL
 INNODB_CMP_PER_INDEX
-  database_name varchar(192)!
-  table_name varchar(192)!
-  index_name varchar(192)!
-  compress_ops int!
-  compress_ops_ok int!
-  compress_time int!
-  uncompress_ops int!
-  uncompress_time int!
+  database_name varchar(192) NOT NULL
+  table_name varchar(192) NOT NULL
+  index_name varchar(192) NOT NULL
+  compress_ops int NOT NULL
+  compress_ops_ok int NOT NULL
+  compress_time int NOT NULL
+  uncompress_ops int NOT NULL
+  uncompress_time int NOT NULL
 INNODB_CMP_PER_INDEX_RESET
-  database_name varchar(192)!
-  table_name varchar(192)!
-  index_name varchar(192)!
-  compress_ops int!
-  compress_ops_ok int!
-  compress_time int!
-  uncompress_ops int!
-  uncompress_time int!
+  database_name varchar(192) NOT NULL
+  table_name varchar(192) NOT NULL
+  index_name varchar(192) NOT NULL
+  compress_ops int NOT NULL
+  compress_ops_ok int NOT NULL
+  compress_time int NOT NULL
+  uncompress_ops int NOT NULL
+  uncompress_time int NOT NULL
 INNODB_CMP_RESET
-  page_size int!
-  compress_ops int!
-  compress_ops_ok int!
-  compress_time int!
-  uncompress_ops int!
-  uncompress_time int!
+  page_size int NOT NULL
+  compress_ops int NOT NULL
+  compress_ops_ok int NOT NULL
+  compress_time int NOT NULL
+  uncompress_ops int NOT NULL
+  uncompress_time int NOT NULL
 INNODB_COLUMNS
-  TABLE_ID bigint unsigned!
-  NAME varchar(193)!
-  POS bigint unsigned!
-  MTYPE int!
-  PRTYPE int!
-  LEN int!
-  HAS_DEFAULT int!
+  TABLE_ID bigint unsigned NOT NULL
+  NAME varchar(193) NOT NULL
+  POS bigint unsigned NOT NULL
+  MTYPE int NOT NULL
+  PRTYPE int NOT NULL
+  LEN int NOT NULL
+  HAS_DEFAULT int NOT NULL
   DEFAULT_VALUE text
 INNODB_DATAFILES
   SPACE varbinary(256)
-  PATH varchar(512)!~b
+  PATH varchar(512) COLLATE utf8mb3_bin NOT NULL
 INNODB_FIELDS
   INDEX_ID varbinary(256)
-  NAME varchar(64)!
-  POS bigint unsigned!
+  NAME varchar(64) NOT NULL
+  POS bigint unsigned NOT NULL
 INNODB_FOREIGN
-  ID varchar(129)~b
-  FOR_NAME varchar(129)~b
-  REF_NAME varchar(129)~b
-  N_COLS bigint!
-  TYPE bigint unsigned!
+  ID varchar(129) COLLATE utf8mb3_bin
+  FOR_NAME varchar(129) COLLATE utf8mb3_bin
+  REF_NAME varchar(129) COLLATE utf8mb3_bin
+  N_COLS bigint NOT NULL
+  TYPE bigint unsigned NOT NULL
 INNODB_FOREIGN_COLS
-  ID varchar(129)~b
-  FOR_COL_NAME varchar(64)!
-  REF_COL_NAME varchar(64)!
-  POS int unsigned!
+  ID varchar(129) COLLATE utf8mb3_bin
+  FOR_COL_NAME varchar(64) NOT NULL
+  REF_COL_NAME varchar(64) NOT NULL
+  POS int unsigned NOT NULL
 INNODB_FT_BEING_DELETED
-  DOC_ID bigint unsigned!
+  DOC_ID bigint unsigned NOT NULL
 INNODB_FT_CONFIG
-  KEY varchar(193)!
-  VALUE varchar(193)!
+  KEY varchar(193) NOT NULL
+  VALUE varchar(193) NOT NULL
 INNODB_FT_DEFAULT_STOPWORD
-  value varchar(18)!
+  value varchar(18) NOT NULL
 INNODB_FT_DELETED
-  DOC_ID bigint unsigned!
+  DOC_ID bigint unsigned NOT NULL
 INNODB_FT_INDEX_CACHE
-  WORD varchar(337)!
-  FIRST_DOC_ID bigint unsigned!
-  LAST_DOC_ID bigint unsigned!
-  DOC_COUNT bigint unsigned!
-  DOC_ID bigint unsigned!
-  POSITION bigint unsigned!
+  WORD varchar(337) NOT NULL
+  FIRST_DOC_ID bigint unsigned NOT NULL
+  LAST_DOC_ID bigint unsigned NOT NULL
+  DOC_COUNT bigint unsigned NOT NULL
+  DOC_ID bigint unsigned NOT NULL
+  POSITION bigint unsigned NOT NULL
 INNODB_FT_INDEX_TABLE
-  WORD varchar(337)!
-  FIRST_DOC_ID bigint unsigned!
-  LAST_DOC_ID bigint unsigned!
-  DOC_COUNT bigint unsigned!
-  DOC_ID bigint unsigned!
-  POSITION bigint unsigned!
+  WORD varchar(337) NOT NULL
+  FIRST_DOC_ID bigint unsigned NOT NULL
+  LAST_DOC_ID bigint unsigned NOT NULL
+  DOC_COUNT bigint unsigned NOT NULL
+  DOC_ID bigint unsigned NOT NULL
+  POSITION bigint unsigned NOT NULL
 INNODB_INDEXES
-  INDEX_ID bigint unsigned!
-  NAME varchar(193)!
-  TABLE_ID bigint unsigned!
-  TYPE int!
-  N_FIELDS int!
-  PAGE_NO int!
-  SPACE int!
-  MERGE_THRESHOLD int!
+  INDEX_ID bigint unsigned NOT NULL
+  NAME varchar(193) NOT NULL
+  TABLE_ID bigint unsigned NOT NULL
+  TYPE int NOT NULL
+  N_FIELDS int NOT NULL
+  PAGE_NO int NOT NULL
+  SPACE int NOT NULL
+  MERGE_THRESHOLD int NOT NULL
 INNODB_METRICS
-  NAME varchar(193)!
-  SUBSYSTEM varchar(193)!
-  COUNT bigint!
+  NAME varchar(193) NOT NULL
+  SUBSYSTEM varchar(193) NOT NULL
+  COUNT bigint NOT NULL
   MAX_COUNT bigint
   MIN_COUNT bigint
   AVG_COUNT float(12,0)
-  COUNT_RESET bigint!
+  COUNT_RESET bigint NOT NULL
   MAX_COUNT_RESET bigint
   MIN_COUNT_RESET bigint
   AVG_COUNT_RESET float(12,0)
@@ -373,123 +373,123 @@ INNODB_METRICS
   TIME_DISABLED datetime
   TIME_ELAPSED bigint
   TIME_RESET datetime
-  STATUS varchar(193)!
-  TYPE varchar(193)!
-  COMMENT varchar(193)!
+  STATUS varchar(193) NOT NULL
+  TYPE varchar(193) NOT NULL
+  COMMENT varchar(193) NOT NULL
 INNODB_SESSION_TEMP_TABLESPACES
-  ID int unsigned!
-  SPACE int unsigned!
-  PATH varchar(4001)!
-  SIZE bigint unsigned!
-  STATE varchar(192)!
-  PURPOSE varchar(192)!
+  ID int unsigned NOT NULL
+  SPACE int unsigned NOT NULL
+  PATH varchar(4001) NOT NULL
+  SIZE bigint unsigned NOT NULL
+  STATE varchar(192) NOT NULL
+  PURPOSE varchar(192) NOT NULL
 INNODB_TABLES
-  TABLE_ID bigint unsigned!
-  NAME varchar(655)!
-  FLAG int!
-  N_COLS int!
-  SPACE bigint!
+  TABLE_ID bigint unsigned NOT NULL
+  NAME varchar(655) NOT NULL
+  FLAG int NOT NULL
+  N_COLS int NOT NULL
+  SPACE bigint NOT NULL
   ROW_FORMAT varchar(12)
-  ZIP_PAGE_SIZE int unsigned!
+  ZIP_PAGE_SIZE int unsigned NOT NULL
   SPACE_TYPE varchar(10)
-  INSTANT_COLS int!
-  TOTAL_ROW_VERSIONS int!
+  INSTANT_COLS int NOT NULL
+  TOTAL_ROW_VERSIONS int NOT NULL
 INNODB_TABLESPACES
-  SPACE int unsigned!
-  NAME varchar(655)!
-  FLAG int unsigned!
+  SPACE int unsigned NOT NULL
+  NAME varchar(655) NOT NULL
+  FLAG int unsigned NOT NULL
   ROW_FORMAT varchar(22)
-  PAGE_SIZE int unsigned!
-  ZIP_PAGE_SIZE int unsigned!
+  PAGE_SIZE int unsigned NOT NULL
+  ZIP_PAGE_SIZE int unsigned NOT NULL
   SPACE_TYPE varchar(10)
-  FS_BLOCK_SIZE int unsigned!
-  FILE_SIZE bigint unsigned!
-  ALLOCATED_SIZE bigint unsigned!
-  AUTOEXTEND_SIZE bigint unsigned!
+  FS_BLOCK_SIZE int unsigned NOT NULL
+  FILE_SIZE bigint unsigned NOT NULL
+  ALLOCATED_SIZE bigint unsigned NOT NULL
+  AUTOEXTEND_SIZE bigint unsigned NOT NULL
   SERVER_VERSION varchar(10)
-  SPACE_VERSION int unsigned!
+  SPACE_VERSION int unsigned NOT NULL
   ENCRYPTION varchar(1)
   STATE varchar(10)
 INNODB_TABLESPACES_BRIEF
   SPACE varbinary(256)
-  NAME varchar(268)!~b
-  PATH varchar(512)!~b
+  NAME varchar(268) COLLATE utf8mb3_bin NOT NULL
+  PATH varchar(512) COLLATE utf8mb3_bin NOT NULL
   FLAG varbinary(256)
-  SPACE_TYPE varchar(7)!
+  SPACE_TYPE varchar(7) NOT NULL
 INNODB_TABLESTATS
-  TABLE_ID bigint unsigned!
-  NAME varchar(193)!
-  STATS_INITIALIZED varchar(193)!
-  NUM_ROWS bigint unsigned!
-  CLUST_INDEX_SIZE bigint unsigned!
-  OTHER_INDEX_SIZE bigint unsigned!
-  MODIFIED_COUNTER bigint unsigned!
-  AUTOINC bigint unsigned!
-  REF_COUNT int!
+  TABLE_ID bigint unsigned NOT NULL
+  NAME varchar(193) NOT NULL
+  STATS_INITIALIZED varchar(193) NOT NULL
+  NUM_ROWS bigint unsigned NOT NULL
+  CLUST_INDEX_SIZE bigint unsigned NOT NULL
+  OTHER_INDEX_SIZE bigint unsigned NOT NULL
+  MODIFIED_COUNTER bigint unsigned NOT NULL
+  AUTOINC bigint unsigned NOT NULL
+  REF_COUNT int NOT NULL
 INNODB_TEMP_TABLE_INFO
-  TABLE_ID bigint unsigned!
+  TABLE_ID bigint unsigned NOT NULL
   NAME varchar(64)
-  N_COLS int unsigned!
-  SPACE int unsigned!
+  N_COLS int unsigned NOT NULL
+  SPACE int unsigned NOT NULL
 INNODB_TRX
-  trx_id bigint unsigned!
-  trx_state varchar(13)!
-  trx_started datetime!
+  trx_id bigint unsigned NOT NULL
+  trx_state varchar(13) NOT NULL
+  trx_started datetime NOT NULL
   trx_requested_lock_id varchar(126)
   trx_wait_started datetime
-  trx_weight bigint unsigned!
-  trx_mysql_thread_id bigint unsigned!
+  trx_weight bigint unsigned NOT NULL
+  trx_mysql_thread_id bigint unsigned NOT NULL
   trx_query varchar(1024)
   trx_operation_state varchar(64)
-  trx_tables_in_use bigint unsigned!
-  trx_tables_locked bigint unsigned!
-  trx_lock_structs bigint unsigned!
-  trx_lock_memory_bytes bigint unsigned!
-  trx_rows_locked bigint unsigned!
-  trx_rows_modified bigint unsigned!
-  trx_concurrency_tickets bigint unsigned!
-  trx_isolation_level varchar(16)!
-  trx_unique_checks int!
-  trx_foreign_key_checks int!
+  trx_tables_in_use bigint unsigned NOT NULL
+  trx_tables_locked bigint unsigned NOT NULL
+  trx_lock_structs bigint unsigned NOT NULL
+  trx_lock_memory_bytes bigint unsigned NOT NULL
+  trx_rows_locked bigint unsigned NOT NULL
+  trx_rows_modified bigint unsigned NOT NULL
+  trx_concurrency_tickets bigint unsigned NOT NULL
+  trx_isolation_level varchar(16) NOT NULL
+  trx_unique_checks int NOT NULL
+  trx_foreign_key_checks int NOT NULL
   trx_last_foreign_key_error varchar(256)
-  trx_adaptive_hash_latched int!
-  trx_adaptive_hash_timeout bigint unsigned!
-  trx_is_read_only int!
-  trx_autocommit_non_locking int!
+  trx_adaptive_hash_latched int NOT NULL
+  trx_adaptive_hash_timeout bigint unsigned NOT NULL
+  trx_is_read_only int NOT NULL
+  trx_autocommit_non_locking int NOT NULL
   trx_schedule_weight bigint unsigned
 INNODB_VIRTUAL
-  TABLE_ID bigint unsigned!
-  POS int unsigned!
-  BASE_POS int unsigned!
+  TABLE_ID bigint unsigned NOT NULL
+  POS int unsigned NOT NULL
+  BASE_POS int unsigned NOT NULL
 KEYWORDS
-  WORD varchar(128)~n
+  WORD varchar(128) COLLATE utf8mb4_0900_ai_ci
   RESERVED int
 KEY_COLUMN_USAGE
-  CONSTRAINT_CATALOG varchar(64)!~b
-  CONSTRAINT_SCHEMA varchar(64)!~b
+  CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   CONSTRAINT_NAME varchar(64)
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   COLUMN_NAME varchar(64)
-  ORDINAL_POSITION int unsigned!
+  ORDINAL_POSITION int unsigned NOT NULL
   POSITION_IN_UNIQUE_CONSTRAINT int unsigned
-  REFERENCED_TABLE_SCHEMA varchar(64)~b
-  REFERENCED_TABLE_NAME varchar(64)~b
+  REFERENCED_TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin
+  REFERENCED_TABLE_NAME varchar(64) COLLATE utf8mb3_bin
   REFERENCED_COLUMN_NAME varchar(64)
 OPTIMIZER_TRACE
-  QUERY varchar(65535)!
-  TRACE varchar(65535)!
-  MISSING_BYTES_BEYOND_MAX_MEM_SIZE int!
-  INSUFFICIENT_PRIVILEGES tinyint(1)!
+  QUERY varchar(65535) NOT NULL
+  TRACE varchar(65535) NOT NULL
+  MISSING_BYTES_BEYOND_MAX_MEM_SIZE int NOT NULL
+  INSUFFICIENT_PRIVILEGES tinyint(1) NOT NULL
 PARAMETERS
-  SPECIFIC_CATALOG varchar(64)!~b
-  SPECIFIC_SCHEMA varchar(64)!~b
-  SPECIFIC_NAME varchar(64)!
-  ORDINAL_POSITION bigint unsigned!
-  PARAMETER_MODE varchar(5)~b
+  SPECIFIC_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_NAME varchar(64) NOT NULL
+  ORDINAL_POSITION bigint unsigned NOT NULL
+  PARAMETER_MODE varchar(5) COLLATE utf8mb3_bin
   PARAMETER_NAME varchar(64)
-  DATA_TYPE longtext~b
+  DATA_TYPE longtext COLLATE utf8mb3_bin
   CHARACTER_MAXIMUM_LENGTH bigint
   CHARACTER_OCTET_LENGTH bigint
   NUMERIC_PRECISION int unsigned
@@ -497,55 +497,55 @@ PARAMETERS
   DATETIME_PRECISION int unsigned
   CHARACTER_SET_NAME varchar(64)
   COLLATION_NAME varchar(64)
-  DTD_IDENTIFIER mediumtext!~b
-  ROUTINE_TYPE enum('FUNCTION','PROCEDURE','LIBRARY')!~b
+  DTD_IDENTIFIER mediumtext COLLATE utf8mb3_bin NOT NULL
+  ROUTINE_TYPE enum('FUNCTION','PROCEDURE','LIBRARY') COLLATE utf8mb3_bin NOT NULL
 PARTITIONS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   PARTITION_NAME varchar(64)
   SUBPARTITION_NAME varchar(64)
   PARTITION_ORDINAL_POSITION int unsigned
   SUBPARTITION_ORDINAL_POSITION int unsigned
-  SECONDARY_LOAD varchar(1)~b
+  SECONDARY_LOAD varchar(1) COLLATE utf8mb3_bin
   PARTITION_METHOD varchar(13)
   SUBPARTITION_METHOD varchar(13)
-  PARTITION_EXPRESSION varchar(2048)~b
-  SUBPARTITION_EXPRESSION varchar(2048)~b
-  PARTITION_DESCRIPTION text~b
+  PARTITION_EXPRESSION varchar(2048) COLLATE utf8mb3_bin
+  SUBPARTITION_EXPRESSION varchar(2048) COLLATE utf8mb3_bin
+  PARTITION_DESCRIPTION text COLLATE utf8mb3_bin
   TABLE_ROWS bigint unsigned
   AVG_ROW_LENGTH bigint unsigned
   DATA_LENGTH bigint unsigned
   MAX_DATA_LENGTH bigint unsigned
   INDEX_LENGTH bigint unsigned
   DATA_FREE bigint unsigned
-  CREATE_TIME timestamp!
+  CREATE_TIME timestamp NOT NULL
   UPDATE_TIME datetime
   CHECK_TIME datetime
   CHECKSUM bigint
-  PARTITION_COMMENT text!~b
+  PARTITION_COMMENT text COLLATE utf8mb3_bin NOT NULL
   NODEGROUP varchar(256)
-  TABLESPACE_NAME varchar(268)~b
-  TIDB_PLACEMENT_POLICY_NAME varchar(64)^
+  TABLESPACE_NAME varchar(268) COLLATE utf8mb3_bin
+  TIDB_PLACEMENT_POLICY_NAME varchar(64) INVISIBLE
 PLUGINS
-  PLUGIN_NAME varchar(64)!
-  PLUGIN_VERSION varchar(20)!
-  PLUGIN_STATUS varchar(10)!
-  PLUGIN_TYPE varchar(80)!
-  PLUGIN_TYPE_VERSION varchar(20)!
+  PLUGIN_NAME varchar(64) NOT NULL
+  PLUGIN_VERSION varchar(20) NOT NULL
+  PLUGIN_STATUS varchar(10) NOT NULL
+  PLUGIN_TYPE varchar(80) NOT NULL
+  PLUGIN_TYPE_VERSION varchar(20) NOT NULL
   PLUGIN_LIBRARY varchar(64)
   PLUGIN_LIBRARY_VERSION varchar(20)
   PLUGIN_AUTHOR varchar(64)
   PLUGIN_DESCRIPTION varchar(65535)
   PLUGIN_LICENSE varchar(80)
-  LOAD_OPTION varchar(64)!
+  LOAD_OPTION varchar(64) NOT NULL
 PROCESSLIST
 ${CONNECTIONS}
 PROFILING
-  QUERY_ID int!
-  SEQ int!
-  STATE varchar(30)!
-  DURATION decimal(905,0)!
+  QUERY_ID int NOT NULL
+  SEQ int NOT NULL
+  STATE varchar(30) NOT NULL
+  DURATION decimal(905,0) NOT NULL
   CPU_USER decimal(905,0)
   CPU_SYSTEM decimal(905,0)
   CONTEXT_VOLUNTARY int
@@ -561,70 +561,70 @@ PROFILING
   SOURCE_FILE varchar(20)
   SOURCE_LINE int
 REFERENTIAL_CONSTRAINTS
-  CONSTRAINT_CATALOG varchar(64)!~b
-  CONSTRAINT_SCHEMA varchar(64)!~b
+  CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   CONSTRAINT_NAME varchar(64)
-  UNIQUE_CONSTRAINT_CATALOG varchar(64)!~b
-  UNIQUE_CONSTRAINT_SCHEMA varchar(64)!~b
+  UNIQUE_CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  UNIQUE_CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   UNIQUE_CONSTRAINT_NAME varchar(64)
-  MATCH_OPTION enum('NONE','PARTIAL','FULL')!~b
-  UPDATE_RULE enum('NO ACTION','RESTRICT','CASCADE','SET NULL','SET DEFAULT')!~b
-  DELETE_RULE enum('NO ACTION','RESTRICT','CASCADE','SET NULL','SET DEFAULT')!~b
-  TABLE_NAME varchar(64)!~b
-  REFERENCED_TABLE_NAME varchar(64)!~b
+  MATCH_OPTION enum('NONE','PARTIAL','FULL') COLLATE utf8mb3_bin NOT NULL
+  UPDATE_RULE enum('NO ACTION','RESTRICT','CASCADE','SET NULL','SET DEFAULT') COLLATE utf8mb3_bin NOT NULL
+  DELETE_RULE enum('NO ACTION','RESTRICT','CASCADE','SET NULL','SET DEFAULT') COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  REFERENCED_TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
 RESOURCE_GROUPS
-  RESOURCE_GROUP_NAME varchar(64)!
-  RESOURCE_GROUP_TYPE enum('SYSTEM','USER')!~b
-  RESOURCE_GROUP_ENABLED tinyint(1)!
+  RESOURCE_GROUP_NAME varchar(64) NOT NULL
+  RESOURCE_GROUP_TYPE enum('SYSTEM','USER') COLLATE utf8mb3_bin NOT NULL
+  RESOURCE_GROUP_ENABLED tinyint(1) NOT NULL
   VCPU_IDS blob
-  THREAD_PRIORITY int!
-  NAME varchar(32)!~4
-  RU_PER_SEC varchar(21)~4
-  PRIORITY varchar(6)~4
-  BURSTABLE varchar(3)~4
-  QUERY_LIMIT varchar(256)~4
-  BACKGROUND varchar(256)~4
+  THREAD_PRIORITY int NOT NULL
+  NAME varchar(32) COLLATE utf8mb4_bin NOT NULL
+  RU_PER_SEC varchar(21) COLLATE utf8mb4_bin
+  PRIORITY varchar(6) COLLATE utf8mb4_bin
+  BURSTABLE varchar(3) COLLATE utf8mb4_bin
+  QUERY_LIMIT varchar(256) COLLATE utf8mb4_bin
+  BACKGROUND varchar(256) COLLATE utf8mb4_bin
 ROLE_COLUMN_GRANTS
   GRANTOR varchar(97)
   GRANTOR_HOST varchar(256)
-  GRANTEE char(32)!~b
-  GRANTEE_HOST char(255)!~a
-  TABLE_CATALOG varchar(3)!
-  TABLE_SCHEMA char(64)!~b
-  TABLE_NAME char(64)!~b
-  COLUMN_NAME char(64)!~b
-  PRIVILEGE_TYPE set('Select','Insert','Update','References')!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
+  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  TABLE_CATALOG varchar(3) NOT NULL
+  TABLE_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME char(64) COLLATE utf8mb3_bin NOT NULL
+  COLUMN_NAME char(64) COLLATE utf8mb3_bin NOT NULL
+  PRIVILEGE_TYPE set('Select','Insert','Update','References') NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 ROLE_ROUTINE_GRANTS
   GRANTOR varchar(97)
   GRANTOR_HOST varchar(256)
-  GRANTEE char(32)!~b
-  GRANTEE_HOST char(255)!~a
-  SPECIFIC_CATALOG varchar(3)!
-  SPECIFIC_SCHEMA char(64)!~b
-  SPECIFIC_NAME char(64)!
-  ROUTINE_CATALOG varchar(3)!
-  ROUTINE_SCHEMA char(64)!~b
-  ROUTINE_NAME char(64)!
-  PRIVILEGE_TYPE set('Execute','Alter Routine','Grant')!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
+  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  SPECIFIC_CATALOG varchar(3) NOT NULL
+  SPECIFIC_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_NAME char(64) NOT NULL
+  ROUTINE_CATALOG varchar(3) NOT NULL
+  ROUTINE_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
+  ROUTINE_NAME char(64) NOT NULL
+  PRIVILEGE_TYPE set('Execute','Alter Routine','Grant') NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 ROLE_TABLE_GRANTS
   GRANTOR varchar(97)
   GRANTOR_HOST varchar(256)
-  GRANTEE char(32)!~b
-  GRANTEE_HOST char(255)!~a
-  TABLE_CATALOG varchar(3)!
-  TABLE_SCHEMA char(64)!~b
-  TABLE_NAME char(64)!~b
-  PRIVILEGE_TYPE set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger')!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE char(32) COLLATE utf8mb3_bin NOT NULL
+  GRANTEE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  TABLE_CATALOG varchar(3) NOT NULL
+  TABLE_SCHEMA char(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME char(64) COLLATE utf8mb3_bin NOT NULL
+  PRIVILEGE_TYPE set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger') NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 ROUTINES
-  SPECIFIC_NAME varchar(64)!
-  ROUTINE_CATALOG varchar(64)!~b
-  ROUTINE_SCHEMA varchar(64)!~b
-  ROUTINE_NAME varchar(64)!
-  ROUTINE_TYPE enum('FUNCTION','PROCEDURE','LIBRARY')!~b
-  DATA_TYPE longtext~b
+  SPECIFIC_NAME varchar(64) NOT NULL
+  ROUTINE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ROUTINE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ROUTINE_NAME varchar(64) NOT NULL
+  ROUTINE_TYPE enum('FUNCTION','PROCEDURE','LIBRARY') COLLATE utf8mb3_bin NOT NULL
+  DATA_TYPE longtext COLLATE utf8mb3_bin
   CHARACTER_MAXIMUM_LENGTH bigint
   CHARACTER_OCTET_LENGTH bigint
   NUMERIC_PRECISION int unsigned
@@ -632,89 +632,89 @@ ROUTINES
   DATETIME_PRECISION int unsigned
   CHARACTER_SET_NAME varchar(64)
   COLLATION_NAME varchar(64)
-  DTD_IDENTIFIER longtext~b
-  ROUTINE_BODY varchar(8)!
-  ROUTINE_DEFINITION longtext~b
+  DTD_IDENTIFIER longtext COLLATE utf8mb3_bin
+  ROUTINE_BODY varchar(8) NOT NULL
+  ROUTINE_DEFINITION longtext COLLATE utf8mb3_bin
   EXTERNAL_NAME varbinary(0)
-  EXTERNAL_LANGUAGE varchar(64)!~b
-  PARAMETER_STYLE varchar(3)!
-  IS_DETERMINISTIC varchar(3)!
-  SQL_DATA_ACCESS enum('CONTAINS SQL','NO SQL','READS SQL DATA','MODIFIES SQL DATA')!~b
+  EXTERNAL_LANGUAGE varchar(64) COLLATE utf8mb3_bin NOT NULL
+  PARAMETER_STYLE varchar(3) NOT NULL
+  IS_DETERMINISTIC varchar(3) NOT NULL
+  SQL_DATA_ACCESS enum('CONTAINS SQL','NO SQL','READS SQL DATA','MODIFIES SQL DATA') COLLATE utf8mb3_bin NOT NULL
   SQL_PATH varbinary(0)
-  SECURITY_TYPE enum('DEFAULT','INVOKER','DEFINER')!~b
-  CREATED timestamp!
-  LAST_ALTERED timestamp!
-  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4')!~b
-  ROUTINE_COMMENT text!~b
-  DEFINER varchar(288)!~b
-  CHARACTER_SET_CLIENT varchar(64)!
-  COLLATION_CONNECTION varchar(64)!
-  DATABASE_COLLATION varchar(64)!
+  SECURITY_TYPE enum('DEFAULT','INVOKER','DEFINER') COLLATE utf8mb3_bin NOT NULL
+  CREATED timestamp NOT NULL
+  LAST_ALTERED timestamp NOT NULL
+  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4') COLLATE utf8mb3_bin NOT NULL
+  ROUTINE_COMMENT text COLLATE utf8mb3_bin NOT NULL
+  DEFINER varchar(288) COLLATE utf8mb3_bin NOT NULL
+  CHARACTER_SET_CLIENT varchar(64) NOT NULL
+  COLLATION_CONNECTION varchar(64) NOT NULL
+  DATABASE_COLLATION varchar(64) NOT NULL
 SCHEMATA
-  CATALOG_NAME varchar(64)!~b
-  SCHEMA_NAME varchar(64)!~b
-  DEFAULT_CHARACTER_SET_NAME varchar(64)!
-  DEFAULT_COLLATION_NAME varchar(64)!
+  CATALOG_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SCHEMA_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  DEFAULT_CHARACTER_SET_NAME varchar(64) NOT NULL
+  DEFAULT_COLLATION_NAME varchar(64) NOT NULL
   SQL_PATH varbinary(0)
-  DEFAULT_ENCRYPTION enum('NO','YES')!~b
-  TIDB_PLACEMENT_POLICY_NAME varchar(64)^
+  DEFAULT_ENCRYPTION enum('NO','YES') COLLATE utf8mb3_bin NOT NULL
+  TIDB_PLACEMENT_POLICY_NAME varchar(64) INVISIBLE
 SCHEMATA_EXTENSIONS
-  CATALOG_NAME varchar(64)!~b
-  SCHEMA_NAME varchar(64)!~b
+  CATALOG_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SCHEMA_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   OPTIONS varchar(256)
 SCHEMA_PRIVILEGES
-  GRANTEE varchar(292)!
-  TABLE_CATALOG varchar(512)!
-  TABLE_SCHEMA varchar(64)!
-  PRIVILEGE_TYPE varchar(64)!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(292) NOT NULL
+  TABLE_CATALOG varchar(512) NOT NULL
+  TABLE_SCHEMA varchar(64) NOT NULL
+  PRIVILEGE_TYPE varchar(64) NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 STATISTICS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  NON_UNIQUE int!
-  INDEX_SCHEMA varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  NON_UNIQUE int NOT NULL
+  INDEX_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   INDEX_NAME varchar(64)
-  SEQ_IN_INDEX int unsigned!
+  SEQ_IN_INDEX int unsigned NOT NULL
   COLUMN_NAME varchar(64)
   COLLATION varchar(1)
   CARDINALITY bigint
   SUB_PART bigint
   PACKED varbinary(0)
-  NULLABLE varchar(3)!
-  INDEX_TYPE varchar(11)!~b
-  COMMENT varchar(8)!
-  INDEX_COMMENT varchar(2048)!~b
-  IS_VISIBLE varchar(3)!
-  EXPRESSION longtext~b
+  NULLABLE varchar(3) NOT NULL
+  INDEX_TYPE varchar(11) COLLATE utf8mb3_bin NOT NULL
+  COMMENT varchar(8) NOT NULL
+  INDEX_COMMENT varchar(2048) COLLATE utf8mb3_bin NOT NULL
+  IS_VISIBLE varchar(3) NOT NULL
+  EXPRESSION longtext COLLATE utf8mb3_bin
 ST_GEOMETRY_COLUMNS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   COLUMN_NAME varchar(64)
   SRS_NAME varchar(80)
   SRS_ID int unsigned
-  GEOMETRY_TYPE_NAME longtext~b
+  GEOMETRY_TYPE_NAME longtext COLLATE utf8mb3_bin
 ST_SPATIAL_REFERENCE_SYSTEMS
-  SRS_NAME varchar(80)!
-  SRS_ID int unsigned!
+  SRS_NAME varchar(80) NOT NULL
+  SRS_ID int unsigned NOT NULL
   ORGANIZATION varchar(256)
   ORGANIZATION_COORDSYS_ID int unsigned
-  DEFINITION varchar(4096)!
+  DEFINITION varchar(4096) NOT NULL
   DESCRIPTION varchar(2048)
 ST_UNITS_OF_MEASURE
-  UNIT_NAME varchar(255)~n
-  UNIT_TYPE varchar(7)~n
+  UNIT_NAME varchar(255) COLLATE utf8mb4_0900_ai_ci
+  UNIT_TYPE varchar(7) COLLATE utf8mb4_0900_ai_ci
   CONVERSION_FACTOR double
-  DESCRIPTION varchar(255)~n
+  DESCRIPTION varchar(255) COLLATE utf8mb4_0900_ai_ci
 TABLES
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  TABLE_TYPE enum('BASE TABLE','VIEW','SYSTEM VIEW')!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_TYPE enum('BASE TABLE','VIEW','SYSTEM VIEW') COLLATE utf8mb3_bin NOT NULL
   ENGINE varchar(64)
   VERSION int
-  ROW_FORMAT enum('Fixed','Dynamic','Compressed','Redundant','Compact','Paged')~b
+  ROW_FORMAT enum('Fixed','Dynamic','Compressed','Redundant','Compact','Paged') COLLATE utf8mb3_bin
   TABLE_ROWS bigint unsigned
   AVG_ROW_LENGTH bigint unsigned
   DATA_LENGTH bigint unsigned
@@ -722,95 +722,95 @@ TABLES
   INDEX_LENGTH bigint unsigned
   DATA_FREE bigint unsigned
   AUTO_INCREMENT bigint unsigned
-  CREATE_TIME timestamp!
+  CREATE_TIME timestamp NOT NULL
   UPDATE_TIME datetime
   CHECK_TIME datetime
   TABLE_COLLATION varchar(64)
   CHECKSUM bigint
   CREATE_OPTIONS varchar(256)
   TABLE_COMMENT text
-  TIDB_PLACEMENT_POLICY_NAME varchar(64)^
+  TIDB_PLACEMENT_POLICY_NAME varchar(64) INVISIBLE
 TABLESPACES_EXTENSIONS
-  TABLESPACE_NAME varchar(268)!~b
+  TABLESPACE_NAME varchar(268) COLLATE utf8mb3_bin NOT NULL
   ENGINE_ATTRIBUTE json
 TABLES_EXTENSIONS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   ENGINE_ATTRIBUTE json
   SECONDARY_ENGINE_ATTRIBUTE json
 TABLE_CONSTRAINTS
-  CONSTRAINT_CATALOG varchar(64)!~b
-  CONSTRAINT_SCHEMA varchar(64)!~b
+  CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
   CONSTRAINT_NAME varchar(64)
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  CONSTRAINT_TYPE varchar(11)!~b
-  ENFORCED varchar(3)!~b
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_TYPE varchar(11) COLLATE utf8mb3_bin NOT NULL
+  ENFORCED varchar(3) COLLATE utf8mb3_bin NOT NULL
 TABLE_CONSTRAINTS_EXTENSIONS
-  CONSTRAINT_CATALOG varchar(64)!~b
-  CONSTRAINT_SCHEMA varchar(64)!~b
-  CONSTRAINT_NAME varchar(64)!
-  TABLE_NAME varchar(64)!~b
+  CONSTRAINT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  CONSTRAINT_NAME varchar(64) NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
   ENGINE_ATTRIBUTE json
   SECONDARY_ENGINE_ATTRIBUTE json
 TABLE_PRIVILEGES
-  GRANTEE varchar(292)!
-  TABLE_CATALOG varchar(512)!
-  TABLE_SCHEMA varchar(64)!
-  TABLE_NAME varchar(64)!
-  PRIVILEGE_TYPE varchar(64)!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(292) NOT NULL
+  TABLE_CATALOG varchar(512) NOT NULL
+  TABLE_SCHEMA varchar(64) NOT NULL
+  TABLE_NAME varchar(64) NOT NULL
+  PRIVILEGE_TYPE varchar(64) NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 TRIGGERS
-  TRIGGER_CATALOG varchar(64)!~b
-  TRIGGER_SCHEMA varchar(64)!~b
-  TRIGGER_NAME varchar(64)!
-  EVENT_MANIPULATION enum('INSERT','UPDATE','DELETE')!~b
-  EVENT_OBJECT_CATALOG varchar(64)!~b
-  EVENT_OBJECT_SCHEMA varchar(64)!~b
-  EVENT_OBJECT_TABLE varchar(64)!~b
-  ACTION_ORDER int unsigned!
+  TRIGGER_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TRIGGER_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TRIGGER_NAME varchar(64) NOT NULL
+  EVENT_MANIPULATION enum('INSERT','UPDATE','DELETE') COLLATE utf8mb3_bin NOT NULL
+  EVENT_OBJECT_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  EVENT_OBJECT_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  EVENT_OBJECT_TABLE varchar(64) COLLATE utf8mb3_bin NOT NULL
+  ACTION_ORDER int unsigned NOT NULL
   ACTION_CONDITION varbinary(0)
-  ACTION_STATEMENT longtext!~b
-  ACTION_ORIENTATION varchar(3)!
-  ACTION_TIMING enum('BEFORE','AFTER')!~b
+  ACTION_STATEMENT longtext COLLATE utf8mb3_bin NOT NULL
+  ACTION_ORIENTATION varchar(3) NOT NULL
+  ACTION_TIMING enum('BEFORE','AFTER') COLLATE utf8mb3_bin NOT NULL
   ACTION_REFERENCE_OLD_TABLE varbinary(0)
   ACTION_REFERENCE_NEW_TABLE varbinary(0)
-  ACTION_REFERENCE_OLD_ROW varchar(3)!
-  ACTION_REFERENCE_NEW_ROW varchar(3)!
-  CREATED timestamp(2)!
-  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4')!~b
-  DEFINER varchar(288)!~b
-  CHARACTER_SET_CLIENT varchar(64)!
-  COLLATION_CONNECTION varchar(64)!
-  DATABASE_COLLATION varchar(64)!
+  ACTION_REFERENCE_OLD_ROW varchar(3) NOT NULL
+  ACTION_REFERENCE_NEW_ROW varchar(3) NOT NULL
+  CREATED timestamp(2) NOT NULL
+  SQL_MODE set('REAL_AS_FLOAT','PIPES_AS_CONCAT','ANSI_QUOTES','IGNORE_SPACE','NOT_USED','ONLY_FULL_GROUP_BY','NO_UNSIGNED_SUBTRACTION','NO_DIR_IN_CREATE','NOT_USED_9','NOT_USED_10','NOT_USED_11','NOT_USED_12','NOT_USED_13','NOT_USED_14','NOT_USED_15','NOT_USED_16','NOT_USED_17','NOT_USED_18','ANSI','NO_AUTO_VALUE_ON_ZERO','NO_BACKSLASH_ESCAPES','STRICT_TRANS_TABLES','STRICT_ALL_TABLES','NO_ZERO_IN_DATE','NO_ZERO_DATE','ALLOW_INVALID_DATES','ERROR_FOR_DIVISION_BY_ZERO','TRADITIONAL','NOT_USED_29','HIGH_NOT_PRECEDENCE','NO_ENGINE_SUBSTITUTION','PAD_CHAR_TO_FULL_LENGTH','TIME_TRUNCATE_FRACTIONAL','INTERPRET_UTF8_AS_UTF8MB4') COLLATE utf8mb3_bin NOT NULL
+  DEFINER varchar(288) COLLATE utf8mb3_bin NOT NULL
+  CHARACTER_SET_CLIENT varchar(64) NOT NULL
+  COLLATION_CONNECTION varchar(64) NOT NULL
+  DATABASE_COLLATION varchar(64) NOT NULL
 USER_ATTRIBUTES
-  USER char(32)!~b
-  HOST char(255)!~a
-  ATTRIBUTE longtext~4
+  USER char(32) COLLATE utf8mb3_bin NOT NULL
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  ATTRIBUTE longtext COLLATE utf8mb4_bin
 USER_PRIVILEGES
-  GRANTEE varchar(292)!
-  TABLE_CATALOG varchar(512)!
-  PRIVILEGE_TYPE varchar(64)!
-  IS_GRANTABLE varchar(3)!
+  GRANTEE varchar(292) NOT NULL
+  TABLE_CATALOG varchar(512) NOT NULL
+  PRIVILEGE_TYPE varchar(64) NOT NULL
+  IS_GRANTABLE varchar(3) NOT NULL
 VIEWS
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  VIEW_DEFINITION longtext~b
-  CHECK_OPTION enum('NONE','LOCAL','CASCADED')~b
-  IS_UPDATABLE enum('NO','YES')~b
-  DEFINER varchar(288)~b
-  SECURITY_TYPE varchar(7)~b
-  CHARACTER_SET_CLIENT varchar(64)!
-  COLLATION_CONNECTION varchar(64)!
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  VIEW_DEFINITION longtext COLLATE utf8mb3_bin
+  CHECK_OPTION enum('NONE','LOCAL','CASCADED') COLLATE utf8mb3_bin
+  IS_UPDATABLE enum('NO','YES') COLLATE utf8mb3_bin
+  DEFINER varchar(288) COLLATE utf8mb3_bin
+  SECURITY_TYPE varchar(7) COLLATE utf8mb3_bin
+  CHARACTER_SET_CLIENT varchar(64) NOT NULL
+  COLLATION_CONNECTION varchar(64) NOT NULL
 VIEW_ROUTINE_USAGE
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
-  SPECIFIC_CATALOG varchar(64)!~b
-  SPECIFIC_SCHEMA varchar(64)!~b
-  SPECIFIC_NAME varchar(64)!
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  SPECIFIC_NAME varchar(64) NOT NULL
 DDL_JOBS
   JOB_ID bigint
   DB_NAME varchar(64)
@@ -831,9 +831,9 @@ CLUSTER_CONFIG
   KEY varchar(256)
   VALUE varchar(128)
 PLACEMENT_POLICIES
-  POLICY_ID bigint!
-  CATALOG_NAME varchar(512)!
-  POLICY_NAME varchar(64)!
+  POLICY_ID bigint NOT NULL
+  CATALOG_NAME varchar(512) NOT NULL
+  POLICY_NAME varchar(64) NOT NULL
   PRIMARY_REGION varchar(1024)
   REGIONS varchar(1024)
   CONSTRAINTS varchar(1024)
@@ -860,46 +860,46 @@ CLUSTER_LOAD
   NAME varchar(256)
   VALUE varchar(128)
 CLUSTER_PROCESSLIST
-  INSTANCE varchar(64)!
+  INSTANCE varchar(64) NOT NULL
 ${CONNECTIONS}
 BINLOG_READERS
-  ID bigint unsigned!
-  USER varchar(32)!
-  HOST varchar(261)!
-  SERVER_ID bigint unsigned!
-  REPLICA_UUID varchar(36)!
-  FILE varchar(255)!
-  POSITION bigint unsigned!
-  BEHIND_BYTES bigint unsigned!
-  BEHIND_SECONDS bigint unsigned!
+  ID bigint unsigned NOT NULL
+  USER varchar(32) NOT NULL
+  HOST varchar(261) NOT NULL
+  SERVER_ID bigint unsigned NOT NULL
+  REPLICA_UUID varchar(36) NOT NULL
+  FILE varchar(255) NOT NULL
+  POSITION bigint unsigned NOT NULL
+  BEHIND_BYTES bigint unsigned NOT NULL
+  BEHIND_SECONDS bigint unsigned NOT NULL
 BINLOG_STREAMS
-  NAME varchar(32)!
-  FILE varchar(255)!
-  POSITION bigint unsigned!
-  GTID_EXECUTED longtext!
+  NAME varchar(32) NOT NULL
+  FILE varchar(255) NOT NULL
+  POSITION bigint unsigned NOT NULL
+  GTID_EXECUTED longtext NOT NULL
 BINLOG_SLOTS
-  SLOT varchar(32)!
-  STATE varchar(8)!
-  FILE varchar(255)!
-  POSITION bigint unsigned!
-  KEPT_FROM varchar(255)!
-  BEHIND_BYTES bigint unsigned!
+  SLOT varchar(32) NOT NULL
+  STATE varchar(8) NOT NULL
+  FILE varchar(255) NOT NULL
+  POSITION bigint unsigned NOT NULL
+  KEPT_FROM varchar(255) NOT NULL
+  BEHIND_BYTES bigint unsigned NOT NULL
   BEHIND_SECONDS bigint unsigned
   IDLE_SECONDS bigint unsigned
-${LOG_LINES}
+${LOG_TABLES}
 STATEMENT_ERRORS
-  SCHEMA_NAME varchar(64)~n
-  DIGEST varchar(64)~n
-  DIGEST_TEXT longtext~n
-  COUNT_STAR bigint unsigned!
-  SUM_ERRORS bigint unsigned!
-  LAST_ERRNO int unsigned!
-  LAST_MESSAGE text~n
-  LAST_SEEN timestamp(6)!
-  QUERY_SAMPLE_TEXT longtext~n
+  SCHEMA_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  DIGEST varchar(64) COLLATE utf8mb4_0900_ai_ci
+  DIGEST_TEXT longtext COLLATE utf8mb4_0900_ai_ci
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_ERRORS bigint unsigned NOT NULL
+  LAST_ERRNO int unsigned NOT NULL
+  LAST_MESSAGE text COLLATE utf8mb4_0900_ai_ci
+  LAST_SEEN timestamp(6) NOT NULL
+  QUERY_SAMPLE_TEXT longtext COLLATE utf8mb4_0900_ai_ci
 COLUMNAR_COPIES
-  TABLE_SCHEMA varchar(64)~b
-  TABLE_NAME varchar(64)~b
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin
   TABLE_ID bigint
   ORIGIN varchar(16)
   AVAILABLE tinyint(1)
@@ -910,8 +910,8 @@ COLUMNAR_COPIES
 TIDB_HOT_REGIONS
   TABLE_ID bigint
   INDEX_ID bigint
-  DB_NAME varchar(64)~b
-  TABLE_NAME varchar(64)~b
+  DB_NAME varchar(64) COLLATE utf8mb3_bin
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin
   INDEX_NAME varchar(64)
   REGION_ID bigint
   TYPE varchar(64)
@@ -919,8 +919,8 @@ TIDB_HOT_REGIONS
   REGION_COUNT bigint
   FLOW_BYTES bigint
 TIFLASH_REPLICA
-  TABLE_SCHEMA varchar(64)~b
-  TABLE_NAME varchar(64)~b
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin
   TABLE_ID bigint
   REPLICA_COUNT bigint
   LOCATION_LABELS varchar(64)
@@ -930,8 +930,8 @@ TIKV_REGION_PEERS
   REGION_ID bigint
   PEER_ID bigint
   STORE_ID bigint
-  IS_LEARNER tinyint(1)!
-  IS_LEADER tinyint(1)!
+  IS_LEARNER tinyint(1) NOT NULL
+  IS_LEADER tinyint(1) NOT NULL
   STATUS varchar(10)
   DOWN_SECONDS bigint
 TIKV_REGION_STATUS
@@ -939,12 +939,12 @@ TIKV_REGION_STATUS
   START_KEY text
   END_KEY text
   TABLE_ID bigint
-  DB_NAME varchar(64)~b
-  TABLE_NAME varchar(64)~b
-  IS_INDEX tinyint(1)!
+  DB_NAME varchar(64) COLLATE utf8mb3_bin
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin
+  IS_INDEX tinyint(1) NOT NULL
   INDEX_ID bigint
   INDEX_NAME varchar(64)
-  IS_PARTITION tinyint(1)!
+  IS_PARTITION tinyint(1) NOT NULL
   PARTITION_ID bigint
   PARTITION_NAME varchar(64)
   EPOCH_CONF_VER bigint
@@ -976,10 +976,10 @@ TIKV_STORE_STATUS
   LAST_HEARTBEAT_TS datetime
   UPTIME varchar(64)
 VIEW_TABLE_USAGE
-  VIEW_CATALOG varchar(64)!~b
-  VIEW_SCHEMA varchar(64)!~b
-  VIEW_NAME varchar(64)!~b
-  TABLE_CATALOG varchar(64)!~b
-  TABLE_SCHEMA varchar(64)!~b
-  TABLE_NAME varchar(64)!~b
+  VIEW_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  VIEW_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  VIEW_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_CATALOG varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_SCHEMA varchar(64) COLLATE utf8mb3_bin NOT NULL
+  TABLE_NAME varchar(64) COLLATE utf8mb3_bin NOT NULL
 `;

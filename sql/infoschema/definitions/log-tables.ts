@@ -1,12 +1,12 @@
-/** Logs and resource groups as tables of information_schema, in the format of `table-lines.ts`. */
+/** Logs and resource groups as tables of information_schema, in the format of `parse-tables.ts`. */
 
 /** Those of TiDB. What is not measured here is NULL. */
-const SLOW_QUERY_COLUMNS = `  Time timestamp(6)!
+const SLOW_QUERY_COLUMNS = `  Time timestamp(6) NOT NULL
   Txn_start_ts bigint unsigned
-  User varchar(64)~4
-  Host varchar(64)~4
+  User varchar(64) COLLATE utf8mb4_bin
+  Host varchar(64) COLLATE utf8mb4_bin
   Conn_ID bigint unsigned
-  Session_alias varchar(64)~4
+  Session_alias varchar(64) COLLATE utf8mb4_bin
   Exec_retry_count bigint unsigned
   Exec_retry_time double
   Query_time double
@@ -22,7 +22,7 @@ const SLOW_QUERY_COLUMNS = `  Time timestamp(6)!
   Commit_time double
   Get_commit_ts_time double
   Commit_backoff_time double
-  Backoff_types varchar(64)~4
+  Backoff_types varchar(64) COLLATE utf8mb4_bin
   Resolve_lock_time double
   Local_latch_wait_time double
   Write_keys bigint
@@ -42,19 +42,19 @@ const SLOW_QUERY_COLUMNS = `  Time timestamp(6)!
   Rocksdb_block_cache_hit_count bigint unsigned
   Rocksdb_block_read_count bigint unsigned
   Rocksdb_block_read_byte bigint unsigned
-  DB varchar(64)~4
-  Index_names varchar(100)~4
+  DB varchar(64) COLLATE utf8mb4_bin
+  Index_names varchar(100) COLLATE utf8mb4_bin
   Is_internal tinyint(1)
-  Digest varchar(64)~4
-  Stats varchar(512)~4
+  Digest varchar(64) COLLATE utf8mb4_bin
+  Stats varchar(512) COLLATE utf8mb4_bin
   Cop_proc_avg double
   Cop_proc_p90 double
   Cop_proc_max double
-  Cop_proc_addr varchar(64)~4
+  Cop_proc_addr varchar(64) COLLATE utf8mb4_bin
   Cop_wait_avg double
   Cop_wait_p90 double
   Cop_wait_max double
-  Cop_wait_addr varchar(64)~4
+  Cop_wait_addr varchar(64) COLLATE utf8mb4_bin
   Mem_max bigint
   Disk_max bigint
   KV_total double
@@ -62,8 +62,8 @@ const SLOW_QUERY_COLUMNS = `  Time timestamp(6)!
   Backoff_total double
   Write_sql_response_total double
   Result_rows bigint
-  Warnings longtext~4
-  Backoff_Detail varchar(4096)~4
+  Warnings longtext COLLATE utf8mb4_bin
+  Backoff_Detail varchar(4096) COLLATE utf8mb4_bin
   Prepared tinyint(1)
   Succ tinyint(1)
   IsExplicitTxn tinyint(1)
@@ -71,45 +71,45 @@ const SLOW_QUERY_COLUMNS = `  Time timestamp(6)!
   Plan_from_cache tinyint(1)
   Plan_from_binding tinyint(1)
   Has_more_results tinyint(1)
-  Resource_group varchar(64)~4
+  Resource_group varchar(64) COLLATE utf8mb4_bin
   Request_unit_read double
   Request_unit_write double
   Time_queued_by_rc double
-  Plan longtext~4
-  Plan_digest varchar(128)~4
-  Binary_plan longtext~4
-  Prev_stmt longtext~4
-  Query longtext~4`;
+  Plan longtext COLLATE utf8mb4_bin
+  Plan_digest varchar(128) COLLATE utf8mb4_bin
+  Binary_plan longtext COLLATE utf8mb4_bin
+  Prev_stmt longtext COLLATE utf8mb4_bin
+  Query longtext COLLATE utf8mb4_bin`;
 
-export const LOG_LINES = `SLOW_QUERY
+export const LOG_TABLES = `SLOW_QUERY
 ${SLOW_QUERY_COLUMNS}
 CLUSTER_SLOW_QUERY
-  INSTANCE varchar(64)~4
+  INSTANCE varchar(64) COLLATE utf8mb4_bin
 ${SLOW_QUERY_COLUMNS}
 AUDIT_LOG
-  TIMESTAMP datetime!
-  ID int unsigned!
-  CLASS varchar(32)~4
-  EVENT varchar(32)~4
+  TIMESTAMP datetime NOT NULL
+  ID int unsigned NOT NULL
+  CLASS varchar(32) COLLATE utf8mb4_bin
+  EVENT varchar(32) COLLATE utf8mb4_bin
   CONNECTION_ID bigint unsigned
-  USER varchar(32)~b
-  HOST varchar(255)~a
-  CLIENT_HOST varchar(255)~a
-  DB varchar(64)~b
-  COMMAND varchar(64)~4
+  USER varchar(32) COLLATE utf8mb3_bin
+  HOST varchar(255) COLLATE ascii_general_ci
+  CLIENT_HOST varchar(255) COLLATE ascii_general_ci
+  DB varchar(64) COLLATE utf8mb3_bin
+  COMMAND varchar(64) COLLATE utf8mb4_bin
   STATUS int unsigned
-  QUERY longtext~4
+  QUERY longtext COLLATE utf8mb4_bin
 RESOURCE_USE
-  RESOURCE_GROUP_NAME varchar(64)!~4
-  REQUEST_UNITS double!
-  CPU_SECONDS double!
-  WAITING bigint unsigned!
+  RESOURCE_GROUP_NAME varchar(64) COLLATE utf8mb4_bin NOT NULL
+  REQUEST_UNITS double NOT NULL
+  CPU_SECONDS double NOT NULL
+  WAITING bigint unsigned NOT NULL
 RUNAWAY_WATCHES
-  ID bigint!
-  RESOURCE_GROUP_NAME varchar(32)!~4
-  START_TIME varchar(32)!~4
-  END_TIME varchar(32)~4
-  WATCH varchar(12)!~4
-  WATCH_TEXT text!~4
-  SOURCE varchar(128)!~4
-  ACTION varchar(42)!~4`;
+  ID bigint NOT NULL
+  RESOURCE_GROUP_NAME varchar(32) COLLATE utf8mb4_bin NOT NULL
+  START_TIME varchar(32) COLLATE utf8mb4_bin NOT NULL
+  END_TIME varchar(32) COLLATE utf8mb4_bin
+  WATCH varchar(12) COLLATE utf8mb4_bin NOT NULL
+  WATCH_TEXT text COLLATE utf8mb4_bin NOT NULL
+  SOURCE varchar(128) COLLATE utf8mb4_bin NOT NULL
+  ACTION varchar(42) COLLATE utf8mb4_bin NOT NULL`;

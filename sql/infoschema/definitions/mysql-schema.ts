@@ -1,321 +1,321 @@
-/** The tables of the mysql schema in MySQL's shape; the format is that of `table-lines.ts`. */
-export const MYSQL_SCHEMA_LINES = `
+/** The tables of the mysql schema in MySQL's shape; the format is that of `parse-tables.ts`. */
+export const MYSQL_SCHEMA_TABLES = `
 columns_priv
-  Host char(255)!~a
-  Db char(64)!~b
-  User char(32)!~b
-  Table_name char(64)!~b
-  Column_name char(64)!~b
-  Timestamp timestamp!
-  Column_priv set('Select','Insert','Update','References')!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  Db char(64) COLLATE utf8mb3_bin NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Table_name char(64) COLLATE utf8mb3_bin NOT NULL
+  Column_name char(64) COLLATE utf8mb3_bin NOT NULL
+  Timestamp timestamp NOT NULL
+  Column_priv set('Select','Insert','Update','References') NOT NULL
 component
-  component_id int unsigned!
-  component_group_id int unsigned!
-  component_urn text!
+  component_id int unsigned NOT NULL
+  component_group_id int unsigned NOT NULL
+  component_urn text NOT NULL
 db
-  Host char(255)!~a
-  Db char(64)!~b
-  User char(32)!~b
-  Select_priv enum('N','Y')!
-  Insert_priv enum('N','Y')!
-  Update_priv enum('N','Y')!
-  Delete_priv enum('N','Y')!
-  Create_priv enum('N','Y')!
-  Drop_priv enum('N','Y')!
-  Grant_priv enum('N','Y')!
-  References_priv enum('N','Y')!
-  Index_priv enum('N','Y')!
-  Alter_priv enum('N','Y')!
-  Create_tmp_table_priv enum('N','Y')!
-  Lock_tables_priv enum('N','Y')!
-  Create_view_priv enum('N','Y')!
-  Show_view_priv enum('N','Y')!
-  Create_routine_priv enum('N','Y')!
-  Alter_routine_priv enum('N','Y')!
-  Execute_priv enum('N','Y')!
-  Event_priv enum('N','Y')!
-  Trigger_priv enum('N','Y')!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  Db char(64) COLLATE utf8mb3_bin NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Select_priv enum('N','Y') NOT NULL
+  Insert_priv enum('N','Y') NOT NULL
+  Update_priv enum('N','Y') NOT NULL
+  Delete_priv enum('N','Y') NOT NULL
+  Create_priv enum('N','Y') NOT NULL
+  Drop_priv enum('N','Y') NOT NULL
+  Grant_priv enum('N','Y') NOT NULL
+  References_priv enum('N','Y') NOT NULL
+  Index_priv enum('N','Y') NOT NULL
+  Alter_priv enum('N','Y') NOT NULL
+  Create_tmp_table_priv enum('N','Y') NOT NULL
+  Lock_tables_priv enum('N','Y') NOT NULL
+  Create_view_priv enum('N','Y') NOT NULL
+  Show_view_priv enum('N','Y') NOT NULL
+  Create_routine_priv enum('N','Y') NOT NULL
+  Alter_routine_priv enum('N','Y') NOT NULL
+  Execute_priv enum('N','Y') NOT NULL
+  Event_priv enum('N','Y') NOT NULL
+  Trigger_priv enum('N','Y') NOT NULL
 default_roles
-  HOST char(255)!~a
-  USER char(32)!~b
-  DEFAULT_ROLE_HOST char(255)!~a
-  DEFAULT_ROLE_USER char(32)!~b
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  USER char(32) COLLATE utf8mb3_bin NOT NULL
+  DEFAULT_ROLE_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  DEFAULT_ROLE_USER char(32) COLLATE utf8mb3_bin NOT NULL
 engine_cost
-  engine_name varchar(64)!
-  device_type int!
-  cost_name varchar(64)!
+  engine_name varchar(64) NOT NULL
+  device_type int NOT NULL
+  cost_name varchar(64) NOT NULL
   cost_value float
-  last_update timestamp!
+  last_update timestamp NOT NULL
   comment varchar(1024)
   default_value float
 func
-  name char(64)!~b
-  ret tinyint!
-  dl char(128)!~b
-  type enum('function','aggregate')!
+  name char(64) COLLATE utf8mb3_bin NOT NULL
+  ret tinyint NOT NULL
+  dl char(128) COLLATE utf8mb3_bin NOT NULL
+  type enum('function','aggregate') NOT NULL
 general_log
-  event_time timestamp(6)!
-  user_host mediumtext!
-  thread_id bigint unsigned!
-  server_id int unsigned!
-  command_type varchar(64)!
-  argument mediumblob!
+  event_time timestamp(6) NOT NULL
+  user_host mediumtext NOT NULL
+  thread_id bigint unsigned NOT NULL
+  server_id int unsigned NOT NULL
+  command_type varchar(64) NOT NULL
+  argument mediumblob NOT NULL
 global_grants
-  USER char(32)!~b
-  HOST char(255)!~a
-  PRIV char(32)!
-  WITH_GRANT_OPTION enum('N','Y')!
+  USER char(32) COLLATE utf8mb3_bin NOT NULL
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  PRIV char(32) NOT NULL
+  WITH_GRANT_OPTION enum('N','Y') NOT NULL
 gtid_executed
-  source_uuid char(36)!~n
-  interval_start bigint!
-  interval_end bigint!
-  gtid_tag char(32)!~n
+  source_uuid char(36) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  interval_start bigint NOT NULL
+  interval_end bigint NOT NULL
+  gtid_tag char(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
 help_category
-  help_category_id smallint unsigned!
-  name char(64)!
+  help_category_id smallint unsigned NOT NULL
+  name char(64) NOT NULL
   parent_category_id smallint unsigned
-  url text!
+  url text NOT NULL
 help_keyword
-  help_keyword_id int unsigned!
-  name char(64)!
+  help_keyword_id int unsigned NOT NULL
+  name char(64) NOT NULL
 help_relation
-  help_topic_id int unsigned!
-  help_keyword_id int unsigned!
+  help_topic_id int unsigned NOT NULL
+  help_keyword_id int unsigned NOT NULL
 help_topic
-  help_topic_id int unsigned!
-  name char(64)!
-  help_category_id smallint unsigned!
-  description text!
-  example text!
-  url text!
+  help_topic_id int unsigned NOT NULL
+  name char(64) NOT NULL
+  help_category_id smallint unsigned NOT NULL
+  description text NOT NULL
+  example text NOT NULL
+  url text NOT NULL
 innodb_index_stats
-  database_name varchar(64)!~b
-  table_name varchar(199)!~b
-  index_name varchar(64)!~b
-  last_update timestamp!
-  stat_name varchar(64)!~b
-  stat_value bigint unsigned!
+  database_name varchar(64) COLLATE utf8mb3_bin NOT NULL
+  table_name varchar(199) COLLATE utf8mb3_bin NOT NULL
+  index_name varchar(64) COLLATE utf8mb3_bin NOT NULL
+  last_update timestamp NOT NULL
+  stat_name varchar(64) COLLATE utf8mb3_bin NOT NULL
+  stat_value bigint unsigned NOT NULL
   sample_size bigint unsigned
-  stat_description varchar(1024)!~b
+  stat_description varchar(1024) COLLATE utf8mb3_bin NOT NULL
 innodb_table_stats
-  database_name varchar(64)!~b
-  table_name varchar(199)!~b
-  last_update timestamp!
-  n_rows bigint unsigned!
-  clustered_index_size bigint unsigned!
-  sum_of_other_index_sizes bigint unsigned!
+  database_name varchar(64) COLLATE utf8mb3_bin NOT NULL
+  table_name varchar(199) COLLATE utf8mb3_bin NOT NULL
+  last_update timestamp NOT NULL
+  n_rows bigint unsigned NOT NULL
+  clustered_index_size bigint unsigned NOT NULL
+  sum_of_other_index_sizes bigint unsigned NOT NULL
 password_history
-  Host char(255)!~a
-  User char(32)!~b
-  Password_timestamp timestamp(6)!
-  Password text~b
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Password_timestamp timestamp(6) NOT NULL
+  Password text COLLATE utf8mb3_bin
 plugin
-  name varchar(64)!
-  dl varchar(128)!
+  name varchar(64) NOT NULL
+  dl varchar(128) NOT NULL
 procs_priv
-  Host char(255)!~a
-  Db char(64)!~b
-  User char(32)!~b
-  Routine_name char(64)!
-  Routine_type enum('FUNCTION','PROCEDURE','LIBRARY')!~b
-  Grantor varchar(288)!~b
-  Proc_priv set('Execute','Alter Routine','Grant')!
-  Timestamp timestamp!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  Db char(64) COLLATE utf8mb3_bin NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Routine_name char(64) NOT NULL
+  Routine_type enum('FUNCTION','PROCEDURE','LIBRARY') COLLATE utf8mb3_bin NOT NULL
+  Grantor varchar(288) COLLATE utf8mb3_bin NOT NULL
+  Proc_priv set('Execute','Alter Routine','Grant') NOT NULL
+  Timestamp timestamp NOT NULL
 proxies_priv
-  Host char(255)!~a
-  User char(32)!~b
-  Proxied_host char(255)!~a
-  Proxied_user char(32)!~b
-  With_grant tinyint(1)!
-  Grantor varchar(288)!~b
-  Timestamp timestamp!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Proxied_host char(255) COLLATE ascii_general_ci NOT NULL
+  Proxied_user char(32) COLLATE utf8mb3_bin NOT NULL
+  With_grant tinyint(1) NOT NULL
+  Grantor varchar(288) COLLATE utf8mb3_bin NOT NULL
+  Timestamp timestamp NOT NULL
 role_edges
-  FROM_HOST char(255)!~a
-  FROM_USER char(32)!~b
-  TO_HOST char(255)!~a
-  TO_USER char(32)!~b
-  WITH_ADMIN_OPTION enum('N','Y')!
+  FROM_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  FROM_USER char(32) COLLATE utf8mb3_bin NOT NULL
+  TO_HOST char(255) COLLATE ascii_general_ci NOT NULL
+  TO_USER char(32) COLLATE utf8mb3_bin NOT NULL
+  WITH_ADMIN_OPTION enum('N','Y') NOT NULL
 server_cost
-  cost_name varchar(64)!
+  cost_name varchar(64) NOT NULL
   cost_value float
-  last_update timestamp!
+  last_update timestamp NOT NULL
   comment varchar(1024)
   default_value float
 servers
-  Server_name char(64)!
-  Host char(255)!~a
-  Db char(64)!
-  Username char(64)!
-  Password char(64)!
-  Port int!
-  Socket char(64)!
-  Wrapper char(64)!
-  Owner char(64)!
+  Server_name char(64) NOT NULL
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  Db char(64) NOT NULL
+  Username char(64) NOT NULL
+  Password char(64) NOT NULL
+  Port int NOT NULL
+  Socket char(64) NOT NULL
+  Wrapper char(64) NOT NULL
+  Owner char(64) NOT NULL
 slave_master_info
-  Number_of_lines int unsigned!
-  Master_log_name text!~b
-  Master_log_pos bigint unsigned!
-  Host varchar(255)~a
-  User_name text~b
-  User_password text~b
-  Port int unsigned!
-  Connect_retry int unsigned!
-  Enabled_ssl tinyint(1)!
-  Ssl_ca text~b
-  Ssl_capath text~b
-  Ssl_cert text~b
-  Ssl_cipher text~b
-  Ssl_key text~b
-  Ssl_verify_server_cert tinyint(1)!
-  Heartbeat float!
-  Bind text~b
-  Ignored_server_ids text~b
-  Uuid text~b
-  Retry_count bigint unsigned!
-  Ssl_crl text~b
-  Ssl_crlpath text~b
-  Enabled_auto_position tinyint(1)!
-  Channel_name varchar(64)!
-  Tls_version text~b
-  Public_key_path text~b
-  Get_public_key tinyint(1)!
-  Network_namespace text~b
-  Master_compression_algorithm varchar(64)!~b
-  Master_zstd_compression_level int unsigned!
-  Tls_ciphersuites text~b
-  Source_connection_auto_failover tinyint(1)!
-  Gtid_only tinyint(1)!
+  Number_of_lines int unsigned NOT NULL
+  Master_log_name text COLLATE utf8mb3_bin NOT NULL
+  Master_log_pos bigint unsigned NOT NULL
+  Host varchar(255) COLLATE ascii_general_ci
+  User_name text COLLATE utf8mb3_bin
+  User_password text COLLATE utf8mb3_bin
+  Port int unsigned NOT NULL
+  Connect_retry int unsigned NOT NULL
+  Enabled_ssl tinyint(1) NOT NULL
+  Ssl_ca text COLLATE utf8mb3_bin
+  Ssl_capath text COLLATE utf8mb3_bin
+  Ssl_cert text COLLATE utf8mb3_bin
+  Ssl_cipher text COLLATE utf8mb3_bin
+  Ssl_key text COLLATE utf8mb3_bin
+  Ssl_verify_server_cert tinyint(1) NOT NULL
+  Heartbeat float NOT NULL
+  Bind text COLLATE utf8mb3_bin
+  Ignored_server_ids text COLLATE utf8mb3_bin
+  Uuid text COLLATE utf8mb3_bin
+  Retry_count bigint unsigned NOT NULL
+  Ssl_crl text COLLATE utf8mb3_bin
+  Ssl_crlpath text COLLATE utf8mb3_bin
+  Enabled_auto_position tinyint(1) NOT NULL
+  Channel_name varchar(64) NOT NULL
+  Tls_version text COLLATE utf8mb3_bin
+  Public_key_path text COLLATE utf8mb3_bin
+  Get_public_key tinyint(1) NOT NULL
+  Network_namespace text COLLATE utf8mb3_bin
+  Master_compression_algorithm varchar(64) COLLATE utf8mb3_bin NOT NULL
+  Master_zstd_compression_level int unsigned NOT NULL
+  Tls_ciphersuites text COLLATE utf8mb3_bin
+  Source_connection_auto_failover tinyint(1) NOT NULL
+  Gtid_only tinyint(1) NOT NULL
 slave_relay_log_info
-  Number_of_lines int unsigned!
-  Relay_log_name text~b
+  Number_of_lines int unsigned NOT NULL
+  Relay_log_name text COLLATE utf8mb3_bin
   Relay_log_pos bigint unsigned
-  Master_log_name text~b
+  Master_log_name text COLLATE utf8mb3_bin
   Master_log_pos bigint unsigned
   Sql_delay int
   Number_of_workers int unsigned
   Id int unsigned
-  Channel_name varchar(64)!
-  Privilege_checks_username varchar(32)~b
-  Privilege_checks_hostname varchar(255)~a
-  Require_row_format tinyint(1)!
-  Require_table_primary_key_check enum('STREAM','ON','OFF','GENERATE')!
-  Assign_gtids_to_anonymous_transactions_type enum('OFF','LOCAL','UUID')!
-  Assign_gtids_to_anonymous_transactions_value text~b
+  Channel_name varchar(64) NOT NULL
+  Privilege_checks_username varchar(32) COLLATE utf8mb3_bin
+  Privilege_checks_hostname varchar(255) COLLATE ascii_general_ci
+  Require_row_format tinyint(1) NOT NULL
+  Require_table_primary_key_check enum('STREAM','ON','OFF','GENERATE') NOT NULL
+  Assign_gtids_to_anonymous_transactions_type enum('OFF','LOCAL','UUID') NOT NULL
+  Assign_gtids_to_anonymous_transactions_value text COLLATE utf8mb3_bin
 slave_worker_info
-  Id int unsigned!
-  Relay_log_name text!~b
-  Relay_log_pos bigint unsigned!
-  Master_log_name text!~b
-  Master_log_pos bigint unsigned!
-  Checkpoint_relay_log_name text!~b
-  Checkpoint_relay_log_pos bigint unsigned!
-  Checkpoint_master_log_name text!~b
-  Checkpoint_master_log_pos bigint unsigned!
-  Checkpoint_seqno int unsigned!
-  Checkpoint_group_size int unsigned!
-  Checkpoint_group_bitmap blob!
-  Channel_name varchar(64)!
+  Id int unsigned NOT NULL
+  Relay_log_name text COLLATE utf8mb3_bin NOT NULL
+  Relay_log_pos bigint unsigned NOT NULL
+  Master_log_name text COLLATE utf8mb3_bin NOT NULL
+  Master_log_pos bigint unsigned NOT NULL
+  Checkpoint_relay_log_name text COLLATE utf8mb3_bin NOT NULL
+  Checkpoint_relay_log_pos bigint unsigned NOT NULL
+  Checkpoint_master_log_name text COLLATE utf8mb3_bin NOT NULL
+  Checkpoint_master_log_pos bigint unsigned NOT NULL
+  Checkpoint_seqno int unsigned NOT NULL
+  Checkpoint_group_size int unsigned NOT NULL
+  Checkpoint_group_bitmap blob NOT NULL
+  Channel_name varchar(64) NOT NULL
 slow_log
-  start_time timestamp(6)!
-  user_host mediumtext!
-  query_time time(6)!
-  lock_time time(6)!
-  rows_sent int!
-  rows_examined int!
-  db varchar(512)!
-  last_insert_id int!
-  insert_id int!
-  server_id int unsigned!
-  sql_text mediumblob!
-  thread_id bigint unsigned!
+  start_time timestamp(6) NOT NULL
+  user_host mediumtext NOT NULL
+  query_time time(6) NOT NULL
+  lock_time time(6) NOT NULL
+  rows_sent int NOT NULL
+  rows_examined int NOT NULL
+  db varchar(512) NOT NULL
+  last_insert_id int NOT NULL
+  insert_id int NOT NULL
+  server_id int unsigned NOT NULL
+  sql_text mediumblob NOT NULL
+  thread_id bigint unsigned NOT NULL
 tables_priv
-  Host char(255)!~a
-  Db char(64)!~b
-  User char(32)!~b
-  Table_name char(64)!~b
-  Grantor varchar(288)!~b
-  Timestamp timestamp!
-  Table_priv set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger')!
-  Column_priv set('Select','Insert','Update','References')!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  Db char(64) COLLATE utf8mb3_bin NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Table_name char(64) COLLATE utf8mb3_bin NOT NULL
+  Grantor varchar(288) COLLATE utf8mb3_bin NOT NULL
+  Timestamp timestamp NOT NULL
+  Table_priv set('Select','Insert','Update','Delete','Create','Drop','Grant','References','Index','Alter','Create View','Show view','Trigger') NOT NULL
+  Column_priv set('Select','Insert','Update','References') NOT NULL
 time_zone
-  Time_zone_id int unsigned!
-  Use_leap_seconds enum('Y','N')!
+  Time_zone_id int unsigned NOT NULL
+  Use_leap_seconds enum('Y','N') NOT NULL
 time_zone_leap_second
-  Transition_time bigint!
-  Correction int!
+  Transition_time bigint NOT NULL
+  Correction int NOT NULL
 time_zone_name
-  Name char(64)!
-  Time_zone_id int unsigned!
+  Name char(64) NOT NULL
+  Time_zone_id int unsigned NOT NULL
 time_zone_transition
-  Time_zone_id int unsigned!
-  Transition_time bigint!
-  Transition_type_id int unsigned!
+  Time_zone_id int unsigned NOT NULL
+  Transition_time bigint NOT NULL
+  Transition_type_id int unsigned NOT NULL
 time_zone_transition_type
-  Time_zone_id int unsigned!
-  Transition_type_id int unsigned!
-  Offset int!
-  Is_DST tinyint unsigned!
-  Abbreviation char(8)!
+  Time_zone_id int unsigned NOT NULL
+  Transition_type_id int unsigned NOT NULL
+  Offset int NOT NULL
+  Is_DST tinyint unsigned NOT NULL
+  Abbreviation char(8) NOT NULL
 user
-  Host char(255)!~a
-  User char(32)!~b
-  Select_priv enum('N','Y')!
-  Insert_priv enum('N','Y')!
-  Update_priv enum('N','Y')!
-  Delete_priv enum('N','Y')!
-  Create_priv enum('N','Y')!
-  Drop_priv enum('N','Y')!
-  Reload_priv enum('N','Y')!
-  Shutdown_priv enum('N','Y')!
-  Process_priv enum('N','Y')!
-  File_priv enum('N','Y')!
-  Grant_priv enum('N','Y')!
-  References_priv enum('N','Y')!
-  Index_priv enum('N','Y')!
-  Alter_priv enum('N','Y')!
-  Show_db_priv enum('N','Y')!
-  Super_priv enum('N','Y')!
-  Create_tmp_table_priv enum('N','Y')!
-  Lock_tables_priv enum('N','Y')!
-  Execute_priv enum('N','Y')!
-  Repl_slave_priv enum('N','Y')!
-  Repl_client_priv enum('N','Y')!
-  Create_view_priv enum('N','Y')!
-  Show_view_priv enum('N','Y')!
-  Create_routine_priv enum('N','Y')!
-  Alter_routine_priv enum('N','Y')!
-  Create_user_priv enum('N','Y')!
-  Event_priv enum('N','Y')!
-  Trigger_priv enum('N','Y')!
-  Create_tablespace_priv enum('N','Y')!
-  ssl_type enum('','ANY','X509','SPECIFIED')!
-  ssl_cipher blob!
-  x509_issuer blob!
-  x509_subject blob!
-  max_questions int unsigned!
-  max_updates int unsigned!
-  max_connections int unsigned!
-  max_user_connections int unsigned!
-  plugin char(64)!~b
-  authentication_string text~b
-  password_expired enum('N','Y')!
+  Host char(255) COLLATE ascii_general_ci NOT NULL
+  User char(32) COLLATE utf8mb3_bin NOT NULL
+  Select_priv enum('N','Y') NOT NULL
+  Insert_priv enum('N','Y') NOT NULL
+  Update_priv enum('N','Y') NOT NULL
+  Delete_priv enum('N','Y') NOT NULL
+  Create_priv enum('N','Y') NOT NULL
+  Drop_priv enum('N','Y') NOT NULL
+  Reload_priv enum('N','Y') NOT NULL
+  Shutdown_priv enum('N','Y') NOT NULL
+  Process_priv enum('N','Y') NOT NULL
+  File_priv enum('N','Y') NOT NULL
+  Grant_priv enum('N','Y') NOT NULL
+  References_priv enum('N','Y') NOT NULL
+  Index_priv enum('N','Y') NOT NULL
+  Alter_priv enum('N','Y') NOT NULL
+  Show_db_priv enum('N','Y') NOT NULL
+  Super_priv enum('N','Y') NOT NULL
+  Create_tmp_table_priv enum('N','Y') NOT NULL
+  Lock_tables_priv enum('N','Y') NOT NULL
+  Execute_priv enum('N','Y') NOT NULL
+  Repl_slave_priv enum('N','Y') NOT NULL
+  Repl_client_priv enum('N','Y') NOT NULL
+  Create_view_priv enum('N','Y') NOT NULL
+  Show_view_priv enum('N','Y') NOT NULL
+  Create_routine_priv enum('N','Y') NOT NULL
+  Alter_routine_priv enum('N','Y') NOT NULL
+  Create_user_priv enum('N','Y') NOT NULL
+  Event_priv enum('N','Y') NOT NULL
+  Trigger_priv enum('N','Y') NOT NULL
+  Create_tablespace_priv enum('N','Y') NOT NULL
+  ssl_type enum('','ANY','X509','SPECIFIED') NOT NULL
+  ssl_cipher blob NOT NULL
+  x509_issuer blob NOT NULL
+  x509_subject blob NOT NULL
+  max_questions int unsigned NOT NULL
+  max_updates int unsigned NOT NULL
+  max_connections int unsigned NOT NULL
+  max_user_connections int unsigned NOT NULL
+  plugin char(64) COLLATE utf8mb3_bin NOT NULL
+  authentication_string text COLLATE utf8mb3_bin
+  password_expired enum('N','Y') NOT NULL
   password_last_changed timestamp
   password_lifetime smallint unsigned
-  account_locked enum('N','Y')!
-  Create_role_priv enum('N','Y')!
-  Drop_role_priv enum('N','Y')!
+  account_locked enum('N','Y') NOT NULL
+  Create_role_priv enum('N','Y') NOT NULL
+  Drop_role_priv enum('N','Y') NOT NULL
   Password_reuse_history smallint unsigned
   Password_reuse_time smallint unsigned
   Password_require_current enum('N','Y')
   User_attributes json
 tidb_runaway_queries
-  resource_group_name varchar(32)!~4
-  start_time timestamp!
+  resource_group_name varchar(32) COLLATE utf8mb4_bin NOT NULL
+  start_time timestamp NOT NULL
   repeats int
-  match_type varchar(12)!~4
-  action varchar(64)!~4
-  sample_sql text!~4
-  sql_digest varchar(64)!~4
-  plan_digest varchar(64)!~4
-  tidb_server varchar(512)~4
+  match_type varchar(12) COLLATE utf8mb4_bin NOT NULL
+  action varchar(64) COLLATE utf8mb4_bin NOT NULL
+  sample_sql text COLLATE utf8mb4_bin NOT NULL
+  sql_digest varchar(64) COLLATE utf8mb4_bin NOT NULL
+  plan_digest varchar(64) COLLATE utf8mb4_bin NOT NULL
+  tidb_server varchar(512) COLLATE utf8mb4_bin
 `;

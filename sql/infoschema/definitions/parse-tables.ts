@@ -1,11 +1,10 @@
 /**
- * Virtual tables as text: a line with the table's name, then one indented line per column,
+ * Parses the definitions of system tables. A table is a line with its name, followed by one indented line per column:
  *
- *     name type[!][~c][^]
+ *     name type [COLLATE collation] [NOT NULL] [INVISIBLE]
  *
- * `!` is NOT NULL; `c` names the collation of a character column: b utf8mb3_bin, n utf8mb4_0900_ai_ci, 4 utf8mb4_bin,
- * 0 utf8mb4_0900_bin, g utf8mb4_general_ci, a ascii_general_ci, A ascii_bin, l latin1_swedish_ci, none
- * utf8mb3_general_ci. `^` marks what MySQL does not have: it shows where it is asked for by name.
+ * The default collation is utf8mb3_general_ci. Columns that MySQL does not have are INVISIBLE, so that `SELECT *` has
+ * MySQL's shape.
  */
 
 import { type DatabaseId, defined, type TableId } from '../../../base/index.ts';
@@ -20,18 +19,6 @@ import {
   type TableInfo,
 } from '../../../engine/index.ts';
 
-const COLLATIONS: Readonly<Record<string, string>> = {
-  '': 'utf8mb3_general_ci',
-  b: 'utf8mb3_bin',
-  n: 'utf8mb4_0900_ai_ci',
-  '4': 'utf8mb4_bin',
-  '0': 'utf8mb4_0900_bin',
-  g: 'utf8mb4_general_ci',
-  a: 'ascii_general_ci',
-  A: 'ascii_bin',
-  l: 'latin1_swedish_ci',
-};
-
 /** Ids of virtual tables lie above all that the store hands out. */
 const FIRST_VIRTUAL_ID = 2 ** 48;
 
@@ -40,7 +27,7 @@ export function virtualDatabaseId(schemaNumber: number): DatabaseId {
   return (FIRST_VIRTUAL_ID + schemaNumber * 1000) as DatabaseId;
 }
 
-const COLUMN = /^ {2}(\S+) (.+?)(!?)(?:~(.))?(\^?)$/;
+const COLUMN = /^ {2}(\S+) (.+?)(?: COLLATE (\w+))?( NOT NULL)?( INVISIBLE)?$/;
 const TYPE = /^(\w+)(?:\((.*)\))?( unsigned)?$/;
 
 function parseElements(list: string): readonly string[] {
@@ -92,24 +79,24 @@ function parseType(text: string, collation: Collation): FieldType {
 }
 
 export function parseColumn(line: string, offset: number): ColumnInfo {
-  const [, name = '', type = '', notNull = '', collation = '', hidden] = defined(
+  const [, name = '', type = '', collation = 'utf8mb3_general_ci', notNull, invisible] = defined(
     COLUMN.exec(line),
     `column line ${line}`,
   );
-  const chosen = defined(findCollation(COLLATIONS[collation] ?? ''), `collation ${collation}`);
+  const chosen = defined(findCollation(collation), `collation ${collation}`);
   const parsed = parseType(type, chosen);
-  const column = plainColumn(offset, name, notNull === '' ? parsed : { ...parsed, nullable: false });
-  return hidden === '^' ? { ...column, invisible: true } : column;
+  const column = plainColumn(offset, name, notNull === undefined ? parsed : { ...parsed, nullable: false });
+  return invisible === undefined ? column : { ...column, invisible: true };
 }
 
-export interface LineTable {
+export interface DefinedTable {
   readonly name: string;
   /** Its columns are read when somebody first asks for them: there are some two hundred tables, most never looked at. */
   readonly info: TableInfo;
 }
 
 /** The tables of one virtual schema, in the order of the lines. */
-export function parseTableLines(lines: string, schemaNumber: number): readonly LineTable[] {
+export function parseTables(lines: string, schemaNumber: number): readonly DefinedTable[] {
   const databaseId = virtualDatabaseId(schemaNumber);
   const tables: ReadTable[] = [];
   for (const line of lines.split('\n')) {
@@ -120,7 +107,7 @@ export function parseTableLines(lines: string, schemaNumber: number): readonly L
   return tables;
 }
 
-class ReadTable implements LineTable {
+class ReadTable implements DefinedTable {
   readonly name: string;
   readonly columnLines: string[] = [];
   readonly #id: TableId;

@@ -1,818 +1,818 @@
-/** The other tables of performance_schema in MySQL's shape; the format is that of `table-lines.ts`. */
-export const PERFORMANCE_SCHEMA_LINES = `
+/** The other tables of performance_schema in MySQL's shape; the format is that of `parse-tables.ts`. */
+export const PERFORMANCE_SCHEMA_TABLES = `
 accounts
-  USER char(32)~4
-  HOST char(255)~a
-  CURRENT_CONNECTIONS bigint!
-  TOTAL_CONNECTIONS bigint!
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned!
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned!
+  USER char(32) COLLATE utf8mb4_bin
+  HOST char(255) COLLATE ascii_general_ci
+  CURRENT_CONNECTIONS bigint NOT NULL
+  TOTAL_CONNECTIONS bigint NOT NULL
+  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
 binary_log_transaction_compression_stats
-  LOG_TYPE enum('BINARY','RELAY')!~n
-  COMPRESSION_TYPE varchar(64)!~n
-  TRANSACTION_COUNTER bigint unsigned!
-  COMPRESSED_BYTES_COUNTER bigint unsigned!
-  UNCOMPRESSED_BYTES_COUNTER bigint unsigned!
-  COMPRESSION_PERCENTAGE smallint!
-  FIRST_TRANSACTION_ID text~n
-  FIRST_TRANSACTION_COMPRESSED_BYTES bigint unsigned!
-  FIRST_TRANSACTION_UNCOMPRESSED_BYTES bigint unsigned!
+  LOG_TYPE enum('BINARY','RELAY') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COMPRESSION_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  TRANSACTION_COUNTER bigint unsigned NOT NULL
+  COMPRESSED_BYTES_COUNTER bigint unsigned NOT NULL
+  UNCOMPRESSED_BYTES_COUNTER bigint unsigned NOT NULL
+  COMPRESSION_PERCENTAGE smallint NOT NULL
+  FIRST_TRANSACTION_ID text COLLATE utf8mb4_0900_ai_ci
+  FIRST_TRANSACTION_COMPRESSED_BYTES bigint unsigned NOT NULL
+  FIRST_TRANSACTION_UNCOMPRESSED_BYTES bigint unsigned NOT NULL
   FIRST_TRANSACTION_TIMESTAMP timestamp(6)
-  LAST_TRANSACTION_ID text~n
-  LAST_TRANSACTION_COMPRESSED_BYTES bigint unsigned!
-  LAST_TRANSACTION_UNCOMPRESSED_BYTES bigint unsigned!
+  LAST_TRANSACTION_ID text COLLATE utf8mb4_0900_ai_ci
+  LAST_TRANSACTION_COMPRESSED_BYTES bigint unsigned NOT NULL
+  LAST_TRANSACTION_UNCOMPRESSED_BYTES bigint unsigned NOT NULL
   LAST_TRANSACTION_TIMESTAMP timestamp(6)
 cond_instances
-  NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
 data_lock_waits
-  ENGINE varchar(32)!~n
-  REQUESTING_ENGINE_LOCK_ID varchar(128)!~n
+  ENGINE varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  REQUESTING_ENGINE_LOCK_ID varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   REQUESTING_ENGINE_TRANSACTION_ID bigint unsigned
   REQUESTING_THREAD_ID bigint unsigned
   REQUESTING_EVENT_ID bigint unsigned
-  REQUESTING_OBJECT_INSTANCE_BEGIN bigint unsigned!
-  BLOCKING_ENGINE_LOCK_ID varchar(128)!~n
+  REQUESTING_OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  BLOCKING_ENGINE_LOCK_ID varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   BLOCKING_ENGINE_TRANSACTION_ID bigint unsigned
   BLOCKING_THREAD_ID bigint unsigned
   BLOCKING_EVENT_ID bigint unsigned
-  BLOCKING_OBJECT_INSTANCE_BEGIN bigint unsigned!
+  BLOCKING_OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
 data_locks
-  ENGINE varchar(32)!~n
-  ENGINE_LOCK_ID varchar(128)!~n
+  ENGINE varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ENGINE_LOCK_ID varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
   ENGINE_TRANSACTION_ID bigint unsigned
   THREAD_ID bigint unsigned
   EVENT_ID bigint unsigned
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  PARTITION_NAME varchar(64)~n
-  SUBPARTITION_NAME varchar(64)~n
-  INDEX_NAME varchar(64)~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
-  LOCK_TYPE varchar(32)!~n
-  LOCK_MODE varchar(32)!~n
-  LOCK_STATUS varchar(32)!~n
-  LOCK_DATA varchar(8192)~n
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  PARTITION_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  SUBPARTITION_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  INDEX_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  LOCK_TYPE varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LOCK_MODE varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LOCK_STATUS varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LOCK_DATA varchar(8192) COLLATE utf8mb4_0900_ai_ci
 error_log
-  LOGGED timestamp(6)!
+  LOGGED timestamp(6) NOT NULL
   THREAD_ID bigint unsigned
-  PRIO enum('System','Error','Warning','Note')!~n
-  ERROR_CODE varchar(10)~n
-  SUBSYSTEM varchar(7)~n
-  DATA text!~n
+  PRIO enum('System','Error','Warning','Note') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ERROR_CODE varchar(10) COLLATE utf8mb4_0900_ai_ci
+  SUBSYSTEM varchar(7) COLLATE utf8mb4_0900_ai_ci
+  DATA text COLLATE utf8mb4_0900_ai_ci NOT NULL
 file_instances
-  FILE_NAME varchar(512)!~n
-  EVENT_NAME varchar(128)!~n
-  OPEN_COUNT int unsigned!
+  FILE_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OPEN_COUNT int unsigned NOT NULL
 file_summary_by_event_name
-  EVENT_NAME varchar(128)!~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  SUM_NUMBER_OF_BYTES_READ bigint!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_WRITE bigint!
-  COUNT_MISC bigint unsigned!
-  SUM_TIMER_MISC bigint unsigned!
-  MIN_TIMER_MISC bigint unsigned!
-  AVG_TIMER_MISC bigint unsigned!
-  MAX_TIMER_MISC bigint unsigned!
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
+  COUNT_MISC bigint unsigned NOT NULL
+  SUM_TIMER_MISC bigint unsigned NOT NULL
+  MIN_TIMER_MISC bigint unsigned NOT NULL
+  AVG_TIMER_MISC bigint unsigned NOT NULL
+  MAX_TIMER_MISC bigint unsigned NOT NULL
 file_summary_by_instance
-  FILE_NAME varchar(512)!~n
-  EVENT_NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  SUM_NUMBER_OF_BYTES_READ bigint!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_WRITE bigint!
-  COUNT_MISC bigint unsigned!
-  SUM_TIMER_MISC bigint unsigned!
-  MIN_TIMER_MISC bigint unsigned!
-  AVG_TIMER_MISC bigint unsigned!
-  MAX_TIMER_MISC bigint unsigned!
+  FILE_NAME varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_READ bigint NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_WRITE bigint NOT NULL
+  COUNT_MISC bigint unsigned NOT NULL
+  SUM_TIMER_MISC bigint unsigned NOT NULL
+  MIN_TIMER_MISC bigint unsigned NOT NULL
+  AVG_TIMER_MISC bigint unsigned NOT NULL
+  MAX_TIMER_MISC bigint unsigned NOT NULL
 global_status
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 global_variables
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 host_cache
-  IP varchar(64)!~n
-  HOST varchar(255)~a
-  HOST_VALIDATED enum('YES','NO')!~n
-  SUM_CONNECT_ERRORS bigint!
-  COUNT_HOST_BLOCKED_ERRORS bigint!
-  COUNT_NAMEINFO_TRANSIENT_ERRORS bigint!
-  COUNT_NAMEINFO_PERMANENT_ERRORS bigint!
-  COUNT_FORMAT_ERRORS bigint!
-  COUNT_ADDRINFO_TRANSIENT_ERRORS bigint!
-  COUNT_ADDRINFO_PERMANENT_ERRORS bigint!
-  COUNT_FCRDNS_ERRORS bigint!
-  COUNT_HOST_ACL_ERRORS bigint!
-  COUNT_NO_AUTH_PLUGIN_ERRORS bigint!
-  COUNT_AUTH_PLUGIN_ERRORS bigint!
-  COUNT_HANDSHAKE_ERRORS bigint!
-  COUNT_PROXY_USER_ERRORS bigint!
-  COUNT_PROXY_USER_ACL_ERRORS bigint!
-  COUNT_AUTHENTICATION_ERRORS bigint!
-  COUNT_SSL_ERRORS bigint!
-  COUNT_MAX_USER_CONNECTIONS_ERRORS bigint!
-  COUNT_MAX_USER_CONNECTIONS_PER_HOUR_ERRORS bigint!
-  COUNT_DEFAULT_DATABASE_ERRORS bigint!
-  COUNT_INIT_CONNECT_ERRORS bigint!
-  COUNT_LOCAL_ERRORS bigint!
-  COUNT_UNKNOWN_ERRORS bigint!
-  FIRST_SEEN timestamp!
-  LAST_SEEN timestamp!
+  IP varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  HOST varchar(255) COLLATE ascii_general_ci
+  HOST_VALIDATED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SUM_CONNECT_ERRORS bigint NOT NULL
+  COUNT_HOST_BLOCKED_ERRORS bigint NOT NULL
+  COUNT_NAMEINFO_TRANSIENT_ERRORS bigint NOT NULL
+  COUNT_NAMEINFO_PERMANENT_ERRORS bigint NOT NULL
+  COUNT_FORMAT_ERRORS bigint NOT NULL
+  COUNT_ADDRINFO_TRANSIENT_ERRORS bigint NOT NULL
+  COUNT_ADDRINFO_PERMANENT_ERRORS bigint NOT NULL
+  COUNT_FCRDNS_ERRORS bigint NOT NULL
+  COUNT_HOST_ACL_ERRORS bigint NOT NULL
+  COUNT_NO_AUTH_PLUGIN_ERRORS bigint NOT NULL
+  COUNT_AUTH_PLUGIN_ERRORS bigint NOT NULL
+  COUNT_HANDSHAKE_ERRORS bigint NOT NULL
+  COUNT_PROXY_USER_ERRORS bigint NOT NULL
+  COUNT_PROXY_USER_ACL_ERRORS bigint NOT NULL
+  COUNT_AUTHENTICATION_ERRORS bigint NOT NULL
+  COUNT_SSL_ERRORS bigint NOT NULL
+  COUNT_MAX_USER_CONNECTIONS_ERRORS bigint NOT NULL
+  COUNT_MAX_USER_CONNECTIONS_PER_HOUR_ERRORS bigint NOT NULL
+  COUNT_DEFAULT_DATABASE_ERRORS bigint NOT NULL
+  COUNT_INIT_CONNECT_ERRORS bigint NOT NULL
+  COUNT_LOCAL_ERRORS bigint NOT NULL
+  COUNT_UNKNOWN_ERRORS bigint NOT NULL
+  FIRST_SEEN timestamp NOT NULL
+  LAST_SEEN timestamp NOT NULL
   FIRST_ERROR_SEEN timestamp
   LAST_ERROR_SEEN timestamp
 hosts
-  HOST char(255)~a
-  CURRENT_CONNECTIONS bigint!
-  TOTAL_CONNECTIONS bigint!
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned!
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned!
+  HOST char(255) COLLATE ascii_general_ci
+  CURRENT_CONNECTIONS bigint NOT NULL
+  TOTAL_CONNECTIONS bigint NOT NULL
+  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
 innodb_redo_log_files
-  FILE_ID bigint!
-  FILE_NAME varchar(2000)!~n
-  START_LSN bigint!
-  END_LSN bigint!
-  SIZE_IN_BYTES bigint!
-  IS_FULL tinyint!
-  CONSUMER_LEVEL int!
+  FILE_ID bigint NOT NULL
+  FILE_NAME varchar(2000) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  START_LSN bigint NOT NULL
+  END_LSN bigint NOT NULL
+  SIZE_IN_BYTES bigint NOT NULL
+  IS_FULL tinyint NOT NULL
+  CONSUMER_LEVEL int NOT NULL
 keyring_component_status
-  STATUS_KEY varchar(256)!~n
-  STATUS_VALUE varchar(1024)!~n
+  STATUS_KEY varchar(256) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  STATUS_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
 keyring_keys
-  KEY_ID varchar(255)!~4
-  KEY_OWNER varchar(255)~4
-  BACKEND_KEY_ID varchar(255)~4
+  KEY_ID varchar(255) COLLATE utf8mb4_bin NOT NULL
+  KEY_OWNER varchar(255) COLLATE utf8mb4_bin
+  BACKEND_KEY_ID varchar(255) COLLATE utf8mb4_bin
 log_status
-  SERVER_UUID char(36)!~4
-  LOCAL json!
-  REPLICATION json!
-  STORAGE_ENGINES json!
+  SERVER_UUID char(36) COLLATE utf8mb4_bin NOT NULL
+  LOCAL json NOT NULL
+  REPLICATION json NOT NULL
+  STORAGE_ENGINES json NOT NULL
 memory_summary_by_account_by_event_name
-  USER char(32)~4
-  HOST char(255)~a
-  EVENT_NAME varchar(128)!~n
-  COUNT_ALLOC bigint unsigned!
-  COUNT_FREE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned!
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned!
-  LOW_COUNT_USED bigint!
-  CURRENT_COUNT_USED bigint!
-  HIGH_COUNT_USED bigint!
-  LOW_NUMBER_OF_BYTES_USED bigint!
-  CURRENT_NUMBER_OF_BYTES_USED bigint!
-  HIGH_NUMBER_OF_BYTES_USED bigint!
+  USER char(32) COLLATE utf8mb4_bin
+  HOST char(255) COLLATE ascii_general_ci
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_ALLOC bigint unsigned NOT NULL
+  COUNT_FREE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
+  LOW_COUNT_USED bigint NOT NULL
+  CURRENT_COUNT_USED bigint NOT NULL
+  HIGH_COUNT_USED bigint NOT NULL
+  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
+  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
+  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
 memory_summary_by_host_by_event_name
-  HOST char(255)~a
-  EVENT_NAME varchar(128)!~n
-  COUNT_ALLOC bigint unsigned!
-  COUNT_FREE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned!
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned!
-  LOW_COUNT_USED bigint!
-  CURRENT_COUNT_USED bigint!
-  HIGH_COUNT_USED bigint!
-  LOW_NUMBER_OF_BYTES_USED bigint!
-  CURRENT_NUMBER_OF_BYTES_USED bigint!
-  HIGH_NUMBER_OF_BYTES_USED bigint!
+  HOST char(255) COLLATE ascii_general_ci
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_ALLOC bigint unsigned NOT NULL
+  COUNT_FREE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
+  LOW_COUNT_USED bigint NOT NULL
+  CURRENT_COUNT_USED bigint NOT NULL
+  HIGH_COUNT_USED bigint NOT NULL
+  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
+  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
+  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
 memory_summary_by_thread_by_event_name
-  THREAD_ID bigint unsigned!
-  EVENT_NAME varchar(128)!~n
-  COUNT_ALLOC bigint unsigned!
-  COUNT_FREE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned!
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned!
-  LOW_COUNT_USED bigint!
-  CURRENT_COUNT_USED bigint!
-  HIGH_COUNT_USED bigint!
-  LOW_NUMBER_OF_BYTES_USED bigint!
-  CURRENT_NUMBER_OF_BYTES_USED bigint!
-  HIGH_NUMBER_OF_BYTES_USED bigint!
+  THREAD_ID bigint unsigned NOT NULL
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_ALLOC bigint unsigned NOT NULL
+  COUNT_FREE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
+  LOW_COUNT_USED bigint NOT NULL
+  CURRENT_COUNT_USED bigint NOT NULL
+  HIGH_COUNT_USED bigint NOT NULL
+  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
+  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
+  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
 memory_summary_by_user_by_event_name
-  USER char(32)~4
-  EVENT_NAME varchar(128)!~n
-  COUNT_ALLOC bigint unsigned!
-  COUNT_FREE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned!
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned!
-  LOW_COUNT_USED bigint!
-  CURRENT_COUNT_USED bigint!
-  HIGH_COUNT_USED bigint!
-  LOW_NUMBER_OF_BYTES_USED bigint!
-  CURRENT_NUMBER_OF_BYTES_USED bigint!
-  HIGH_NUMBER_OF_BYTES_USED bigint!
+  USER char(32) COLLATE utf8mb4_bin
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_ALLOC bigint unsigned NOT NULL
+  COUNT_FREE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
+  LOW_COUNT_USED bigint NOT NULL
+  CURRENT_COUNT_USED bigint NOT NULL
+  HIGH_COUNT_USED bigint NOT NULL
+  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
+  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
+  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
 memory_summary_global_by_event_name
-  EVENT_NAME varchar(128)!~n
-  COUNT_ALLOC bigint unsigned!
-  COUNT_FREE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned!
-  SUM_NUMBER_OF_BYTES_FREE bigint unsigned!
-  LOW_COUNT_USED bigint!
-  CURRENT_COUNT_USED bigint!
-  HIGH_COUNT_USED bigint!
-  LOW_NUMBER_OF_BYTES_USED bigint!
-  CURRENT_NUMBER_OF_BYTES_USED bigint!
-  HIGH_NUMBER_OF_BYTES_USED bigint!
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_ALLOC bigint unsigned NOT NULL
+  COUNT_FREE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_ALLOC bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_FREE bigint unsigned NOT NULL
+  LOW_COUNT_USED bigint NOT NULL
+  CURRENT_COUNT_USED bigint NOT NULL
+  HIGH_COUNT_USED bigint NOT NULL
+  LOW_NUMBER_OF_BYTES_USED bigint NOT NULL
+  CURRENT_NUMBER_OF_BYTES_USED bigint NOT NULL
+  HIGH_NUMBER_OF_BYTES_USED bigint NOT NULL
 metadata_locks
-  OBJECT_TYPE varchar(64)!~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  COLUMN_NAME varchar(64)~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
-  LOCK_TYPE varchar(32)!~n
-  LOCK_DURATION varchar(32)!~n
-  LOCK_STATUS varchar(32)!~n
-  SOURCE varchar(64)~n
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COLUMN_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  LOCK_TYPE varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LOCK_DURATION varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LOCK_STATUS varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SOURCE varchar(64) COLLATE utf8mb4_0900_ai_ci
   OWNER_THREAD_ID bigint unsigned
   OWNER_EVENT_ID bigint unsigned
 mutex_instances
-  NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   LOCKED_BY_THREAD_ID bigint unsigned
 objects_summary_global_by_type
-  OBJECT_TYPE varchar(64)~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
 performance_timers
-  TIMER_NAME enum('CYCLE','NANOSECOND','MICROSECOND','MILLISECOND','THREAD_CPU')!~n
+  TIMER_NAME enum('CYCLE','NANOSECOND','MICROSECOND','MILLISECOND','THREAD_CPU') COLLATE utf8mb4_0900_ai_ci NOT NULL
   TIMER_FREQUENCY bigint
   TIMER_RESOLUTION bigint
   TIMER_OVERHEAD bigint
 persisted_variables
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 prepared_statements_instances
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
-  STATEMENT_ID bigint unsigned!
-  STATEMENT_NAME varchar(64)~n
-  SQL_TEXT longtext!~n
-  OWNER_THREAD_ID bigint unsigned!
-  OWNER_EVENT_ID bigint unsigned!
-  OWNER_OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER')~n
-  OWNER_OBJECT_SCHEMA varchar(64)~n
-  OWNER_OBJECT_NAME varchar(64)~n
-  EXECUTION_ENGINE enum('PRIMARY','SECONDARY')~n
-  TIMER_PREPARE bigint unsigned!
-  COUNT_REPREPARE bigint unsigned!
-  COUNT_EXECUTE bigint unsigned!
-  SUM_TIMER_EXECUTE bigint unsigned!
-  MIN_TIMER_EXECUTE bigint unsigned!
-  AVG_TIMER_EXECUTE bigint unsigned!
-  MAX_TIMER_EXECUTE bigint unsigned!
-  SUM_LOCK_TIME bigint unsigned!
-  SUM_ERRORS bigint unsigned!
-  SUM_WARNINGS bigint unsigned!
-  SUM_ROWS_AFFECTED bigint unsigned!
-  SUM_ROWS_SENT bigint unsigned!
-  SUM_ROWS_EXAMINED bigint unsigned!
-  SUM_CREATED_TMP_DISK_TABLES bigint unsigned!
-  SUM_CREATED_TMP_TABLES bigint unsigned!
-  SUM_SELECT_FULL_JOIN bigint unsigned!
-  SUM_SELECT_FULL_RANGE_JOIN bigint unsigned!
-  SUM_SELECT_RANGE bigint unsigned!
-  SUM_SELECT_RANGE_CHECK bigint unsigned!
-  SUM_SELECT_SCAN bigint unsigned!
-  SUM_SORT_MERGE_PASSES bigint unsigned!
-  SUM_SORT_RANGE bigint unsigned!
-  SUM_SORT_ROWS bigint unsigned!
-  SUM_SORT_SCAN bigint unsigned!
-  SUM_NO_INDEX_USED bigint unsigned!
-  SUM_NO_GOOD_INDEX_USED bigint unsigned!
-  SUM_CPU_TIME bigint unsigned!
-  MAX_CONTROLLED_MEMORY bigint unsigned!
-  MAX_TOTAL_MEMORY bigint unsigned!
-  COUNT_SECONDARY bigint unsigned!
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  STATEMENT_ID bigint unsigned NOT NULL
+  STATEMENT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  SQL_TEXT longtext COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OWNER_THREAD_ID bigint unsigned NOT NULL
+  OWNER_EVENT_ID bigint unsigned NOT NULL
+  OWNER_OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER') COLLATE utf8mb4_0900_ai_ci
+  OWNER_OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OWNER_OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  EXECUTION_ENGINE enum('PRIMARY','SECONDARY') COLLATE utf8mb4_0900_ai_ci
+  TIMER_PREPARE bigint unsigned NOT NULL
+  COUNT_REPREPARE bigint unsigned NOT NULL
+  COUNT_EXECUTE bigint unsigned NOT NULL
+  SUM_TIMER_EXECUTE bigint unsigned NOT NULL
+  MIN_TIMER_EXECUTE bigint unsigned NOT NULL
+  AVG_TIMER_EXECUTE bigint unsigned NOT NULL
+  MAX_TIMER_EXECUTE bigint unsigned NOT NULL
+  SUM_LOCK_TIME bigint unsigned NOT NULL
+  SUM_ERRORS bigint unsigned NOT NULL
+  SUM_WARNINGS bigint unsigned NOT NULL
+  SUM_ROWS_AFFECTED bigint unsigned NOT NULL
+  SUM_ROWS_SENT bigint unsigned NOT NULL
+  SUM_ROWS_EXAMINED bigint unsigned NOT NULL
+  SUM_CREATED_TMP_DISK_TABLES bigint unsigned NOT NULL
+  SUM_CREATED_TMP_TABLES bigint unsigned NOT NULL
+  SUM_SELECT_FULL_JOIN bigint unsigned NOT NULL
+  SUM_SELECT_FULL_RANGE_JOIN bigint unsigned NOT NULL
+  SUM_SELECT_RANGE bigint unsigned NOT NULL
+  SUM_SELECT_RANGE_CHECK bigint unsigned NOT NULL
+  SUM_SELECT_SCAN bigint unsigned NOT NULL
+  SUM_SORT_MERGE_PASSES bigint unsigned NOT NULL
+  SUM_SORT_RANGE bigint unsigned NOT NULL
+  SUM_SORT_ROWS bigint unsigned NOT NULL
+  SUM_SORT_SCAN bigint unsigned NOT NULL
+  SUM_NO_INDEX_USED bigint unsigned NOT NULL
+  SUM_NO_GOOD_INDEX_USED bigint unsigned NOT NULL
+  SUM_CPU_TIME bigint unsigned NOT NULL
+  MAX_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_TOTAL_MEMORY bigint unsigned NOT NULL
+  COUNT_SECONDARY bigint unsigned NOT NULL
 processlist
-  ID bigint unsigned!
-  USER varchar(32)~n
-  HOST varchar(261)~a
-  DB varchar(64)~n
-  COMMAND varchar(16)~n
+  ID bigint unsigned NOT NULL
+  USER varchar(32) COLLATE utf8mb4_0900_ai_ci
+  HOST varchar(261) COLLATE ascii_general_ci
+  DB varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COMMAND varchar(16) COLLATE utf8mb4_0900_ai_ci
   TIME bigint
-  STATE varchar(64)~n
-  INFO longtext~n
-  EXECUTION_ENGINE enum('PRIMARY','SECONDARY')~n
+  STATE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  INFO longtext COLLATE utf8mb4_0900_ai_ci
+  EXECUTION_ENGINE enum('PRIMARY','SECONDARY') COLLATE utf8mb4_0900_ai_ci
 replication_applier_configuration
-  CHANNEL_NAME char(64)!~n
-  DESIRED_DELAY int!
-  PRIVILEGE_CHECKS_USER text~b
-  REQUIRE_ROW_FORMAT enum('YES','NO')!~n
-  REQUIRE_TABLE_PRIMARY_KEY_CHECK enum('STREAM','ON','OFF','GENERATE')!~n
-  ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS_TYPE enum('OFF','LOCAL','UUID')!~n
-  ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS_VALUE text~b
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  DESIRED_DELAY int NOT NULL
+  PRIVILEGE_CHECKS_USER text COLLATE utf8mb3_bin
+  REQUIRE_ROW_FORMAT enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  REQUIRE_TABLE_PRIMARY_KEY_CHECK enum('STREAM','ON','OFF','GENERATE') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS_TYPE enum('OFF','LOCAL','UUID') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ASSIGN_GTIDS_TO_ANONYMOUS_TRANSACTIONS_VALUE text COLLATE utf8mb3_bin
 replication_applier_filters
-  CHANNEL_NAME char(64)!~n
-  FILTER_NAME char(64)!~n
-  FILTER_RULE longtext!~n
-  CONFIGURED_BY enum('STARTUP_OPTIONS','CHANGE_REPLICATION_FILTER','STARTUP_OPTIONS_FOR_CHANNEL','CHANGE_REPLICATION_FILTER_FOR_CHANNEL')!~n
-  ACTIVE_SINCE timestamp(6)!
-  COUNTER bigint unsigned!
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  FILTER_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  FILTER_RULE longtext COLLATE utf8mb4_0900_ai_ci NOT NULL
+  CONFIGURED_BY enum('STARTUP_OPTIONS','CHANGE_REPLICATION_FILTER','STARTUP_OPTIONS_FOR_CHANNEL','CHANGE_REPLICATION_FILTER_FOR_CHANNEL') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ACTIVE_SINCE timestamp(6) NOT NULL
+  COUNTER bigint unsigned NOT NULL
 replication_applier_global_filters
-  FILTER_NAME char(64)!~n
-  FILTER_RULE longtext!~n
-  CONFIGURED_BY enum('STARTUP_OPTIONS','CHANGE_REPLICATION_FILTER')!~n
-  ACTIVE_SINCE timestamp(6)!
+  FILTER_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  FILTER_RULE longtext COLLATE utf8mb4_0900_ai_ci NOT NULL
+  CONFIGURED_BY enum('STARTUP_OPTIONS','CHANGE_REPLICATION_FILTER') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ACTIVE_SINCE timestamp(6) NOT NULL
 replication_applier_status
-  CHANNEL_NAME char(64)!~n
-  SERVICE_STATE enum('ON','OFF')!~n
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SERVICE_STATE enum('ON','OFF') COLLATE utf8mb4_0900_ai_ci NOT NULL
   REMAINING_DELAY int unsigned
-  COUNT_TRANSACTIONS_RETRIES bigint unsigned!
+  COUNT_TRANSACTIONS_RETRIES bigint unsigned NOT NULL
 replication_applier_status_by_coordinator
-  CHANNEL_NAME char(64)!~n
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   THREAD_ID bigint unsigned
-  SERVICE_STATE enum('ON','OFF')!~n
-  LAST_ERROR_NUMBER int!
-  LAST_ERROR_MESSAGE varchar(1024)!~n
-  LAST_ERROR_TIMESTAMP timestamp(6)!
-  LAST_PROCESSED_TRANSACTION char(90)~n
-  LAST_PROCESSED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_PROCESSED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_PROCESSED_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6)!
-  LAST_PROCESSED_TRANSACTION_END_BUFFER_TIMESTAMP timestamp(6)!
-  PROCESSING_TRANSACTION char(90)~n
-  PROCESSING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  PROCESSING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  PROCESSING_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6)!
+  SERVICE_STATE enum('ON','OFF') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_NUMBER int NOT NULL
+  LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
+  LAST_PROCESSED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  LAST_PROCESSED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_PROCESSED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_PROCESSED_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6) NOT NULL
+  LAST_PROCESSED_TRANSACTION_END_BUFFER_TIMESTAMP timestamp(6) NOT NULL
+  PROCESSING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  PROCESSING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  PROCESSING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  PROCESSING_TRANSACTION_START_BUFFER_TIMESTAMP timestamp(6) NOT NULL
 replication_applier_status_by_worker
-  CHANNEL_NAME char(64)!~n
-  WORKER_ID bigint unsigned!
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  WORKER_ID bigint unsigned NOT NULL
   THREAD_ID bigint unsigned
-  SERVICE_STATE enum('ON','OFF')!~n
-  LAST_ERROR_NUMBER int!
-  LAST_ERROR_MESSAGE varchar(1024)!~n
-  LAST_ERROR_TIMESTAMP timestamp(6)!
-  LAST_APPLIED_TRANSACTION char(90)~n
-  LAST_APPLIED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_APPLIED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_APPLIED_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6)!
-  LAST_APPLIED_TRANSACTION_END_APPLY_TIMESTAMP timestamp(6)!
-  APPLYING_TRANSACTION char(90)~n
-  APPLYING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  APPLYING_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6)!
-  LAST_APPLIED_TRANSACTION_RETRIES_COUNT bigint unsigned!
-  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_NUMBER int!
-  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_MESSAGE varchar(1024)~n
-  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_TIMESTAMP timestamp(6)!
-  APPLYING_TRANSACTION_RETRIES_COUNT bigint unsigned!
-  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_NUMBER int!
-  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_MESSAGE varchar(1024)~n
-  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_TIMESTAMP timestamp(6)!
+  SERVICE_STATE enum('ON','OFF') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_NUMBER int NOT NULL
+  LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
+  LAST_APPLIED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  LAST_APPLIED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_APPLIED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_APPLIED_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6) NOT NULL
+  LAST_APPLIED_TRANSACTION_END_APPLY_TIMESTAMP timestamp(6) NOT NULL
+  APPLYING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  APPLYING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  APPLYING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  APPLYING_TRANSACTION_START_APPLY_TIMESTAMP timestamp(6) NOT NULL
+  LAST_APPLIED_TRANSACTION_RETRIES_COUNT bigint unsigned NOT NULL
+  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_NUMBER int NOT NULL
+  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  LAST_APPLIED_TRANSACTION_LAST_TRANSIENT_ERROR_TIMESTAMP timestamp(6) NOT NULL
+  APPLYING_TRANSACTION_RETRIES_COUNT bigint unsigned NOT NULL
+  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_NUMBER int NOT NULL
+  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  APPLYING_TRANSACTION_LAST_TRANSIENT_ERROR_TIMESTAMP timestamp(6) NOT NULL
 replication_asynchronous_connection_failover
-  CHANNEL_NAME char(64)!
-  HOST char(255)!~a
-  PORT int!
-  NETWORK_NAMESPACE char(64)~n
-  WEIGHT int unsigned!
-  MANAGED_NAME char(64)!
+  CHANNEL_NAME char(64) NOT NULL
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  PORT int NOT NULL
+  NETWORK_NAMESPACE char(64) COLLATE utf8mb4_0900_ai_ci
+  WEIGHT int unsigned NOT NULL
+  MANAGED_NAME char(64) NOT NULL
 replication_asynchronous_connection_failover_managed
-  CHANNEL_NAME char(64)!
-  MANAGED_NAME char(64)!
-  MANAGED_TYPE char(64)!
+  CHANNEL_NAME char(64) NOT NULL
+  MANAGED_NAME char(64) NOT NULL
+  MANAGED_TYPE char(64) NOT NULL
   CONFIGURATION json
 replication_connection_configuration
-  CHANNEL_NAME char(64)!~n
-  HOST char(255)!~a
-  PORT int!
-  USER char(32)!~4
-  NETWORK_INTERFACE char(60)!~4
-  AUTO_POSITION enum('1','0')!~n
-  SSL_ALLOWED enum('YES','NO','IGNORED')!~n
-  SSL_CA_FILE varchar(512)!~n
-  SSL_CA_PATH varchar(512)!~n
-  SSL_CERTIFICATE varchar(512)!~n
-  SSL_CIPHER varchar(512)!~n
-  SSL_KEY varchar(512)!~n
-  SSL_VERIFY_SERVER_CERTIFICATE enum('YES','NO')!~n
-  SSL_CRL_FILE varchar(255)!~n
-  SSL_CRL_PATH varchar(255)!~n
-  CONNECTION_RETRY_INTERVAL int!
-  CONNECTION_RETRY_COUNT bigint unsigned!
-  HEARTBEAT_INTERVAL double(10,3)!
-  TLS_VERSION varchar(255)!~n
-  PUBLIC_KEY_PATH varchar(512)!~n
-  GET_PUBLIC_KEY enum('YES','NO')!~n
-  NETWORK_NAMESPACE varchar(64)!~n
-  COMPRESSION_ALGORITHM char(64)!~4
-  ZSTD_COMPRESSION_LEVEL int!
-  TLS_CIPHERSUITES text~b
-  SOURCE_CONNECTION_AUTO_FAILOVER enum('1','0')!~n
-  GTID_ONLY enum('1','0')!~n
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  PORT int NOT NULL
+  USER char(32) COLLATE utf8mb4_bin NOT NULL
+  NETWORK_INTERFACE char(60) COLLATE utf8mb4_bin NOT NULL
+  AUTO_POSITION enum('1','0') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_ALLOWED enum('YES','NO','IGNORED') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CA_FILE varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CA_PATH varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CERTIFICATE varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CIPHER varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_KEY varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_VERIFY_SERVER_CERTIFICATE enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CRL_FILE varchar(255) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  SSL_CRL_PATH varchar(255) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  CONNECTION_RETRY_INTERVAL int NOT NULL
+  CONNECTION_RETRY_COUNT bigint unsigned NOT NULL
+  HEARTBEAT_INTERVAL double(10,3) NOT NULL
+  TLS_VERSION varchar(255) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  PUBLIC_KEY_PATH varchar(512) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  GET_PUBLIC_KEY enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  NETWORK_NAMESPACE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COMPRESSION_ALGORITHM char(64) COLLATE utf8mb4_bin NOT NULL
+  ZSTD_COMPRESSION_LEVEL int NOT NULL
+  TLS_CIPHERSUITES text COLLATE utf8mb3_bin
+  SOURCE_CONNECTION_AUTO_FAILOVER enum('1','0') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  GTID_ONLY enum('1','0') COLLATE utf8mb4_0900_ai_ci NOT NULL
 replication_connection_status
-  CHANNEL_NAME char(64)!~n
-  GROUP_NAME char(36)!~4
-  SOURCE_UUID char(36)!~4
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  GROUP_NAME char(36) COLLATE utf8mb4_bin NOT NULL
+  SOURCE_UUID char(36) COLLATE utf8mb4_bin NOT NULL
   THREAD_ID bigint unsigned
-  SERVICE_STATE enum('ON','OFF','CONNECTING')!~n
-  COUNT_RECEIVED_HEARTBEATS bigint unsigned!
-  LAST_HEARTBEAT_TIMESTAMP timestamp(6)!
-  RECEIVED_TRANSACTION_SET longtext!~n
-  LAST_ERROR_NUMBER int!
-  LAST_ERROR_MESSAGE varchar(1024)!~n
-  LAST_ERROR_TIMESTAMP timestamp(6)!
-  LAST_QUEUED_TRANSACTION char(90)~n
-  LAST_QUEUED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_QUEUED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  LAST_QUEUED_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6)!
-  LAST_QUEUED_TRANSACTION_END_QUEUE_TIMESTAMP timestamp(6)!
-  QUEUEING_TRANSACTION char(90)~n
-  QUEUEING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6)!
-  QUEUEING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6)!
-  QUEUEING_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6)!
+  SERVICE_STATE enum('ON','OFF','CONNECTING') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_RECEIVED_HEARTBEATS bigint unsigned NOT NULL
+  LAST_HEARTBEAT_TIMESTAMP timestamp(6) NOT NULL
+  RECEIVED_TRANSACTION_SET longtext COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_NUMBER int NOT NULL
+  LAST_ERROR_MESSAGE varchar(1024) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_ERROR_TIMESTAMP timestamp(6) NOT NULL
+  LAST_QUEUED_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  LAST_QUEUED_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_QUEUED_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  LAST_QUEUED_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6) NOT NULL
+  LAST_QUEUED_TRANSACTION_END_QUEUE_TIMESTAMP timestamp(6) NOT NULL
+  QUEUEING_TRANSACTION char(90) COLLATE utf8mb4_0900_ai_ci
+  QUEUEING_TRANSACTION_ORIGINAL_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  QUEUEING_TRANSACTION_IMMEDIATE_COMMIT_TIMESTAMP timestamp(6) NOT NULL
+  QUEUEING_TRANSACTION_START_QUEUE_TIMESTAMP timestamp(6) NOT NULL
 replication_group_member_stats
-  CHANNEL_NAME char(64)!~n
-  VIEW_ID char(60)!~4
-  MEMBER_ID char(36)!~4
-  COUNT_TRANSACTIONS_IN_QUEUE bigint unsigned!
-  COUNT_TRANSACTIONS_CHECKED bigint unsigned!
-  COUNT_CONFLICTS_DETECTED bigint unsigned!
-  COUNT_TRANSACTIONS_ROWS_VALIDATING bigint unsigned!
-  TRANSACTIONS_COMMITTED_ALL_MEMBERS longtext!~n
-  LAST_CONFLICT_FREE_TRANSACTION text!~n
-  COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE bigint unsigned!
-  COUNT_TRANSACTIONS_REMOTE_APPLIED bigint unsigned!
-  COUNT_TRANSACTIONS_LOCAL_PROPOSED bigint unsigned!
-  COUNT_TRANSACTIONS_LOCAL_ROLLBACK bigint unsigned!
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VIEW_ID char(60) COLLATE utf8mb4_bin NOT NULL
+  MEMBER_ID char(36) COLLATE utf8mb4_bin NOT NULL
+  COUNT_TRANSACTIONS_IN_QUEUE bigint unsigned NOT NULL
+  COUNT_TRANSACTIONS_CHECKED bigint unsigned NOT NULL
+  COUNT_CONFLICTS_DETECTED bigint unsigned NOT NULL
+  COUNT_TRANSACTIONS_ROWS_VALIDATING bigint unsigned NOT NULL
+  TRANSACTIONS_COMMITTED_ALL_MEMBERS longtext COLLATE utf8mb4_0900_ai_ci NOT NULL
+  LAST_CONFLICT_FREE_TRANSACTION text COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_TRANSACTIONS_REMOTE_IN_APPLIER_QUEUE bigint unsigned NOT NULL
+  COUNT_TRANSACTIONS_REMOTE_APPLIED bigint unsigned NOT NULL
+  COUNT_TRANSACTIONS_LOCAL_PROPOSED bigint unsigned NOT NULL
+  COUNT_TRANSACTIONS_LOCAL_ROLLBACK bigint unsigned NOT NULL
 replication_group_members
-  CHANNEL_NAME char(64)!~n
-  MEMBER_ID char(36)!~4
-  MEMBER_HOST char(255)!~a
+  CHANNEL_NAME char(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  MEMBER_ID char(36) COLLATE utf8mb4_bin NOT NULL
+  MEMBER_HOST char(255) COLLATE ascii_general_ci NOT NULL
   MEMBER_PORT int
-  MEMBER_STATE char(64)!~4
-  MEMBER_ROLE char(64)!~4
-  MEMBER_VERSION char(64)!~4
-  MEMBER_COMMUNICATION_STACK char(64)!~4
+  MEMBER_STATE char(64) COLLATE utf8mb4_bin NOT NULL
+  MEMBER_ROLE char(64) COLLATE utf8mb4_bin NOT NULL
+  MEMBER_VERSION char(64) COLLATE utf8mb4_bin NOT NULL
+  MEMBER_COMMUNICATION_STACK char(64) COLLATE utf8mb4_bin NOT NULL
 rwlock_instances
-  NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   WRITE_LOCKED_BY_THREAD_ID bigint unsigned
-  READ_LOCKED_BY_COUNT int unsigned!
+  READ_LOCKED_BY_COUNT int unsigned NOT NULL
 session_account_connect_attrs
-  PROCESSLIST_ID bigint unsigned!
-  ATTR_NAME varchar(32)!~4
-  ATTR_VALUE varchar(1024)~4
+  PROCESSLIST_ID bigint unsigned NOT NULL
+  ATTR_NAME varchar(32) COLLATE utf8mb4_bin NOT NULL
+  ATTR_VALUE varchar(1024) COLLATE utf8mb4_bin
   ORDINAL_POSITION int
 session_connect_attrs
-  PROCESSLIST_ID bigint unsigned!
-  ATTR_NAME varchar(32)!~4
-  ATTR_VALUE varchar(1024)~4
+  PROCESSLIST_ID bigint unsigned NOT NULL
+  ATTR_NAME varchar(32) COLLATE utf8mb4_bin NOT NULL
+  ATTR_VALUE varchar(1024) COLLATE utf8mb4_bin
   ORDINAL_POSITION int
 session_status
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 session_variables
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 setup_actors
-  HOST char(255)!~a
-  USER char(32)!~4
-  ROLE char(32)!~4
-  ENABLED enum('YES','NO')!~n
-  HISTORY enum('YES','NO')!~n
+  HOST char(255) COLLATE ascii_general_ci NOT NULL
+  USER char(32) COLLATE utf8mb4_bin NOT NULL
+  ROLE char(32) COLLATE utf8mb4_bin NOT NULL
+  ENABLED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  HISTORY enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
 setup_consumers
-  NAME varchar(64)!~n
-  ENABLED enum('YES','NO')!~n
+  NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ENABLED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
 setup_instruments
-  NAME varchar(128)!~n
-  ENABLED enum('YES','NO')!~n
-  TIMED enum('YES','NO')~n
-  PROPERTIES set('singleton','progress','user','global_statistics','mutable','controlled_by_default')!~n
-  FLAGS set('controlled')~n
-  VOLATILITY int!
-  DOCUMENTATION longtext~n
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ENABLED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  TIMED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci
+  PROPERTIES set('singleton','progress','user','global_statistics','mutable','controlled_by_default') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  FLAGS set('controlled') COLLATE utf8mb4_0900_ai_ci
+  VOLATILITY int NOT NULL
+  DOCUMENTATION longtext COLLATE utf8mb4_0900_ai_ci
 setup_objects
-  OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER')!~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)!~n
-  ENABLED enum('YES','NO')!~n
-  TIMED enum('YES','NO')!~n
+  OBJECT_TYPE enum('EVENT','FUNCTION','PROCEDURE','TABLE','TRIGGER') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ENABLED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  TIMED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
 setup_threads
-  NAME varchar(128)!~n
-  ENABLED enum('YES','NO')!~n
-  HISTORY enum('YES','NO')!~n
-  PROPERTIES set('singleton','user')!~n
-  VOLATILITY int!
-  DOCUMENTATION longtext~n
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  ENABLED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  HISTORY enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  PROPERTIES set('singleton','user') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VOLATILITY int NOT NULL
+  DOCUMENTATION longtext COLLATE utf8mb4_0900_ai_ci
 socket_instances
-  EVENT_NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   THREAD_ID bigint unsigned
-  SOCKET_ID int!
-  IP varchar(64)!~n
-  PORT int!
-  STATE enum('IDLE','ACTIVE')!~n
+  SOCKET_ID int NOT NULL
+  IP varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  PORT int NOT NULL
+  STATE enum('IDLE','ACTIVE') COLLATE utf8mb4_0900_ai_ci NOT NULL
 socket_summary_by_event_name
-  EVENT_NAME varchar(128)!~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  SUM_NUMBER_OF_BYTES_READ bigint unsigned!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned!
-  COUNT_MISC bigint unsigned!
-  SUM_TIMER_MISC bigint unsigned!
-  MIN_TIMER_MISC bigint unsigned!
-  AVG_TIMER_MISC bigint unsigned!
-  MAX_TIMER_MISC bigint unsigned!
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
+  COUNT_MISC bigint unsigned NOT NULL
+  SUM_TIMER_MISC bigint unsigned NOT NULL
+  MIN_TIMER_MISC bigint unsigned NOT NULL
+  AVG_TIMER_MISC bigint unsigned NOT NULL
+  MAX_TIMER_MISC bigint unsigned NOT NULL
 socket_summary_by_instance
-  EVENT_NAME varchar(128)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  SUM_NUMBER_OF_BYTES_READ bigint unsigned!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned!
-  COUNT_MISC bigint unsigned!
-  SUM_TIMER_MISC bigint unsigned!
-  MIN_TIMER_MISC bigint unsigned!
-  AVG_TIMER_MISC bigint unsigned!
-  MAX_TIMER_MISC bigint unsigned!
+  EVENT_NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_READ bigint unsigned NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  SUM_NUMBER_OF_BYTES_WRITE bigint unsigned NOT NULL
+  COUNT_MISC bigint unsigned NOT NULL
+  SUM_TIMER_MISC bigint unsigned NOT NULL
+  MIN_TIMER_MISC bigint unsigned NOT NULL
+  AVG_TIMER_MISC bigint unsigned NOT NULL
+  MAX_TIMER_MISC bigint unsigned NOT NULL
 status_by_account
-  USER char(32)~4
-  HOST char(255)~a
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  USER char(32) COLLATE utf8mb4_bin
+  HOST char(255) COLLATE ascii_general_ci
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 status_by_host
-  HOST char(255)~a
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  HOST char(255) COLLATE ascii_general_ci
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 status_by_thread
-  THREAD_ID bigint unsigned!
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  THREAD_ID bigint unsigned NOT NULL
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 status_by_user
-  USER char(32)~4
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  USER char(32) COLLATE utf8mb4_bin
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 table_handles
-  OBJECT_TYPE varchar(64)!~n
-  OBJECT_SCHEMA varchar(64)!~n
-  OBJECT_NAME varchar(64)!~n
-  OBJECT_INSTANCE_BEGIN bigint unsigned!
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  OBJECT_INSTANCE_BEGIN bigint unsigned NOT NULL
   OWNER_THREAD_ID bigint unsigned
   OWNER_EVENT_ID bigint unsigned
-  INTERNAL_LOCK varchar(64)~n
-  EXTERNAL_LOCK varchar(64)~n
+  INTERNAL_LOCK varchar(64) COLLATE utf8mb4_0900_ai_ci
+  EXTERNAL_LOCK varchar(64) COLLATE utf8mb4_0900_ai_ci
 table_io_waits_summary_by_index_usage
-  OBJECT_TYPE varchar(64)~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  INDEX_NAME varchar(64)~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  COUNT_FETCH bigint unsigned!
-  SUM_TIMER_FETCH bigint unsigned!
-  MIN_TIMER_FETCH bigint unsigned!
-  AVG_TIMER_FETCH bigint unsigned!
-  MAX_TIMER_FETCH bigint unsigned!
-  COUNT_INSERT bigint unsigned!
-  SUM_TIMER_INSERT bigint unsigned!
-  MIN_TIMER_INSERT bigint unsigned!
-  AVG_TIMER_INSERT bigint unsigned!
-  MAX_TIMER_INSERT bigint unsigned!
-  COUNT_UPDATE bigint unsigned!
-  SUM_TIMER_UPDATE bigint unsigned!
-  MIN_TIMER_UPDATE bigint unsigned!
-  AVG_TIMER_UPDATE bigint unsigned!
-  MAX_TIMER_UPDATE bigint unsigned!
-  COUNT_DELETE bigint unsigned!
-  SUM_TIMER_DELETE bigint unsigned!
-  MIN_TIMER_DELETE bigint unsigned!
-  AVG_TIMER_DELETE bigint unsigned!
-  MAX_TIMER_DELETE bigint unsigned!
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  INDEX_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  COUNT_FETCH bigint unsigned NOT NULL
+  SUM_TIMER_FETCH bigint unsigned NOT NULL
+  MIN_TIMER_FETCH bigint unsigned NOT NULL
+  AVG_TIMER_FETCH bigint unsigned NOT NULL
+  MAX_TIMER_FETCH bigint unsigned NOT NULL
+  COUNT_INSERT bigint unsigned NOT NULL
+  SUM_TIMER_INSERT bigint unsigned NOT NULL
+  MIN_TIMER_INSERT bigint unsigned NOT NULL
+  AVG_TIMER_INSERT bigint unsigned NOT NULL
+  MAX_TIMER_INSERT bigint unsigned NOT NULL
+  COUNT_UPDATE bigint unsigned NOT NULL
+  SUM_TIMER_UPDATE bigint unsigned NOT NULL
+  MIN_TIMER_UPDATE bigint unsigned NOT NULL
+  AVG_TIMER_UPDATE bigint unsigned NOT NULL
+  MAX_TIMER_UPDATE bigint unsigned NOT NULL
+  COUNT_DELETE bigint unsigned NOT NULL
+  SUM_TIMER_DELETE bigint unsigned NOT NULL
+  MIN_TIMER_DELETE bigint unsigned NOT NULL
+  AVG_TIMER_DELETE bigint unsigned NOT NULL
+  MAX_TIMER_DELETE bigint unsigned NOT NULL
 table_io_waits_summary_by_table
-  OBJECT_TYPE varchar(64)~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  COUNT_FETCH bigint unsigned!
-  SUM_TIMER_FETCH bigint unsigned!
-  MIN_TIMER_FETCH bigint unsigned!
-  AVG_TIMER_FETCH bigint unsigned!
-  MAX_TIMER_FETCH bigint unsigned!
-  COUNT_INSERT bigint unsigned!
-  SUM_TIMER_INSERT bigint unsigned!
-  MIN_TIMER_INSERT bigint unsigned!
-  AVG_TIMER_INSERT bigint unsigned!
-  MAX_TIMER_INSERT bigint unsigned!
-  COUNT_UPDATE bigint unsigned!
-  SUM_TIMER_UPDATE bigint unsigned!
-  MIN_TIMER_UPDATE bigint unsigned!
-  AVG_TIMER_UPDATE bigint unsigned!
-  MAX_TIMER_UPDATE bigint unsigned!
-  COUNT_DELETE bigint unsigned!
-  SUM_TIMER_DELETE bigint unsigned!
-  MIN_TIMER_DELETE bigint unsigned!
-  AVG_TIMER_DELETE bigint unsigned!
-  MAX_TIMER_DELETE bigint unsigned!
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  COUNT_FETCH bigint unsigned NOT NULL
+  SUM_TIMER_FETCH bigint unsigned NOT NULL
+  MIN_TIMER_FETCH bigint unsigned NOT NULL
+  AVG_TIMER_FETCH bigint unsigned NOT NULL
+  MAX_TIMER_FETCH bigint unsigned NOT NULL
+  COUNT_INSERT bigint unsigned NOT NULL
+  SUM_TIMER_INSERT bigint unsigned NOT NULL
+  MIN_TIMER_INSERT bigint unsigned NOT NULL
+  AVG_TIMER_INSERT bigint unsigned NOT NULL
+  MAX_TIMER_INSERT bigint unsigned NOT NULL
+  COUNT_UPDATE bigint unsigned NOT NULL
+  SUM_TIMER_UPDATE bigint unsigned NOT NULL
+  MIN_TIMER_UPDATE bigint unsigned NOT NULL
+  AVG_TIMER_UPDATE bigint unsigned NOT NULL
+  MAX_TIMER_UPDATE bigint unsigned NOT NULL
+  COUNT_DELETE bigint unsigned NOT NULL
+  SUM_TIMER_DELETE bigint unsigned NOT NULL
+  MIN_TIMER_DELETE bigint unsigned NOT NULL
+  AVG_TIMER_DELETE bigint unsigned NOT NULL
+  MAX_TIMER_DELETE bigint unsigned NOT NULL
 table_lock_waits_summary_by_table
-  OBJECT_TYPE varchar(64)~n
-  OBJECT_SCHEMA varchar(64)~n
-  OBJECT_NAME varchar(64)~n
-  COUNT_STAR bigint unsigned!
-  SUM_TIMER_WAIT bigint unsigned!
-  MIN_TIMER_WAIT bigint unsigned!
-  AVG_TIMER_WAIT bigint unsigned!
-  MAX_TIMER_WAIT bigint unsigned!
-  COUNT_READ bigint unsigned!
-  SUM_TIMER_READ bigint unsigned!
-  MIN_TIMER_READ bigint unsigned!
-  AVG_TIMER_READ bigint unsigned!
-  MAX_TIMER_READ bigint unsigned!
-  COUNT_WRITE bigint unsigned!
-  SUM_TIMER_WRITE bigint unsigned!
-  MIN_TIMER_WRITE bigint unsigned!
-  AVG_TIMER_WRITE bigint unsigned!
-  MAX_TIMER_WRITE bigint unsigned!
-  COUNT_READ_NORMAL bigint unsigned!
-  SUM_TIMER_READ_NORMAL bigint unsigned!
-  MIN_TIMER_READ_NORMAL bigint unsigned!
-  AVG_TIMER_READ_NORMAL bigint unsigned!
-  MAX_TIMER_READ_NORMAL bigint unsigned!
-  COUNT_READ_WITH_SHARED_LOCKS bigint unsigned!
-  SUM_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned!
-  MIN_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned!
-  AVG_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned!
-  MAX_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned!
-  COUNT_READ_HIGH_PRIORITY bigint unsigned!
-  SUM_TIMER_READ_HIGH_PRIORITY bigint unsigned!
-  MIN_TIMER_READ_HIGH_PRIORITY bigint unsigned!
-  AVG_TIMER_READ_HIGH_PRIORITY bigint unsigned!
-  MAX_TIMER_READ_HIGH_PRIORITY bigint unsigned!
-  COUNT_READ_NO_INSERT bigint unsigned!
-  SUM_TIMER_READ_NO_INSERT bigint unsigned!
-  MIN_TIMER_READ_NO_INSERT bigint unsigned!
-  AVG_TIMER_READ_NO_INSERT bigint unsigned!
-  MAX_TIMER_READ_NO_INSERT bigint unsigned!
-  COUNT_READ_EXTERNAL bigint unsigned!
-  SUM_TIMER_READ_EXTERNAL bigint unsigned!
-  MIN_TIMER_READ_EXTERNAL bigint unsigned!
-  AVG_TIMER_READ_EXTERNAL bigint unsigned!
-  MAX_TIMER_READ_EXTERNAL bigint unsigned!
-  COUNT_WRITE_ALLOW_WRITE bigint unsigned!
-  SUM_TIMER_WRITE_ALLOW_WRITE bigint unsigned!
-  MIN_TIMER_WRITE_ALLOW_WRITE bigint unsigned!
-  AVG_TIMER_WRITE_ALLOW_WRITE bigint unsigned!
-  MAX_TIMER_WRITE_ALLOW_WRITE bigint unsigned!
-  COUNT_WRITE_CONCURRENT_INSERT bigint unsigned!
-  SUM_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned!
-  MIN_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned!
-  AVG_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned!
-  MAX_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned!
-  COUNT_WRITE_LOW_PRIORITY bigint unsigned!
-  SUM_TIMER_WRITE_LOW_PRIORITY bigint unsigned!
-  MIN_TIMER_WRITE_LOW_PRIORITY bigint unsigned!
-  AVG_TIMER_WRITE_LOW_PRIORITY bigint unsigned!
-  MAX_TIMER_WRITE_LOW_PRIORITY bigint unsigned!
-  COUNT_WRITE_NORMAL bigint unsigned!
-  SUM_TIMER_WRITE_NORMAL bigint unsigned!
-  MIN_TIMER_WRITE_NORMAL bigint unsigned!
-  AVG_TIMER_WRITE_NORMAL bigint unsigned!
-  MAX_TIMER_WRITE_NORMAL bigint unsigned!
-  COUNT_WRITE_EXTERNAL bigint unsigned!
-  SUM_TIMER_WRITE_EXTERNAL bigint unsigned!
-  MIN_TIMER_WRITE_EXTERNAL bigint unsigned!
-  AVG_TIMER_WRITE_EXTERNAL bigint unsigned!
-  MAX_TIMER_WRITE_EXTERNAL bigint unsigned!
+  OBJECT_TYPE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_SCHEMA varchar(64) COLLATE utf8mb4_0900_ai_ci
+  OBJECT_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci
+  COUNT_STAR bigint unsigned NOT NULL
+  SUM_TIMER_WAIT bigint unsigned NOT NULL
+  MIN_TIMER_WAIT bigint unsigned NOT NULL
+  AVG_TIMER_WAIT bigint unsigned NOT NULL
+  MAX_TIMER_WAIT bigint unsigned NOT NULL
+  COUNT_READ bigint unsigned NOT NULL
+  SUM_TIMER_READ bigint unsigned NOT NULL
+  MIN_TIMER_READ bigint unsigned NOT NULL
+  AVG_TIMER_READ bigint unsigned NOT NULL
+  MAX_TIMER_READ bigint unsigned NOT NULL
+  COUNT_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE bigint unsigned NOT NULL
+  COUNT_READ_NORMAL bigint unsigned NOT NULL
+  SUM_TIMER_READ_NORMAL bigint unsigned NOT NULL
+  MIN_TIMER_READ_NORMAL bigint unsigned NOT NULL
+  AVG_TIMER_READ_NORMAL bigint unsigned NOT NULL
+  MAX_TIMER_READ_NORMAL bigint unsigned NOT NULL
+  COUNT_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
+  SUM_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
+  MIN_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
+  AVG_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
+  MAX_TIMER_READ_WITH_SHARED_LOCKS bigint unsigned NOT NULL
+  COUNT_READ_HIGH_PRIORITY bigint unsigned NOT NULL
+  SUM_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
+  MIN_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
+  AVG_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
+  MAX_TIMER_READ_HIGH_PRIORITY bigint unsigned NOT NULL
+  COUNT_READ_NO_INSERT bigint unsigned NOT NULL
+  SUM_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
+  MIN_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
+  AVG_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
+  MAX_TIMER_READ_NO_INSERT bigint unsigned NOT NULL
+  COUNT_READ_EXTERNAL bigint unsigned NOT NULL
+  SUM_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
+  MIN_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
+  AVG_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
+  MAX_TIMER_READ_EXTERNAL bigint unsigned NOT NULL
+  COUNT_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
+  SUM_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
+  MIN_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
+  AVG_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
+  MAX_TIMER_WRITE_ALLOW_WRITE bigint unsigned NOT NULL
+  COUNT_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
+  SUM_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
+  MIN_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
+  AVG_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
+  MAX_TIMER_WRITE_CONCURRENT_INSERT bigint unsigned NOT NULL
+  COUNT_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
+  SUM_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
+  MIN_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
+  AVG_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
+  MAX_TIMER_WRITE_LOW_PRIORITY bigint unsigned NOT NULL
+  COUNT_WRITE_NORMAL bigint unsigned NOT NULL
+  SUM_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
+  MIN_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
+  AVG_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
+  MAX_TIMER_WRITE_NORMAL bigint unsigned NOT NULL
+  COUNT_WRITE_EXTERNAL bigint unsigned NOT NULL
+  SUM_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
+  MIN_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
+  AVG_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
+  MAX_TIMER_WRITE_EXTERNAL bigint unsigned NOT NULL
 threads
-  THREAD_ID bigint unsigned!
-  NAME varchar(128)!~n
-  TYPE varchar(10)!~n
+  THREAD_ID bigint unsigned NOT NULL
+  NAME varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  TYPE varchar(10) COLLATE utf8mb4_0900_ai_ci NOT NULL
   PROCESSLIST_ID bigint unsigned
-  PROCESSLIST_USER varchar(32)~n
-  PROCESSLIST_HOST varchar(255)~a
-  PROCESSLIST_DB varchar(64)~n
-  PROCESSLIST_COMMAND varchar(16)~n
+  PROCESSLIST_USER varchar(32) COLLATE utf8mb4_0900_ai_ci
+  PROCESSLIST_HOST varchar(255) COLLATE ascii_general_ci
+  PROCESSLIST_DB varchar(64) COLLATE utf8mb4_0900_ai_ci
+  PROCESSLIST_COMMAND varchar(16) COLLATE utf8mb4_0900_ai_ci
   PROCESSLIST_TIME bigint
-  PROCESSLIST_STATE varchar(64)~n
-  PROCESSLIST_INFO longtext~n
+  PROCESSLIST_STATE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  PROCESSLIST_INFO longtext COLLATE utf8mb4_0900_ai_ci
   PARENT_THREAD_ID bigint unsigned
-  ROLE varchar(64)~n
-  INSTRUMENTED enum('YES','NO')!~n
-  HISTORY enum('YES','NO')!~n
-  CONNECTION_TYPE varchar(16)~n
+  ROLE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  INSTRUMENTED enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  HISTORY enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
+  CONNECTION_TYPE varchar(16) COLLATE utf8mb4_0900_ai_ci
   THREAD_OS_ID bigint unsigned
-  RESOURCE_GROUP varchar(64)~n
-  EXECUTION_ENGINE enum('PRIMARY','SECONDARY')~n
-  CONTROLLED_MEMORY bigint unsigned!
-  MAX_CONTROLLED_MEMORY bigint unsigned!
-  TOTAL_MEMORY bigint unsigned!
-  MAX_TOTAL_MEMORY bigint unsigned!
-  TELEMETRY_ACTIVE enum('YES','NO')!~n
+  RESOURCE_GROUP varchar(64) COLLATE utf8mb4_0900_ai_ci
+  EXECUTION_ENGINE enum('PRIMARY','SECONDARY') COLLATE utf8mb4_0900_ai_ci
+  CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  TOTAL_MEMORY bigint unsigned NOT NULL
+  MAX_TOTAL_MEMORY bigint unsigned NOT NULL
+  TELEMETRY_ACTIVE enum('YES','NO') COLLATE utf8mb4_0900_ai_ci NOT NULL
 tls_channel_status
-  CHANNEL varchar(128)!~n
-  PROPERTY varchar(128)!~n
-  VALUE varchar(2048)!~n
+  CHANNEL varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  PROPERTY varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VALUE varchar(2048) COLLATE utf8mb4_0900_ai_ci NOT NULL
 user_defined_functions
-  UDF_NAME varchar(64)!~n
-  UDF_RETURN_TYPE varchar(20)!~n
-  UDF_TYPE varchar(20)!~n
-  UDF_LIBRARY varchar(1024)~n
+  UDF_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  UDF_RETURN_TYPE varchar(20) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  UDF_TYPE varchar(20) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  UDF_LIBRARY varchar(1024) COLLATE utf8mb4_0900_ai_ci
   UDF_USAGE_COUNT bigint
 user_variables_by_thread
-  THREAD_ID bigint unsigned!
-  VARIABLE_NAME varchar(64)!~n
+  THREAD_ID bigint unsigned NOT NULL
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
   VARIABLE_VALUE longblob
 users
-  USER char(32)~4
-  CURRENT_CONNECTIONS bigint!
-  TOTAL_CONNECTIONS bigint!
-  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned!
-  MAX_SESSION_TOTAL_MEMORY bigint unsigned!
+  USER char(32) COLLATE utf8mb4_bin
+  CURRENT_CONNECTIONS bigint NOT NULL
+  TOTAL_CONNECTIONS bigint NOT NULL
+  MAX_SESSION_CONTROLLED_MEMORY bigint unsigned NOT NULL
+  MAX_SESSION_TOTAL_MEMORY bigint unsigned NOT NULL
 variables_by_thread
-  THREAD_ID bigint unsigned!
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_VALUE varchar(1024)~n
+  THREAD_ID bigint unsigned NOT NULL
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_VALUE varchar(1024) COLLATE utf8mb4_0900_ai_ci
 variables_info
-  VARIABLE_NAME varchar(64)!~n
-  VARIABLE_SOURCE enum('COMPILED','GLOBAL','SERVER','EXPLICIT','EXTRA','USER','LOGIN','COMMAND_LINE','PERSISTED','DYNAMIC')~n
-  VARIABLE_PATH varchar(1024)~n
-  MIN_VALUE varchar(64)~n
-  MAX_VALUE varchar(64)~n
+  VARIABLE_NAME varchar(64) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  VARIABLE_SOURCE enum('COMPILED','GLOBAL','SERVER','EXPLICIT','EXTRA','USER','LOGIN','COMMAND_LINE','PERSISTED','DYNAMIC') COLLATE utf8mb4_0900_ai_ci
+  VARIABLE_PATH varchar(1024) COLLATE utf8mb4_0900_ai_ci
+  MIN_VALUE varchar(64) COLLATE utf8mb4_0900_ai_ci
+  MAX_VALUE varchar(64) COLLATE utf8mb4_0900_ai_ci
   SET_TIME timestamp(6)
-  SET_USER char(32)~4
-  SET_HOST char(255)~a
+  SET_USER char(32) COLLATE utf8mb4_bin
+  SET_HOST char(255) COLLATE ascii_general_ci
 `;

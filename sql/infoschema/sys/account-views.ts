@@ -1,4 +1,4 @@
-/** What users and hosts have done: the same views for both. The format is that of `view-lines.ts`. */
+/** What users and hosts have done: the same views for both. The format is that of `parse-views.ts`. */
 
 interface Owner {
   readonly name: 'user' | 'host';
@@ -25,7 +25,7 @@ ${name}_summary x$
   file_io_latency decimal(64,0) as time = f.io_latency
   current_connections decimal(41,0) = a.current_connections
   total_connections decimal(41,0) = a.total_connections
-  unique_${other}s bigint! = a.others
+  unique_${other}s bigint NOT NULL = a.others
   current_memory decimal(63,0) as bytes = m.current_allocated
   total_memory_allocated decimal(64,0) as bytes = m.total_allocated
 FROM (SELECT ${owner} AS ${name}, SUM(current_connections) AS current_connections,
@@ -53,26 +53,26 @@ ORDER BY SUM(sum_timer_wait) DESC
 
 ${name}_summary_by_statement_type x$
   ${name} ${type} = ${owner}
-  statement varchar(128)~n = SUBSTRING_INDEX(event_name, '/', -1)
-  total bigint unsigned! = count_star
-  total_latency bigint unsigned! as time = sum_timer_wait
-  max_latency bigint unsigned! as time = max_timer_wait
-  lock_latency bigint unsigned! as time = sum_lock_time
-  cpu_latency bigint unsigned! as time = sum_cpu_time
-  rows_sent bigint unsigned! = sum_rows_sent
-  rows_examined bigint unsigned! = sum_rows_examined
-  rows_affected bigint unsigned! = sum_rows_affected
-  full_scans bigint unsigned! = sum_no_index_used + sum_no_good_index_used
+  statement varchar(128) COLLATE utf8mb4_0900_ai_ci = SUBSTRING_INDEX(event_name, '/', -1)
+  total bigint unsigned NOT NULL = count_star
+  total_latency bigint unsigned NOT NULL as time = sum_timer_wait
+  max_latency bigint unsigned NOT NULL as time = max_timer_wait
+  lock_latency bigint unsigned NOT NULL as time = sum_lock_time
+  cpu_latency bigint unsigned NOT NULL as time = sum_cpu_time
+  rows_sent bigint unsigned NOT NULL = sum_rows_sent
+  rows_examined bigint unsigned NOT NULL = sum_rows_examined
+  rows_affected bigint unsigned NOT NULL = sum_rows_affected
+  full_scans bigint unsigned NOT NULL = sum_no_index_used + sum_no_good_index_used
 FROM ${statements}
 WHERE sum_timer_wait > 0
 ORDER BY ${owner}, sum_timer_wait DESC
 
 ${name}_summary_by_stages x$
   ${name} ${type} = ${owner}
-  event_name varchar(128)!~n = event_name
-  total bigint unsigned! = count_star
-  total_latency bigint unsigned! as time = sum_timer_wait
-  avg_latency bigint unsigned! as time = avg_timer_wait
+  event_name varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL = event_name
+  total bigint unsigned NOT NULL = count_star
+  total_latency bigint unsigned NOT NULL as time = sum_timer_wait
+  avg_latency bigint unsigned NOT NULL as time = avg_timer_wait
 FROM ${stages}
 WHERE sum_timer_wait > 0
 ORDER BY ${owner}, sum_timer_wait DESC
@@ -88,21 +88,21 @@ ORDER BY SUM(sum_timer_wait) DESC
 
 ${name}_summary_by_file_io_type x$
   ${name} ${type} = ${owner}
-  event_name varchar(128)!~n = event_name
-  total bigint unsigned! = count_star
-  ${fileLatency} bigint unsigned! as time = sum_timer_wait
-  max_latency bigint unsigned! as time = max_timer_wait
+  event_name varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL = event_name
+  total bigint unsigned NOT NULL = count_star
+  ${fileLatency} bigint unsigned NOT NULL as time = sum_timer_wait
+  max_latency bigint unsigned NOT NULL as time = max_timer_wait
 FROM ${waits}
 WHERE event_name LIKE 'wait/io/file/%' AND count_star > 0
 ORDER BY ${owner}, sum_timer_wait DESC
 
 waits_by_${name}_by_latency x$
   ${name} ${type} = ${owner}
-  event varchar(128)!~n = event_name
-  total bigint unsigned! = count_star
-  total_latency bigint unsigned! as time = sum_timer_wait
-  avg_latency bigint unsigned! as time = avg_timer_wait
-  max_latency bigint unsigned! as time = max_timer_wait
+  event varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL = event_name
+  total bigint unsigned NOT NULL = count_star
+  total_latency bigint unsigned NOT NULL as time = sum_timer_wait
+  avg_latency bigint unsigned NOT NULL as time = avg_timer_wait
+  max_latency bigint unsigned NOT NULL as time = max_timer_wait
 FROM ${waits}
 WHERE event_name <> 'idle' AND sum_timer_wait > 0
 ORDER BY ${owner}, sum_timer_wait DESC
@@ -111,7 +111,7 @@ memory_by_${name}_by_current_bytes x$
   ${name} ${type} = ${owner}
   current_count_used decimal(41,0) = SUM(current_count_used)
   current_allocated decimal(41,0) as bytes = SUM(current_number_of_bytes_used)
-  current_avg_alloc decimal(45,4)! as bytes = IFNULL(SUM(current_number_of_bytes_used) / SUM(current_count_used), 0)
+  current_avg_alloc decimal(45,4) NOT NULL as bytes = IFNULL(SUM(current_number_of_bytes_used) / SUM(current_count_used), 0)
   current_max_alloc bigint as bytes = MAX(current_number_of_bytes_used)
   total_allocated decimal(42,0) as bytes = SUM(sum_number_of_bytes_alloc)
 FROM performance_schema.memory_summary_by_${name}_by_event_name
@@ -121,6 +121,6 @@ ORDER BY SUM(current_number_of_bytes_used) DESC
 }
 
 export const ACCOUNT_VIEWS = [
-  viewsOf({ name: 'user', type: 'varchar(32)~4', other: 'host', fileLatency: 'latency' }),
-  viewsOf({ name: 'host', type: 'varchar(255)~a', other: 'user', fileLatency: 'total_latency' }),
+  viewsOf({ name: 'user', type: 'varchar(32) COLLATE utf8mb4_bin', other: 'host', fileLatency: 'latency' }),
+  viewsOf({ name: 'host', type: 'varchar(255) COLLATE ascii_general_ci', other: 'user', fileLatency: 'total_latency' }),
 ].join('');

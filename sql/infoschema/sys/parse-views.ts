@@ -3,7 +3,7 @@
  *
  *     name type = expression
  *
- * and the query from FROM on. Types are written as in `table-lines.ts`; lines that are indented further go on with the
+ * and the query from FROM on. Types are written as in `parse-tables.ts`; lines that are indented further go on with the
  * expression above them.
  *
  * Most views come in pairs: one for people, and one named `x$…` with the same figures for programs. Behind the name of a
@@ -24,8 +24,8 @@ const COLUMN = /^ {2}(\S+) (.+?)(?: (?:as (time|bytes|text|path)|(in x\$)))? = (
 const FOR_PEOPLE = {
   time: ['varchar(11)', 'format_pico_time'],
   bytes: ['varchar(11)', 'format_bytes'],
-  text: ['longtext~n', 'sys.format_statement'],
-  path: ['varchar(512)~n', 'sys.format_path'],
+  text: ['longtext COLLATE utf8mb4_0900_ai_ci', 'sys.format_statement'],
+  path: ['varchar(512) COLLATE utf8mb4_0900_ai_ci', 'sys.format_path'],
 } as const;
 
 interface ViewColumn {

@@ -1,17 +1,17 @@
-/** Connections, what they do, and what they wait for. The format is that of `view-lines.ts`. */
+/** Connections, what they do, and what they wait for. The format is that of `parse-views.ts`. */
 
 /** Columns and source of `processlist`, of which `session` is a part. */
 const PROCESSLIST = `
-  thd_id bigint unsigned! = t.thread_id
+  thd_id bigint unsigned NOT NULL = t.thread_id
   conn_id bigint unsigned = t.processlist_id
-  user varchar(288)~n = IF(t.processlist_id IS NULL, SUBSTRING(t.name, 8),
+  user varchar(288) COLLATE utf8mb4_0900_ai_ci = IF(t.processlist_id IS NULL, SUBSTRING(t.name, 8),
     CONCAT(t.processlist_user, '@', t.processlist_host))
-  db varchar(64)~n = t.processlist_db
-  command varchar(16)~n = t.processlist_command
-  state varchar(64)~n = t.processlist_state
+  db varchar(64) COLLATE utf8mb4_0900_ai_ci = t.processlist_db
+  command varchar(16) COLLATE utf8mb4_0900_ai_ci = t.processlist_command
+  state varchar(64) COLLATE utf8mb4_0900_ai_ci = t.processlist_state
   time bigint = t.processlist_time
-  current_statement longtext~n as text = t.processlist_info
-  execution_engine enum('PRIMARY','SECONDARY')~n = t.execution_engine
+  current_statement longtext COLLATE utf8mb4_0900_ai_ci as text = t.processlist_info
+  execution_engine enum('PRIMARY','SECONDARY') COLLATE utf8mb4_0900_ai_ci = t.execution_engine
   statement_latency bigint unsigned as time = IF(s.end_event_id IS NULL, s.timer_wait, NULL)
   progress decimal(26,2) = ROUND(g.work_completed / g.work_estimated * 100, 2)
   lock_latency bigint unsigned as time = s.lock_time
@@ -21,18 +21,18 @@ const PROCESSLIST = `
   rows_affected bigint unsigned = s.rows_affected
   tmp_tables bigint unsigned = s.created_tmp_tables
   tmp_disk_tables bigint unsigned = s.created_tmp_disk_tables
-  full_scan varchar(3)!~n = IF(s.no_index_used > 0 OR s.no_good_index_used > 0, 'YES', 'NO')
-  last_statement longtext~n as text = IF(s.end_event_id IS NULL, NULL, s.sql_text)
+  full_scan varchar(3) COLLATE utf8mb4_0900_ai_ci NOT NULL = IF(s.no_index_used > 0 OR s.no_good_index_used > 0, 'YES', 'NO')
+  last_statement longtext COLLATE utf8mb4_0900_ai_ci as text = IF(s.end_event_id IS NULL, NULL, s.sql_text)
   last_statement_latency bigint unsigned as time = IF(s.end_event_id IS NULL, NULL, s.timer_wait)
   current_memory decimal(41,0) as bytes = m.current_allocated
-  last_wait varchar(128)~n = w.event_name
-  last_wait_latency varchar(20)~n as time = w.timer_wait
-  source varchar(64)~n = w.source
+  last_wait varchar(128) COLLATE utf8mb4_0900_ai_ci = w.event_name
+  last_wait_latency varchar(20) COLLATE utf8mb4_0900_ai_ci as time = w.timer_wait
+  source varchar(64) COLLATE utf8mb4_0900_ai_ci = w.source
   trx_latency bigint unsigned as time = x.timer_wait
-  trx_state enum('ACTIVE','COMMITTED','ROLLED BACK')~n = x.state
-  trx_autocommit enum('YES','NO')~n = x.autocommit
-  pid varchar(1024)~4 = p.attr_value
-  program_name varchar(1024)~4 = n.attr_value
+  trx_state enum('ACTIVE','COMMITTED','ROLLED BACK') COLLATE utf8mb4_0900_ai_ci = x.state
+  trx_autocommit enum('YES','NO') COLLATE utf8mb4_0900_ai_ci = x.autocommit
+  pid varchar(1024) COLLATE utf8mb4_bin = p.attr_value
+  program_name varchar(1024) COLLATE utf8mb4_bin = n.attr_value
 FROM performance_schema.threads AS t
 LEFT JOIN performance_schema.events_statements_current AS s ON s.thread_id = t.thread_id
 LEFT JOIN performance_schema.events_stages_current AS g ON g.thread_id = t.thread_id
@@ -52,10 +52,10 @@ WHERE t.processlist_id IS NOT NULL AND t.processlist_command <> 'Daemon'
 ORDER BY t.processlist_time DESC, w.timer_wait DESC
 
 session_ssl_status
-  thread_id bigint unsigned! = version.thread_id
-  ssl_version varchar(1024)~n = version.variable_value
-  ssl_cipher varchar(1024)~n = cipher.variable_value
-  ssl_sessions_reused varchar(1024)~n = reused.variable_value
+  thread_id bigint unsigned NOT NULL = version.thread_id
+  ssl_version varchar(1024) COLLATE utf8mb4_0900_ai_ci = version.variable_value
+  ssl_cipher varchar(1024) COLLATE utf8mb4_0900_ai_ci = cipher.variable_value
+  ssl_sessions_reused varchar(1024) COLLATE utf8mb4_0900_ai_ci = reused.variable_value
 FROM performance_schema.status_by_thread AS version
 LEFT JOIN performance_schema.status_by_thread AS cipher
     ON cipher.thread_id = version.thread_id AND cipher.variable_name = 'Ssl_cipher'
@@ -67,33 +67,33 @@ innodb_lock_waits x$
   wait_started datetime = waiting.trx_wait_started
   wait_age time = TIMEDIFF(NOW(), waiting.trx_wait_started)
   wait_age_secs bigint = TIMESTAMPDIFF(SECOND, waiting.trx_wait_started, NOW())
-  locked_table mediumtext~n = CONCAT(quote_identifier(l.object_schema), '.', quote_identifier(l.object_name))
-  locked_table_schema varchar(64)~n = l.object_schema
-  locked_table_name varchar(64)~n = l.object_name
-  locked_table_partition varchar(64)~n = l.partition_name
-  locked_table_subpartition varchar(64)~n = l.subpartition_name
-  locked_index varchar(64)~n = l.index_name
-  locked_type varchar(32)!~n = l.lock_type
-  waiting_trx_id bigint unsigned! = waiting.trx_id
-  waiting_trx_started datetime! = waiting.trx_started
+  locked_table mediumtext COLLATE utf8mb4_0900_ai_ci = CONCAT(quote_identifier(l.object_schema), '.', quote_identifier(l.object_name))
+  locked_table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = l.object_schema
+  locked_table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = l.object_name
+  locked_table_partition varchar(64) COLLATE utf8mb4_0900_ai_ci = l.partition_name
+  locked_table_subpartition varchar(64) COLLATE utf8mb4_0900_ai_ci = l.subpartition_name
+  locked_index varchar(64) COLLATE utf8mb4_0900_ai_ci = l.index_name
+  locked_type varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = l.lock_type
+  waiting_trx_id bigint unsigned NOT NULL = waiting.trx_id
+  waiting_trx_started datetime NOT NULL = waiting.trx_started
   waiting_trx_age time = TIMEDIFF(NOW(), waiting.trx_started)
-  waiting_trx_rows_locked bigint unsigned! = waiting.trx_rows_locked
-  waiting_trx_rows_modified bigint unsigned! = waiting.trx_rows_modified
-  waiting_pid bigint unsigned! = waiting.trx_mysql_thread_id
+  waiting_trx_rows_locked bigint unsigned NOT NULL = waiting.trx_rows_locked
+  waiting_trx_rows_modified bigint unsigned NOT NULL = waiting.trx_rows_modified
+  waiting_pid bigint unsigned NOT NULL = waiting.trx_mysql_thread_id
   waiting_query varchar(1024) as text = waiting.trx_query
-  waiting_lock_id varchar(128)!~n = w.requesting_engine_lock_id
-  waiting_lock_mode varchar(32)!~n = l.lock_mode
-  blocking_trx_id bigint unsigned! = w.blocking_engine_transaction_id
-  blocking_pid bigint unsigned! = blocking.trx_mysql_thread_id
+  waiting_lock_id varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.requesting_engine_lock_id
+  waiting_lock_mode varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = l.lock_mode
+  blocking_trx_id bigint unsigned NOT NULL = w.blocking_engine_transaction_id
+  blocking_pid bigint unsigned NOT NULL = blocking.trx_mysql_thread_id
   blocking_query varchar(1024) as text = blocking.trx_query
-  blocking_lock_id varchar(128)!~n = w.blocking_engine_lock_id
-  blocking_lock_mode varchar(32)!~n = b.lock_mode
-  blocking_trx_started datetime! = blocking.trx_started
+  blocking_lock_id varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.blocking_engine_lock_id
+  blocking_lock_mode varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = b.lock_mode
+  blocking_trx_started datetime NOT NULL = blocking.trx_started
   blocking_trx_age time = TIMEDIFF(NOW(), blocking.trx_started)
-  blocking_trx_rows_locked bigint unsigned! = blocking.trx_rows_locked
-  blocking_trx_rows_modified bigint unsigned! = blocking.trx_rows_modified
-  sql_kill_blocking_query varchar(33)!~n = CONCAT('KILL QUERY ', blocking.trx_mysql_thread_id)
-  sql_kill_blocking_connection varchar(27)!~n = CONCAT('KILL ', blocking.trx_mysql_thread_id)
+  blocking_trx_rows_locked bigint unsigned NOT NULL = blocking.trx_rows_locked
+  blocking_trx_rows_modified bigint unsigned NOT NULL = blocking.trx_rows_modified
+  sql_kill_blocking_query varchar(33) COLLATE utf8mb4_0900_ai_ci NOT NULL = CONCAT('KILL QUERY ', blocking.trx_mysql_thread_id)
+  sql_kill_blocking_connection varchar(27) COLLATE utf8mb4_0900_ai_ci NOT NULL = CONCAT('KILL ', blocking.trx_mysql_thread_id)
 FROM performance_schema.data_lock_waits AS w
 JOIN information_schema.innodb_trx AS waiting ON waiting.trx_id = w.requesting_engine_transaction_id
 JOIN performance_schema.data_locks AS l
@@ -104,24 +104,24 @@ LEFT JOIN performance_schema.data_locks AS b
 ORDER BY waiting.trx_wait_started
 
 schema_table_lock_waits x$
-  object_schema varchar(64)~n = w.object_schema
-  object_name varchar(64)~n = w.object_name
-  waiting_thread_id bigint unsigned! = w.owner_thread_id
+  object_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = w.object_schema
+  object_name varchar(64) COLLATE utf8mb4_0900_ai_ci = w.object_name
+  waiting_thread_id bigint unsigned NOT NULL = w.owner_thread_id
   waiting_pid bigint unsigned = wt.processlist_id
-  waiting_account text~n = ps_thread_account(w.owner_thread_id)
-  waiting_lock_type varchar(32)!~n = w.lock_type
-  waiting_lock_duration varchar(32)!~n = w.lock_duration
-  waiting_query longtext~n as text = wt.processlist_info
+  waiting_account text COLLATE utf8mb4_0900_ai_ci = ps_thread_account(w.owner_thread_id)
+  waiting_lock_type varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.lock_type
+  waiting_lock_duration varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = w.lock_duration
+  waiting_query longtext COLLATE utf8mb4_0900_ai_ci as text = wt.processlist_info
   waiting_query_secs bigint = wt.processlist_time
   waiting_query_rows_affected bigint unsigned = ws.rows_affected
   waiting_query_rows_examined bigint unsigned = ws.rows_examined
-  blocking_thread_id bigint unsigned! = b.owner_thread_id
+  blocking_thread_id bigint unsigned NOT NULL = b.owner_thread_id
   blocking_pid bigint unsigned = bt.processlist_id
-  blocking_account text~n = ps_thread_account(b.owner_thread_id)
-  blocking_lock_type varchar(32)!~n = b.lock_type
-  blocking_lock_duration varchar(32)!~n = b.lock_duration
-  sql_kill_blocking_query varchar(31)~n = CONCAT('KILL QUERY ', bt.processlist_id)
-  sql_kill_blocking_connection varchar(25)~n = CONCAT('KILL ', bt.processlist_id)
+  blocking_account text COLLATE utf8mb4_0900_ai_ci = ps_thread_account(b.owner_thread_id)
+  blocking_lock_type varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = b.lock_type
+  blocking_lock_duration varchar(32) COLLATE utf8mb4_0900_ai_ci NOT NULL = b.lock_duration
+  sql_kill_blocking_query varchar(31) COLLATE utf8mb4_0900_ai_ci = CONCAT('KILL QUERY ', bt.processlist_id)
+  sql_kill_blocking_connection varchar(25) COLLATE utf8mb4_0900_ai_ci = CONCAT('KILL ', bt.processlist_id)
 FROM performance_schema.metadata_locks AS w
 JOIN performance_schema.metadata_locks AS b
     ON b.object_type = w.object_type AND b.object_schema = w.object_schema AND b.object_name = w.object_name

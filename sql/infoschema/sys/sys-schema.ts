@@ -17,12 +17,12 @@ import { STATEMENT_VIEWS } from './statement-views.ts';
 import { TABLE_VIEWS } from './table-views.ts';
 
 /** Its only table. */
-export const SYS_LINES = `
+export const SYS_TABLES = `
 sys_config
-  variable varchar(128)!~n
-  value varchar(128)~n
+  variable varchar(128) COLLATE utf8mb4_0900_ai_ci NOT NULL
+  value varchar(128) COLLATE utf8mb4_0900_ai_ci
   set_time timestamp
-  set_by varchar(128)~n
+  set_by varchar(128) COLLATE utf8mb4_0900_ai_ci
 `;
 
 /** Options that the functions ask for. */

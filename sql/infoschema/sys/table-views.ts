@@ -1,9 +1,9 @@
-/** Tables, their indexes and their ids. The format is that of `view-lines.ts`. */
+/** Tables, their indexes and their ids. The format is that of `parse-views.ts`. */
 export const TABLE_VIEWS = `
 schema_object_overview
-  db varchar(64)!~b = db
-  object_type varchar(19)~b = object_type
-  count bigint! = COUNT(*)
+  db varchar(64) COLLATE utf8mb3_bin NOT NULL = db
+  object_type varchar(19) COLLATE utf8mb3_bin = object_type
+  count bigint NOT NULL = COUNT(*)
 FROM (SELECT table_schema AS db, table_type AS object_type FROM information_schema.tables
     UNION ALL SELECT routine_schema, routine_type FROM information_schema.routines
     UNION ALL SELECT table_schema, CONCAT('INDEX (', index_type, ')') FROM information_schema.statistics
@@ -13,13 +13,13 @@ GROUP BY db, object_type
 ORDER BY db, object_type
 
 schema_auto_increment_columns
-  table_schema varchar(64)!~b = table_schema
-  table_name varchar(64)!~b = table_name
+  table_schema varchar(64) COLLATE utf8mb3_bin NOT NULL = table_schema
+  table_name varchar(64) COLLATE utf8mb3_bin NOT NULL = table_name
   column_name varchar(64) = column_name
-  data_type longtext~b = data_type
-  column_type mediumtext!~b = column_type
-  is_signed int! = is_signed
-  is_unsigned int! = NOT is_signed
+  data_type longtext COLLATE utf8mb3_bin = data_type
+  column_type mediumtext COLLATE utf8mb3_bin NOT NULL = column_type
+  is_signed int NOT NULL = is_signed
+  is_unsigned int NOT NULL = NOT is_signed
   max_value bigint unsigned = max_value
   auto_increment bigint unsigned = auto_increment
   auto_increment_ratio decimal(25,4) unsigned = auto_increment / max_value
@@ -34,8 +34,8 @@ FROM (SELECT c.table_schema, c.table_name, c.column_name, c.data_type, c.column_
 ORDER BY auto_increment / max_value DESC, max_value
 
 x$schema_flattened_keys
-  table_schema varchar(64)!~b = table_schema
-  table_name varchar(64)!~b = table_name
+  table_schema varchar(64) COLLATE utf8mb3_bin NOT NULL = table_schema
+  table_name varchar(64) COLLATE utf8mb3_bin NOT NULL = table_name
   index_name varchar(64) = index_name
   non_unique int = MAX(non_unique)
   subpart_exists bigint = MAX(sub_part IS NOT NULL)
@@ -45,15 +45,15 @@ WHERE index_type = 'BTREE' AND table_schema NOT IN ('mysql', 'sys', 'information
 GROUP BY table_schema, table_name, index_name
 
 schema_redundant_indexes
-  table_schema varchar(64)!~b = redundant.table_schema
-  table_name varchar(64)!~b = redundant.table_name
+  table_schema varchar(64) COLLATE utf8mb3_bin NOT NULL = redundant.table_schema
+  table_name varchar(64) COLLATE utf8mb3_bin NOT NULL = redundant.table_name
   redundant_index_name varchar(64) = redundant.index_name
   redundant_index_columns text = redundant.index_columns
   redundant_index_non_unique int = redundant.non_unique
   dominant_index_name varchar(64) = dominant.index_name
   dominant_index_columns text = dominant.index_columns
   dominant_index_non_unique int = dominant.non_unique
-  subpart_exists int! = redundant.subpart_exists OR dominant.subpart_exists
+  subpart_exists int NOT NULL = redundant.subpart_exists OR dominant.subpart_exists
   sql_drop_index varchar(223) = CONCAT('ALTER TABLE \`', redundant.table_schema, '\`.\`', redundant.table_name,
     '\` DROP INDEX \`', redundant.index_name, '\`')
 FROM x$schema_flattened_keys AS redundant
@@ -66,25 +66,25 @@ WHERE redundant.index_name <> dominant.index_name AND CASE
     ELSE LOCATE(CONCAT(dominant.index_columns, ','), redundant.index_columns) = 1 AND dominant.non_unique = 0 END
 
 schema_index_statistics x$
-  table_schema varchar(64)~n = object_schema
-  table_name varchar(64)~n = object_name
-  index_name varchar(64)~n = index_name
-  rows_selected bigint unsigned! = count_fetch
-  select_latency bigint unsigned! as time = sum_timer_fetch
-  rows_inserted bigint unsigned! = count_insert
-  insert_latency bigint unsigned! as time = sum_timer_insert
-  rows_updated bigint unsigned! = count_update
-  update_latency bigint unsigned! as time = sum_timer_update
-  rows_deleted bigint unsigned! = count_delete
-  delete_latency bigint unsigned! as time = sum_timer_delete
+  table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = object_schema
+  table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = object_name
+  index_name varchar(64) COLLATE utf8mb4_0900_ai_ci = index_name
+  rows_selected bigint unsigned NOT NULL = count_fetch
+  select_latency bigint unsigned NOT NULL as time = sum_timer_fetch
+  rows_inserted bigint unsigned NOT NULL = count_insert
+  insert_latency bigint unsigned NOT NULL as time = sum_timer_insert
+  rows_updated bigint unsigned NOT NULL = count_update
+  update_latency bigint unsigned NOT NULL as time = sum_timer_update
+  rows_deleted bigint unsigned NOT NULL = count_delete
+  delete_latency bigint unsigned NOT NULL as time = sum_timer_delete
 FROM performance_schema.table_io_waits_summary_by_index_usage
 WHERE index_name IS NOT NULL
 ORDER BY sum_timer_wait DESC
 
 schema_unused_indexes
-  object_schema varchar(64)~n = object_schema
-  object_name varchar(64)~n = object_name
-  index_name varchar(64)~n = index_name
+  object_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = object_schema
+  object_name varchar(64) COLLATE utf8mb4_0900_ai_ci = object_name
+  index_name varchar(64) COLLATE utf8mb4_0900_ai_ci = index_name
 FROM performance_schema.table_io_waits_summary_by_index_usage
 WHERE index_name <> 'PRIMARY' AND count_star = 0 AND object_schema <> 'mysql'
     AND (object_schema, object_name, index_name) NOT IN (SELECT table_schema, table_name, index_name
@@ -92,17 +92,17 @@ WHERE index_name <> 'PRIMARY' AND count_star = 0 AND object_schema <> 'mysql'
 ORDER BY object_schema, object_name
 
 schema_tables_with_full_table_scans x$
-  object_schema varchar(64)~n = object_schema
-  object_name varchar(64)~n = object_name
-  rows_full_scanned bigint unsigned! = count_read
-  latency bigint unsigned! as time = sum_timer_wait
+  object_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = object_schema
+  object_name varchar(64) COLLATE utf8mb4_0900_ai_ci = object_name
+  rows_full_scanned bigint unsigned NOT NULL = count_read
+  latency bigint unsigned NOT NULL as time = sum_timer_wait
 FROM performance_schema.table_io_waits_summary_by_index_usage
 WHERE index_name IS NULL AND count_read > 0
 ORDER BY count_read DESC
 
 x$ps_schema_table_statistics_io
-  table_schema varchar(64)~n = extract_schema_from_file_name(file_name)
-  table_name varchar(64)~n = extract_table_from_file_name(file_name)
+  table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = extract_schema_from_file_name(file_name)
+  table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = extract_table_from_file_name(file_name)
   count_read decimal(42,0) = SUM(count_read)
   sum_number_of_bytes_read decimal(41,0) = SUM(sum_number_of_bytes_read)
   sum_timer_read decimal(42,0) = SUM(sum_timer_read)
@@ -115,17 +115,17 @@ FROM performance_schema.file_summary_by_instance
 GROUP BY table_schema, table_name
 
 schema_table_statistics x$
-  table_schema varchar(64)~n = t.object_schema
-  table_name varchar(64)~n = t.object_name
-  total_latency bigint unsigned! as time = t.sum_timer_wait
-  rows_fetched bigint unsigned! = t.count_fetch
-  fetch_latency bigint unsigned! as time = t.sum_timer_fetch
-  rows_inserted bigint unsigned! = t.count_insert
-  insert_latency bigint unsigned! as time = t.sum_timer_insert
-  rows_updated bigint unsigned! = t.count_update
-  update_latency bigint unsigned! as time = t.sum_timer_update
-  rows_deleted bigint unsigned! = t.count_delete
-  delete_latency bigint unsigned! as time = t.sum_timer_delete
+  table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_schema
+  table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_name
+  total_latency bigint unsigned NOT NULL as time = t.sum_timer_wait
+  rows_fetched bigint unsigned NOT NULL = t.count_fetch
+  fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
+  rows_inserted bigint unsigned NOT NULL = t.count_insert
+  insert_latency bigint unsigned NOT NULL as time = t.sum_timer_insert
+  rows_updated bigint unsigned NOT NULL = t.count_update
+  update_latency bigint unsigned NOT NULL as time = t.sum_timer_update
+  rows_deleted bigint unsigned NOT NULL = t.count_delete
+  delete_latency bigint unsigned NOT NULL as time = t.sum_timer_delete
   io_read_requests decimal(42,0) = f.count_read
   io_read decimal(41,0) as bytes = f.sum_number_of_bytes_read
   io_read_latency decimal(42,0) as time = f.sum_timer_read
@@ -139,16 +139,16 @@ LEFT JOIN x$ps_schema_table_statistics_io AS f ON f.table_schema = t.object_sche
 ORDER BY t.sum_timer_wait DESC
 
 schema_table_statistics_with_buffer x$
-  table_schema varchar(64)~n = t.object_schema
-  table_name varchar(64)~n = t.object_name
-  rows_fetched bigint unsigned! = t.count_fetch
-  fetch_latency bigint unsigned! as time = t.sum_timer_fetch
-  rows_inserted bigint unsigned! = t.count_insert
-  insert_latency bigint unsigned! as time = t.sum_timer_insert
-  rows_updated bigint unsigned! = t.count_update
-  update_latency bigint unsigned! as time = t.sum_timer_update
-  rows_deleted bigint unsigned! = t.count_delete
-  delete_latency bigint unsigned! as time = t.sum_timer_delete
+  table_schema varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_schema
+  table_name varchar(64) COLLATE utf8mb4_0900_ai_ci = t.object_name
+  rows_fetched bigint unsigned NOT NULL = t.count_fetch
+  fetch_latency bigint unsigned NOT NULL as time = t.sum_timer_fetch
+  rows_inserted bigint unsigned NOT NULL = t.count_insert
+  insert_latency bigint unsigned NOT NULL as time = t.sum_timer_insert
+  rows_updated bigint unsigned NOT NULL = t.count_update
+  update_latency bigint unsigned NOT NULL as time = t.sum_timer_update
+  rows_deleted bigint unsigned NOT NULL = t.count_delete
+  delete_latency bigint unsigned NOT NULL as time = t.sum_timer_delete
   io_read_requests decimal(42,0) = f.count_read
   io_read decimal(41,0) as bytes = f.sum_number_of_bytes_read
   io_read_latency decimal(42,0) as time = f.sum_timer_read
@@ -174,9 +174,9 @@ innodb_buffer_stats_by_table x$
   object_name text = SUBSTRING_INDEX(REPLACE(table_name, '\`', ''), '.', -1)
   allocated decimal(44,0) as bytes = SUM(IF(compressed_size = 0, 16384, compressed_size))
   data decimal(44,0) as bytes = SUM(data_size)
-  pages bigint! = COUNT(*)
-  pages_hashed bigint! = COUNT(IF(is_hashed = 'YES', 1, NULL))
-  pages_old bigint! = COUNT(IF(is_old = 'YES', 1, NULL))
+  pages bigint NOT NULL = COUNT(*)
+  pages_hashed bigint NOT NULL = COUNT(IF(is_hashed = 'YES', 1, NULL))
+  pages_old bigint NOT NULL = COUNT(IF(is_old = 'YES', 1, NULL))
   rows_cached decimal(45,0) = SUM(number_records)
 FROM information_schema.innodb_buffer_page
 WHERE table_name IS NOT NULL
@@ -187,9 +187,9 @@ innodb_buffer_stats_by_schema x$
   object_schema text = object_schema
   allocated decimal(44,0) as bytes = SUM(allocated)
   data decimal(44,0) as bytes = SUM(data)
-  pages bigint! = SUM(pages)
-  pages_hashed bigint! = SUM(pages_hashed)
-  pages_old bigint! = SUM(pages_old)
+  pages bigint NOT NULL = SUM(pages)
+  pages_hashed bigint NOT NULL = SUM(pages_hashed)
+  pages_old bigint NOT NULL = SUM(pages_old)
   rows_cached decimal(45,0) = SUM(rows_cached)
 FROM x$innodb_buffer_stats_by_table
 GROUP BY object_schema
