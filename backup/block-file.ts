@@ -6,7 +6,7 @@
 
 import { createHash } from 'node:crypto';
 import { crc32 } from 'node:zlib';
-import { copyBytes, type Key, type KvPair, keyFromBytes, viewOf } from '../base/index.ts';
+import { copyBytes, type Key, type KvPair, keyFromBytes, partitionPoint, viewOf } from '../base/index.ts';
 import type { PackedRows } from '../engine/index.ts';
 import type { BaseBlocks, FileIndex, IndexedBlock } from './block-index.ts';
 import { BackupError, type TargetReader, type TargetWriter } from './target.ts';
@@ -190,13 +190,7 @@ function isBehind({ bytes, places }: PackedRows, row: number, cut: Buffer): bool
 /** The first row, behind `from`, that stands behind the cut; their count where none does. */
 function firstBehind(rows: PackedRows, from: number, cut: Buffer): number {
   if (!isBehind(rows, rows.count - 1, cut)) return rows.count;
-  let [before, behind] = [from, rows.count - 1];
-  while (behind - before > 1) {
-    const middle = (before + behind) >> 1;
-    if (isBehind(rows, middle, cut)) behind = middle;
-    else before = middle;
-  }
-  return behind;
+  return partitionPoint(from + 1, rows.count - 1, (row) => !isBehind(rows, row, cut));
 }
 
 /** Where whole blocks were deleted, several cuts are passed at once. */

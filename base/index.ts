@@ -19,6 +19,9 @@ export {
   invertBytes,
   skipBytes,
 } from './codec/memcomparable.ts';
+export { lowerBound, partitionPoint } from './collections/binary-search.ts';
+export { Heap } from './collections/heap.ts';
+export { LruCache } from './collections/lru-cache.ts';
 export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
 export { parseDuration } from './duration.ts';
 export type {
@@ -112,7 +115,17 @@ export {
 } from './scheduler/task.ts';
 export { SoftMap } from './soft-map.ts';
 export { cooperativeSort } from './sort/cooperative-sort.ts';
-export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './temporary-files.ts';
+export { ExternalSort } from './sort/external-sort.ts';
+export {
+  arrayOrder,
+  type BatchSource,
+  type Gather,
+  KWayMerge,
+  type RowOrder,
+  singleBatch,
+} from './sort/k-way-merge.ts';
+export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
+export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
 export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';
 export { build, version } from './version.ts';

@@ -4,7 +4,7 @@
  */
 
 import { createReadStream } from 'node:fs';
-import { defined } from '../base/index.ts';
+import { LruCache } from '../base/index.ts';
 import type { TimeZone } from '../engine/index.ts';
 import { placeholderOffsets, splitScript } from '../parser/index.ts';
 import type { BoundParameter, ConnectionControl, ResultWriter, SqlSession } from '../sql/index.ts';
@@ -35,8 +35,9 @@ export interface ConnectionOptions {
 export class Connection implements Session {
   readonly #session: SqlSession;
   readonly #zone: TimeZone;
-  readonly #prepared = new Map<string, Prepared>();
-  #lastText = '';
+  readonly #prepared = new LruCache<string, Prepared>(MAX_PREPARED, {
+    onEvict: ({ id }) => this.#session.closeStatement(id),
+  });
   #last: Promise<unknown> = Promise.resolve();
   #isClosed = false;
 
@@ -126,34 +127,17 @@ export class Connection implements Session {
   }
 
   async #executeWith(text: string, values: readonly BoundParameter[], writer: ResultWriter): Promise<void> {
-    const { id, parameterCount } = this.#known(text) ?? (await this.#prepare(text));
+    const { id, parameterCount } = this.#prepared.get(text) ?? (await this.#prepare(text));
     if (parameterCount !== values.length) {
       throw new TypeError(`the statement has ${parameterCount} parameters, ${values.length} values were given`);
     }
     await this.#session.execute(id, values, writer);
   }
 
-  /** Looks up a cached statement and marks it as the most recently used. */
-  #known(text: string): Prepared | undefined {
-    const known = this.#prepared.get(text);
-    if (known === undefined || text === this.#lastText) return known;
-    this.#prepared.delete(text);
-    this.#prepared.set(text, known);
-    this.#lastText = text;
-    return known;
-  }
-
   async #prepare(text: string): Promise<Prepared> {
     const { statementId, parameterTypes } = await this.#session.prepare(Buffer.from(text));
     const prepared = { id: statementId, parameterCount: parameterTypes.length };
     this.#prepared.set(text, prepared);
-    this.#lastText = text;
-    if (this.#prepared.size > MAX_PREPARED) {
-      const [oldest] = this.#prepared;
-      const [oldText, { id }] = defined(oldest, 'the statement cache cannot be empty');
-      this.#prepared.delete(oldText);
-      this.#session.closeStatement(id);
-    }
     return prepared;
   }
 }

@@ -1,6 +1,7 @@
 /** A folder of a bucket, in AWS's S3 or any store that speaks like it. */
 
 import type { Env } from '../../base/index.ts';
+import { LruCache } from '../../base/index.ts';
 import { LeaseLock } from '../lease-lock.ts';
 import type { BackupTarget, TargetReader, TargetWriter } from '../target.ts';
 import { GrowingObject, piecesOf } from './growing-object.ts';
@@ -19,7 +20,7 @@ export class S3Target implements BackupTarget {
   readonly #env: Env;
   readonly #client: S3Client;
   readonly #prefix: string;
-  readonly #growing = new Map<string, GrowingObject>();
+  readonly #growing = new LruCache<string, GrowingObject>(MAX_GROWING);
 
   constructor(env: Env, location: S3Location) {
     this.url = location.shown;
@@ -76,8 +77,6 @@ export class S3Target implements BackupTarget {
     if (file === undefined) {
       file = new GrowingObject(this.#client, this.#key(name));
       this.#growing.set(name, file);
-      const [oldest = ''] = this.#growing.keys();
-      if (this.#growing.size > MAX_GROWING) this.#growing.delete(oldest);
     }
     await file.write(at, bytes);
   }

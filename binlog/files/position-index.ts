@@ -4,6 +4,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
+import { partitionPoint } from '../../base/index.ts';
 import type { GtidSet } from '../../engine/index.ts';
 
 export interface Place {
@@ -47,13 +48,7 @@ export class PositionIndex {
    */
   last(file: number, isBefore: (place: Place) => boolean): Place | undefined {
     const places = this.#files.get(file) ?? [];
-    let [low, high] = [0, places.length];
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (isBefore(places[middle] as Place)) low = middle + 1;
-      else high = middle;
-    }
-    return places[low - 1];
+    return places[partitionPoint(0, places.length, (at) => isBefore(places[at] as Place)) - 1];
   }
 
   forget(file: number): void {

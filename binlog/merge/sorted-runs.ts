@@ -1,9 +1,15 @@
-/**
- * Sorting what does not fit into memory: sorted pieces go to temporary files and come back as one sequence. Many pieces
- * become one on the way, so that reading them needs bounded memory.
- */
+/** A priority queue of records on disk, built on the external sort of `base`. Sorted runs can be added while it is being read. */
 
-import { isPromise, type TemporaryFile, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
+import {
+  arrayOrder,
+  ExternalSort,
+  type KWayMerge,
+  SPILL_BLOCK_BYTES,
+  type SpillBlock,
+  SpillFile,
+  type TemporaryFiles,
+  type ValueOrPromise,
+} from '../../base/index.ts';
 
 export interface RecordOrder<T> {
   compare(left: T, right: T): number;
@@ -11,138 +17,74 @@ export interface RecordOrder<T> {
   decode(bytes: Uint8Array): T;
 }
 
+/** Within a block, each record is preceded by its length. */
 const LENGTH_BYTES = 4;
-/** What one run holds in memory while it is read. */
-const PAGE_BYTES = 128 * 1024;
-const MAX_RUNS = 32;
+/** The records that are written before the disk is asked for backpressure. */
+const BATCH_RECORDS = 64;
 
-/** One sorted piece, read from its beginning. */
-class Run<T> {
-  readonly #file: TemporaryFile;
-  readonly #order: RecordOrder<T>;
-  #page: Buffer = Buffer.alloc(0);
-  #at = 0;
-  #offset = 0;
-  head: T | undefined;
+export class SortedRuns<T> {
+  readonly #sort: ExternalSort<readonly T[], SpillFile>;
+  #merge: KWayMerge<readonly T[]> | undefined;
 
-  constructor(file: TemporaryFile, order: RecordOrder<T>) {
-    this.#file = file;
-    this.#order = order;
+  constructor(files: TemporaryFiles, order: RecordOrder<T>) {
+    this.#sort = new ExternalSort({
+      order: arrayOrder(order.compare),
+      gather: (batches, batchOf, rows, length) => Array.from({ length }, (_, i) => batches[batchOf[i]!]![rows[i]!]!),
+      write: (file, records, blocks) => writeRecords(file, records.map((record) => order.encode(record)), blocks),
+      decode: (block) => Array.from(recordsIn(block), (bytes) => order.decode(bytes)),
+      createFile: () => new SpillFile(files),
+      isContinuous: true,
+    });
   }
 
-  /** Moves to the next record, or to none. */
-  advance(): ValueOrPromise<void> {
-    const length = this.#page.length - this.#at >= LENGTH_BYTES ? this.#page.readUInt32BE(this.#at) : undefined;
-    const end = this.#at + LENGTH_BYTES + (length ?? 0);
-    if (length === undefined || end > this.#page.length) return this.#turnPage(length);
-    this.head = this.#order.decode(this.#page.subarray(this.#at + LENGTH_BYTES, end));
-    this.#at = end;
+  /** The least record. It must not be read while `add` or `shift` is in progress. */
+  get head(): T | undefined {
+    const first = this.#merge?.first;
+    return first?.batch[first.row];
   }
 
-  async #turnPage(length: number | undefined): Promise<void> {
-    const start = this.#offset - (this.#page.length - this.#at);
-    const left = this.#file.sizeBytes - start;
-    if (left === 0) {
-      this.head = undefined;
-      return;
-    }
-    const wanted = Math.min(left, Math.max(PAGE_BYTES, LENGTH_BYTES + (length ?? 0)));
-    const bytes = await this.#file.read(start, wanted);
-    // What was read may be the file's own memory, which is written on.
-    this.#page = Buffer.from(bytes);
-    this.#at = 0;
-    this.#offset = start + wanted;
-    await this.advance();
+  /** Adds sorted records, which may sort before `head`. */
+  async add(records: readonly T[]): Promise<void> {
+    let end = 0;
+    const next = (): readonly T[] | null => {
+      const start = end;
+      end += BATCH_RECORDS;
+      return start < records.length ? records.slice(start, end) : null;
+    };
+    await this.#sort.addRun({ next });
+    this.#merge = await this.#sort.merge();
+  }
+
+  /** Removes `head`, which must exist. */
+  shift(): ValueOrPromise<void> {
+    return this.#merge?.advance();
   }
 
   close(): Promise<void> {
-    return this.#file.close();
+    this.#merge = undefined;
+    return this.#sort.close();
   }
 }
 
-export class SortedRuns<T> {
-  readonly #files: TemporaryFiles;
-  readonly #order: RecordOrder<T>;
-  /** Each with a head; those at their end are closed. */
-  #runs: Run<T>[] = [];
-
-  constructor(files: TemporaryFiles, order: RecordOrder<T>) {
-    this.#files = files;
-    this.#order = order;
+function writeRecords(file: SpillFile, records: readonly Buffer[], blocks: SpillBlock[]): void {
+  let parts: Buffer[] = [];
+  let size = 0;
+  for (const [i, record] of records.entries()) {
+    const length = Buffer.allocUnsafe(LENGTH_BYTES);
+    length.writeUInt32BE(record.length);
+    parts.push(length, record);
+    size += LENGTH_BYTES + record.length;
+    if (size < SPILL_BLOCK_BYTES && i + 1 < records.length) continue;
+    blocks.push(file.append(Buffer.concat(parts, size)));
+    [parts, size] = [[], 0];
   }
+}
 
-  get isEmpty(): boolean {
-    return this.#runs.length === 0;
-  }
-
-  /** The first record of all. */
-  get head(): T | undefined {
-    return this.#first()?.head;
-  }
-
-  /** Takes a sorted piece in; it may hold records that belong in front of `head`. */
-  async add(records: Iterable<T>): Promise<void> {
-    if (this.#runs.length >= MAX_RUNS) await this.#join();
-    await this.#write(records);
-  }
-
-  /** Leaves the first record behind. */
-  shift(): ValueOrPromise<void> {
-    const first = this.#first();
-    if (first === undefined) return;
-    const moved = first.advance();
-    return isPromise(moved) ? moved.then(() => this.#dropEnded(first)) : this.#dropEnded(first);
-  }
-
-  async close(): Promise<void> {
-    const runs = this.#runs;
-    this.#runs = [];
-    await Promise.all(runs.map((run) => run.close()));
-  }
-
-  async #write(records: Iterable<T> | AsyncIterable<T>): Promise<void> {
-    const file = this.#files.create();
-    for await (const record of records) {
-      const bytes = this.#order.encode(record);
-      const length = Buffer.allocUnsafe(LENGTH_BYTES);
-      length.writeUInt32BE(bytes.length);
-      file.append(length);
-      file.append(bytes);
-      const written = file.whenWritten();
-      if (written !== undefined) await written;
-    }
-    const run = new Run(file, this.#order);
-    await run.advance();
-    if (run.head === undefined) await run.close();
-    else this.#runs.push(run);
-  }
-
-  async #join(): Promise<void> {
-    const joined = new SortedRuns(this.#files, this.#order);
-    joined.#runs = this.#runs;
-    this.#runs = [];
-    await this.#write(joined.#drain());
-  }
-
-  async *#drain(): AsyncGenerator<T, void> {
-    for (let record = this.head; record !== undefined; record = this.head) {
-      yield record;
-      await this.shift();
-    }
-  }
-
-  #first(): Run<T> | undefined {
-    let first = this.#runs[0];
-    for (let i = 1; i < this.#runs.length; i++) {
-      const run = this.#runs[i] as Run<T>;
-      if (this.#order.compare(run.head as T, first?.head as T) < 0) first = run;
-    }
-    return first;
-  }
-
-  #dropEnded(run: Run<T>): ValueOrPromise<void> {
-    if (run.head !== undefined) return;
-    this.#runs = this.#runs.filter((other) => other !== run);
-    return run.close();
+function* recordsIn(block: Uint8Array): Generator<Uint8Array> {
+  const bytes = Buffer.from(block.buffer, block.byteOffset, block.length);
+  for (let at = 0; at < bytes.length; ) {
+    const end = at + LENGTH_BYTES + bytes.readUInt32BE(at);
+    yield bytes.subarray(at + LENGTH_BYTES, end);
+    at = end;
   }
 }

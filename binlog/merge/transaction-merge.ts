@@ -4,7 +4,7 @@
  * to disk, whether they are one large transaction or many small ones that a lagging region holds back.
  */
 
-import { PassingMap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { Heap, PassingMap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isBinlogImage } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -21,7 +21,6 @@ import {
 import { unfold } from './images.ts';
 import { type ChangeSource, LargeTransaction, sizeOf, unfoldLarge } from './large-transaction.ts';
 import { SortedRuns } from './sorted-runs.ts';
-import { TransactionQueue } from './transaction-queue.ts';
 
 export interface MergeOptions {
   readonly files: TemporaryFiles;
@@ -37,7 +36,7 @@ export interface Gathering extends TransactionName {
 
 export class TransactionMerge {
   readonly #options: MergeOptions;
-  readonly #queue = new TransactionQueue<Gathering>(compareTransactions);
+  readonly #queue = new Heap<Gathering>((left, right) => compareTransactions(left, right) < 0);
   readonly #open = new PassingMap<Ts, Gathering>();
   readonly #runs: SortedRuns<GatheredChange>;
   /** The spilled transactions that changed a row more than once. */

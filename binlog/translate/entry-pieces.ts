@@ -3,23 +3,22 @@
  * may still change stays in memory.
  */
 
-import { defined, type TemporaryFile, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type SpillBlock, SpillFile, type TemporaryFiles, type ValueOrPromise } from '../../base/index.ts';
 
 /** Of one transaction. */
 const MAX_MEMORY_BYTES = 4 << 20;
 
-type Piece = Buffer | { readonly offset: number; readonly length: number };
+type Piece = Buffer | SpillBlock;
 
 export class EntryPieces {
-  readonly #temporaryFiles: TemporaryFiles;
+  readonly #file: SpillFile;
   readonly #pieces: Piece[] = [];
-  #file: TemporaryFile | undefined;
   #memoryBytes = 0;
   #next = 0;
   byteLength = 0;
 
   constructor(temporaryFiles: TemporaryFiles) {
-    this.#temporaryFiles = temporaryFiles;
+    this.#file = new SpillFile(temporaryFiles);
   }
 
   /** Whole events, which are the pieces' from now on. */
@@ -31,8 +30,7 @@ export class EntryPieces {
       this.#pieces.push(events);
       return;
     }
-    this.#file ??= this.#temporaryFiles.create();
-    this.#pieces.push({ offset: this.#file.append(events), length: events.length });
+    this.#pieces.push(this.#file.append(events));
   }
 
   /** Events that `replace` may still change; answers their place. */
@@ -49,7 +47,7 @@ export class EntryPieces {
 
   /** A promise while too much waits for the disk. */
   whenWritten(): Promise<void> | undefined {
-    return this.#file?.whenWritten();
+    return this.#file.whenWritten();
   }
 
   /** Whole events in order, for the caller to change; empty at the end only. */
@@ -58,11 +56,10 @@ export class EntryPieces {
     if (piece === undefined) return Buffer.alloc(0);
     this.#next++;
     if (Buffer.isBuffer(piece)) return piece;
-    const bytes = defined(this.#file, 'what is not in memory is in a file').read(piece.offset, piece.length);
-    return bytes instanceof Promise ? bytes.then((read) => Buffer.from(read)) : Buffer.from(bytes);
+    return chain(this.#file.read(piece.offset, piece.length), (bytes) => Buffer.from(bytes));
   }
 
   close(): void {
-    void this.#file?.close();
+    void this.#file.close();
   }
 }

@@ -4,6 +4,7 @@
  * of ASCII characters, so that a character between two of them gets a digit between theirs and ends the head.
  */
 
+import { lowerBound } from '../../base/index.ts';
 import type { Weights } from './weight-table.ts';
 
 /** `from`: characters at the beginning that all texts share and that are left out; ASCII only. */
@@ -44,13 +45,7 @@ class Ranks {
 
   /** Even for a weight that no ASCII character has. */
   #digitOf(weight: number): number {
-    let low = 0;
-    let high = this.#weights.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#weights[middle] as number) < weight) low = middle + 1;
-      else high = middle;
-    }
+    const low = lowerBound(this.#weights, weight);
     return this.#weights[low] === weight ? 2 * low + 1 : 2 * low;
   }
 

@@ -5,6 +5,8 @@
  * as z(difference to the last run's first). Code points outside all runs have computed weights: the collation's rule.
  */
 
+import { partitionPoint } from '../../base/index.ts';
+
 /** Weights of one code point: none for characters the collation ignores. */
 export type Weights = readonly number[];
 
@@ -80,14 +82,8 @@ export class WeightTable {
 
   #find(codePoint: number): Weights {
     this.#decodeUpTo(codePoint);
-    let low = 0;
-    let high = this.#runs.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      if ((this.#runs[middle]?.end ?? 0) <= codePoint) low = middle + 1;
-      else high = middle;
-    }
-    const run = this.#runs[low];
+    const runs = this.#runs;
+    const run = runs[partitionPoint(0, runs.length, (at) => runs[at]!.end <= codePoint)];
     if (run !== undefined && run.start <= codePoint) return weightsInRun(run, codePoint);
     if (this.#options.decomposeHangul && codePoint >= HANGUL_START && codePoint < HANGUL_END) {
       return this.#hangul(codePoint);

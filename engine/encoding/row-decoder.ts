@@ -254,6 +254,7 @@ class OpenRow {
 
   /** Binary search among the ids of slots from … to − 1; −1 when absent. */
   find(id: number, from: number, to: number): number {
+    // Not `partitionPoint`, because its callback would slow down each column of each row.
     let low = from;
     let high = to - 1;
     while (low <= high) {

@@ -3,6 +3,7 @@
  * shift the rank come first, then what must be there, then what must not.
  */
 
+import { LruCache } from '../../base/index.ts';
 import { defaultCollation, findCollation } from '../charset/collations.ts';
 import type { SearchNode } from './search-query.ts';
 import { type Words, wordsOf } from './words.ts';
@@ -159,7 +160,7 @@ function find(node: SearchNode, row: SearchedRow): Found {
 }
 
 const MAX_KEPT = 8;
-const kept = new Map<string, { readonly relevance: Relevance; readonly words: Words }>();
+const kept = new LruCache<string, { readonly relevance: Relevance; readonly words: Words }>(MAX_KEPT);
 
 /** The figures as a parameter holds them; read again only when they are others. */
 export function relevanceOf(text: string): { readonly relevance: Relevance; readonly words: Words } {
@@ -168,7 +169,6 @@ export function relevanceOf(text: string): { readonly relevance: Relevance; read
     const figures = JSON.parse(text) as SearchFigures;
     const collation = findCollation(figures.collation) ?? defaultCollation;
     found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser) };
-    if (kept.size >= MAX_KEPT) kept.delete(kept.keys().next().value as string);
     kept.set(text, found);
   }
   return found;

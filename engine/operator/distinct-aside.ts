@@ -13,7 +13,7 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, plainVector } from '../vector/row-store.ts';
 import type { BlockReader } from './block-reader.ts';
 import { Partitions } from './partitions.ts';
-import { SpillFile } from './spill-file.ts';
+import { BatchSpillFile } from './spill-file.ts';
 
 const GROUP_TYPE = bigintType();
 
@@ -24,7 +24,7 @@ export class DistinctAside {
   readonly #types: readonly FieldType[];
   readonly #context: EvaluationContext;
   readonly #level: number;
-  #file: SpillFile | undefined;
+  #file: BatchSpillFile | undefined;
   #parts: Partitions | undefined;
 
   /** `types`: of the rows that the aggregate is computed over. */
@@ -50,7 +50,7 @@ export class DistinctAside {
     if (this.#parts !== undefined) return this.#add(batch, distinct.refused, this.#parts);
     if (!spill.isDue('table', heldBytes, 0)) return;
     distinct.close();
-    this.#file = new SpillFile(spill);
+    this.#file = new BatchSpillFile(spill);
     const keyTypes = this.#args.map((arg) => arg.type);
     this.#parts = new Partitions(this.#file, [...this.#types, GROUP_TYPE], keyTypes, this.#level);
   }

@@ -1,13 +1,13 @@
 /** Rows that are kept to be read later, once or more often: in memory, and on disk when that gets short. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type SpillBlock, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, sliceBatch } from '../vector/row-store.ts';
 import { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
-import { type Block, SpillFile } from './spill-file.ts';
+import { BatchSpillFile } from './spill-file.ts';
 
 export type HoldingContext = Pick<EvaluationContext, 'memory' | 'spill'>;
 
@@ -16,8 +16,8 @@ export class HeldRows {
   readonly #context: HoldingContext;
   readonly #onClose: (() => void) | undefined;
   #batches: Batch[] = [];
-  readonly #blocks: Block[] = [];
-  #file: SpillFile | undefined;
+  readonly #blocks: SpillBlock[] = [];
+  #file: BatchSpillFile | undefined;
   #length = 0;
   #charged = 0;
 
@@ -38,7 +38,7 @@ export class HeldRows {
     const bytes = batchBytes(batch);
     const { memory, spill } = this.#context;
     if (spill?.isDue('table', this.#charged, bytes) === true) {
-      this.#file = new SpillFile(spill);
+      this.#file = new BatchSpillFile(spill);
       return this.#moveToDisk(this.#file, batch);
     }
     memory.consume(bytes);
@@ -46,12 +46,12 @@ export class HeldRows {
     this.#batches.push(batch);
   }
 
-  #write(file: SpillFile, batch: Batch): ValueOrPromise<void> {
+  #write(file: BatchSpillFile, batch: Batch): ValueOrPromise<void> {
     file.write(batch, this.#blocks);
     return file.whenWritten();
   }
 
-  async #moveToDisk(file: SpillFile, last: Batch): Promise<void> {
+  async #moveToDisk(file: BatchSpillFile, last: Batch): Promise<void> {
     const batches = this.#batches;
     this.#batches = [];
     for (const batch of batches) await this.#write(file, batch);

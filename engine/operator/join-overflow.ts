@@ -1,6 +1,6 @@
 /** A join that does not fit into memory: both sides go to disk, by the hash of their keys where that helps, and meet there. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, type SpillBlock, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
@@ -12,7 +12,7 @@ import type { JoinTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
 import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
-import { type Block, SpillFile } from './spill-file.ts';
+import { BatchSpillFile } from './spill-file.ts';
 
 /** Parts of parts of parts that are still too large share few keys: cutting them further is of no use. */
 const MAX_LEVELS = 3;
@@ -32,7 +32,7 @@ interface Side {
 }
 
 export class JoinOverflow {
-  readonly #file: SpillFile;
+  readonly #file: BatchSpillFile;
   readonly #left: Side;
   readonly #right: Side;
   readonly #makeJoin: JoinMaker;
@@ -42,7 +42,7 @@ export class JoinOverflow {
   constructor(sides: JoinSides, options: JoinOptions, context: EvaluationContext, level: number, makeJoin: JoinMaker) {
     const { kind, nullAware, leftKeys, rightKeys } = options;
     const isCut = leftKeys.length > 0 && kind !== 'null-aware anti' && nullAware !== true && level < MAX_LEVELS;
-    const file = new SpillFile(context.spill!);
+    const file = new BatchSpillFile(context.spill!);
     this.#file = file;
     this.#keepsRight = kind === 'right';
     const cut = (types: readonly FieldType[], keys: JoinOptions['leftKeys']): Side => {
@@ -102,8 +102,8 @@ export class JoinOverflow {
   }
 }
 
-function whole(file: SpillFile, types: readonly FieldType[]): Side {
-  const blocks: Block[] = [];
+function whole(file: BatchSpillFile, types: readonly FieldType[]): Side {
+  const blocks: SpillBlock[] = [];
   return {
     add: (batch) => {
       file.write(batch, blocks);

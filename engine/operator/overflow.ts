@@ -14,7 +14,7 @@ import type { BlockReader } from './block-reader.ts';
 import type { Operator } from './operator.ts';
 import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
-import { SpillFile } from './spill-file.ts';
+import { BatchSpillFile } from './spill-file.ts';
 
 /** Rows of one input that are set aside. */
 class Aside {
@@ -24,7 +24,7 @@ class Aside {
 
   constructor(
     context: EvaluationContext,
-    file: SpillFile,
+    file: BatchSpillFile,
     types: readonly FieldType[],
     keys: readonly CompiledExpression[],
     level: number,
@@ -52,11 +52,11 @@ class Aside {
 
 /** What is worked through once all rows are there. */
 class Remainder {
-  protected readonly file: SpillFile;
+  protected readonly file: BatchSpillFile;
   #rest: Sequence | undefined;
 
   constructor(context: EvaluationContext) {
-    this.file = new SpillFile(context.spill!);
+    this.file = new BatchSpillFile(context.spill!);
   }
 
   protected workThrough(parts: readonly Operator[]): void {

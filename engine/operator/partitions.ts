@@ -4,13 +4,14 @@
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
+import { type SpillBlock } from '../../base/index.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, RowStore } from '../vector/row-store.ts';
 import { BlockReader } from './block-reader.ts';
-import type { Block, SpillFile } from './spill-file.ts';
+import type { BatchSpillFile } from './spill-file.ts';
 
 export const PARTITIONS = 16;
 
@@ -18,15 +19,15 @@ export const PARTITIONS = 16;
 const BUFFERED_ROWS = 512;
 
 export class Partitions {
-  readonly #file: SpillFile;
+  readonly #file: BatchSpillFile;
   readonly #types: readonly FieldType[];
   readonly #keyFunctions: readonly ((value: Datum) => GroupKey)[];
   readonly #seed: number;
   readonly #buffers: RowStore[];
-  readonly #parts: Block[][];
+  readonly #parts: SpillBlock[][];
 
   /** `level`: 0 for the whole input, 1 for its parts … */
-  constructor(file: SpillFile, types: readonly FieldType[], keyTypes: readonly FieldType[], level: number) {
+  constructor(file: BatchSpillFile, types: readonly FieldType[], keyTypes: readonly FieldType[], level: number) {
     this.#file = file;
     this.#types = types;
     this.#keyFunctions = keyTypes.map(groupKeyOf);

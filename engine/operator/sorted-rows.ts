@@ -4,20 +4,17 @@
  * go to disk as one. Keys that are computed are kept beside the rows, since some are never the same twice (RAND()).
  */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { type BatchSource, chain, ExternalSort, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { batchBytes, RowStore, sliceBatch } from '../vector/row-store.ts';
+import { decodeBatch } from '../vector/batch-codec.ts';
+import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
 import { KeyOrder, MAX_SORTED_ROWS } from './key-order.ts';
-import { Merge, type MergeOptions, OnlyRun, type SortedRun, type SortedSource } from './merge.ts';
+import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';
 import type { SortItem } from './sort-key.ts';
-import { BLOCK_BYTES, type Block, SpillFile } from './spill-file.ts';
-
-/** Runs on disk that are read at a time, and what their blocks may hold together; at least two runs are. */
-const MAX_FAN_IN = 64;
-const MAX_MERGED_BYTES = MAX_FAN_IN * BLOCK_BYTES;
+import { BatchSpillFile } from './spill-file.ts';
 
 /** Of a run whose rows may have to be compared one by one: some milliseconds. */
 const MAX_COMPARED_ROWS = 16_384;
@@ -57,17 +54,17 @@ export class KeyedRows {
 export class SortedRows {
   readonly #keyed: KeyedRows;
   readonly #context: EvaluationContext;
-  readonly #merging: Omit<MergeOptions, 'file'>;
+  readonly #output: readonly FieldType[];
   #store: RowStore;
   #runs: SortedRun[] = [];
-  #file: SpillFile | undefined;
-  #merge: SortedSource | undefined;
+  #spilled: ExternalSort<Batch, BatchSpillFile> | undefined;
+  #merge: BatchSource<Batch> | undefined;
   #charged = 0;
 
   constructor(types: readonly FieldType[], keyed: KeyedRows, context: EvaluationContext) {
     this.#keyed = keyed;
     this.#context = context;
-    this.#merging = { order: keyed.order, types: keyed.types, emitted: types };
+    this.#output = types;
     this.#store = new RowStore(keyed.types);
   }
 
@@ -98,67 +95,47 @@ export class SortedRows {
     const { order } = this.#keyed;
     const prefix = order.sharedPrefix(rows);
     const sorted = order.sort(rows, order.heads(rows, prefix.length));
-    this.#runs.push({ kind: 'memory', rows: this.#store.gather(sorted), prefix });
+    this.#runs.push({ rows: this.#store.gather(sorted), prefix });
     this.#store = new RowStore(this.#keyed.types);
   }
 
-  /** What is in memory becomes a run on disk. */
+  /** Merges the runs in memory into one run on disk. */
   async #spill(): Promise<void> {
     this.#closeRun();
-    const inMemory = this.#runs.filter((run) => run.kind === 'memory');
-    this.#runs = this.#runs.filter((run) => run.kind === 'disk');
-    this.#runs.push(await this.#write(inMemory));
-    this.#context.memory.release(this.#charged);
+    const { order, types } = this.#keyed;
+    const context = this.#context;
+    this.#spilled ??= new ExternalSort({
+      order: rowOrder(order, 0),
+      gather: gatherColumns(types),
+      write: (file, batch, blocks) => file.write(batch, blocks),
+      decode: (block) => decodeBatch(block, types),
+      createFile: () => new BatchSpillFile(context.spill!),
+      isContinuous: false,
+      yieldPoint: () => {
+        context.checkInterrupted();
+        return context.yieldIfDue?.();
+      },
+    });
+    await this.#spilled.addRun(mergeRuns(this.#runs.splice(0), order, types));
+    context.memory.release(this.#charged);
     this.#charged = 0;
   }
 
-  async #write(runs: readonly SortedRun[]): Promise<SortedRun & { readonly kind: 'disk' }> {
-    this.#file ??= new SpillFile(this.#context.spill!);
-    const file = this.#file;
-    const { types } = this.#keyed;
-    const merge = new Merge(runs, { ...this.#merging, emitted: types, file });
-    const blocks: Block[] = [];
-    for (let batch = await merge.next(); batch !== null; batch = await merge.next()) {
-      file.write(batch, blocks);
-      await (file.whenWritten() ?? this.#context.yieldIfDue?.());
-      this.#context.checkInterrupted();
-    }
-    return { kind: 'disk', blocks, prefix: '' };
-  }
-
-  /** The next rows, without their keys; null at the end. No row may be added any more. */
+  /** Returns the next rows without their keys, or null at the end. No rows may be added after the first call. */
   next(): ValueOrPromise<Batch | null> {
     if (this.#merge !== undefined) return this.#merge.next();
-    return chain(this.#finish(), (merge) => merge.next());
+    this.#closeRun();
+    const spilled = this.#spilled;
+    const merged = spilled ? this.#mergeSpilled(spilled) : mergeRuns(this.#runs, this.#keyed.order, this.#output);
+    return chain(merged, (merge) => {
+      this.#merge = merge;
+      return merge.next();
+    });
   }
 
-  #finish(): ValueOrPromise<SortedSource> {
-    if (this.#file === undefined) {
-      this.#closeRun();
-      return this.#startMerge();
-    }
-    return this.#reduce().then(() => this.#startMerge());
-  }
-
-  #startMerge(): SortedSource {
-    const [first, second] = this.#runs;
-    this.#merge =
-      first?.kind === 'memory' && second === undefined
-        ? new OnlyRun(first.rows, this.#merging.emitted.length)
-        : new Merge(this.#runs, { ...this.#merging, file: this.#file });
-    return this.#merge;
-  }
-
-  /** Merges neighbours until few enough runs are left to be read together. */
-  async #reduce(): Promise<void> {
-    if (this.#store.length > 0 || this.#runs.some((run) => run.kind === 'memory')) await this.#spill();
-    for (;;) {
-      const width = fanInOf(this.#runs);
-      if (this.#runs.length <= width) return;
-      const merged: SortedRun[] = [];
-      for (let i = 0; i < this.#runs.length; i += width) merged.push(await this.#write(this.#runs.slice(i, i + width)));
-      this.#runs = merged;
-    }
+  async #mergeSpilled(spilled: ExternalSort<Batch, BatchSpillFile>): Promise<BatchSource<Batch>> {
+    if (this.#runs.length > 0) await this.#spill();
+    return (await spilled.merge()).batches(gatherColumns(this.#output), MAX_BATCH_ROWS);
   }
 
   close(): ValueOrPromise<void> {
@@ -167,16 +144,8 @@ export class SortedRows {
     this.#runs = [];
     this.#merge = undefined;
     this.#store = new RowStore(this.#keyed.types);
-    const file = this.#file;
-    this.#file = undefined;
-    return file?.close();
+    const spilled = this.#spilled;
+    this.#spilled = undefined;
+    return spilled?.close();
   }
-}
-
-function fanInOf(runs: readonly SortedRun[]): number {
-  let largest = BLOCK_BYTES;
-  for (const run of runs) {
-    if (run.kind === 'disk') for (const { heapBytes } of run.blocks) largest = Math.max(largest, heapBytes);
-  }
-  return Math.max(2, Math.min(MAX_FAN_IN, Math.floor(MAX_MERGED_BYTES / largest)));
 }

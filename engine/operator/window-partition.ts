@@ -1,6 +1,6 @@
 /** One partition of a window: peers, frames, and the value of each function for each row. */
 
-import { chain, type ValueOrPromise } from '../../base/index.ts';
+import { chain, partitionPoint, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import type { Accumulator } from '../expression/aggregate/accumulator.ts';
 import { type CompiledAggregate, compileAggregate } from '../expression/aggregate/compile-aggregate.ts';
@@ -106,19 +106,15 @@ export class Partition {
   #rangeBoundary(target: CompiledExpression, row: number, isEnd: boolean): number {
     const item = this.#orderBy[0]!;
     this.#orderValues ??= item.expression.evaluate(this.rows, this.#context).values;
-    if (this.#orderValues[row] === null) return isEnd ? this.peerEnd[row]! : this.peerStart[row]!;
+    const values = this.#orderValues;
+    if (values[row] === null) return isEnd ? this.peerEnd[row]! : this.peerStart[row]!;
     const wanted = target.evaluateRow(rowAt(this.rows, row), this.#context);
-    const compare = mixedComparator(item.expression.type, target.type);
+    const compare = nullsFirst(mixedComparator(item.expression.type, target.type));
     const sign = item.descending ? -1 : 1;
-    let low = 0;
-    let high = this.length;
-    while (low < high) {
-      const middle = (low + high) >> 1;
-      const order = nullsFirst(compare)(this.#orderValues[middle]!, wanted) * sign;
-      if (order < 0 || (isEnd && order === 0)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, this.length, (at) => {
+      const order = compare(values[at]!, wanted) * sign;
+      return order < 0 || (isEnd && order === 0);
+    });
   }
 }
 

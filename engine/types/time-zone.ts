@@ -3,6 +3,7 @@
  * per zone and year, because asking the runtime costs microseconds and a row asks for every TIMESTAMP it holds.
  */
 
+import { partitionPoint } from '../../base/index.ts';
 import type { TimeZone } from '../expression/evaluation-context.ts';
 
 const MICROS_PER_SECOND = 1_000_000;
@@ -93,14 +94,7 @@ class NamedTimeZone implements TimeZone {
   /** The first second after `low` whose offset is no longer that of `low`. */
   #bisect(low: number, high: number): number {
     const offset = this.#ask(low);
-    let from = low;
-    let to = high;
-    while (to - from > 1) {
-      const middle = Math.floor((from + to) / 2);
-      if (this.#ask(middle) === offset) from = middle;
-      else to = middle;
-    }
-    return to;
+    return partitionPoint(low + 1, high, (instant) => this.#ask(instant) === offset);
   }
 
   /** The runtime's answer: the local wall clock of the instant, read as if it were UTC, minus the instant. */

@@ -4,7 +4,7 @@
  * must send.
  */
 
-import { type Key, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
+import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
 import type { RegionInstruction } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
@@ -45,7 +45,7 @@ export class Coordinator {
   readonly #schedulers = newSchedulers();
   readonly #slowStores = new SlowStores();
   #slowStore: StoreId | undefined;
-  readonly #recentSplits = new Map<RegionId, number>();
+  readonly #recentSplits = new LruCache<RegionId, number>(MAX_RECENT_SPLITS);
   #lastSplitAtMs = Number.NEGATIVE_INFINITY;
   #splitRunMs = 0;
   /** The recently changed regions, which are checked ahead of the patrol. */
@@ -76,7 +76,7 @@ export class Coordinator {
   get memory(): ScheduleMemory {
     return {
       operators: this.operators,
-      splits: this.#recentSplits,
+      splits: this.#recentSplits.entries,
       splitRunMs: this.#splitRunMs,
       startedAtMs: this.#startedAtMs,
       slowStore: this.#slowStore,
@@ -87,14 +87,7 @@ export class Coordinator {
     const sinceMs = nowMs - this.#lastSplitAtMs;
     this.#splitRunMs = sinceMs < SPLIT_STEP_MS ? this.#splitRunMs + sinceMs : 0;
     this.#lastSplitAtMs = nowMs;
-    for (const regionId of regionIds) {
-      this.#recentSplits.delete(regionId);
-      this.#recentSplits.set(regionId, nowMs);
-    }
-    for (const oldest of this.#recentSplits.keys()) {
-      if (this.#recentSplits.size <= MAX_RECENT_SPLITS) break;
-      this.#recentSplits.delete(oldest);
-    }
+    for (const regionId of regionIds) this.#recentSplits.set(regionId, nowMs);
   }
 
   /** True if an operator has ended while more work was waiting, so that `feed` should run before the next tick. */
@@ -131,7 +124,7 @@ export class Coordinator {
   }
 
   #withMemory(seen: ClusterView): ClusterView {
-    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits, splitRunMs: this.#splitRunMs };
+    return { ...seen, slowStore: this.#slowStore, splits: this.#recentSplits.entries, splitRunMs: this.#splitRunMs };
   }
 
   /** Starts operators that scatter the regions. Returns the regions that cannot be moved now. */
@@ -207,7 +200,7 @@ export class Coordinator {
       }
     }
     if (operators.count('merge') >= 2 * config.mergeScheduleLimit || this.#forgotSplits(view)) return;
-    const merge = checkMerge(view, info, operators, this.#recentSplits);
+    const merge = checkMerge(view, info, operators, this.#recentSplits.entries);
     if (merge !== undefined) operators.addPair(merge.source, merge.target, view);
   }
 

@@ -4,6 +4,7 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
+import { LruCache } from '../../base/index.ts';
 import type { RegionInstruction } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
@@ -44,7 +45,7 @@ const MAX_PATIENT_HANDOVERS = 4;
 
 export class OperatorController {
   readonly #operators = new Map<RegionId, Operator>();
-  readonly #records = new Map<RegionId, OperatorRecord>();
+  readonly #records = new LruCache<RegionId, OperatorRecord>(MAX_RECORDS);
   readonly #limits = new StoreLimits();
   readonly #influences = new Influences();
   /** The regions with a leader transfer in progress. */
@@ -80,7 +81,7 @@ export class OperatorController {
   /** Returns the region's running operator, or else its last finished one. */
   find(regionId: RegionId): OperatorRecord | undefined {
     const operator = this.#operators.get(regionId);
-    return operator === undefined ? this.#records.get(regionId) : recordOf(operator);
+    return operator === undefined ? this.#records.entries.get(regionId) : recordOf(operator);
   }
 
   /**
@@ -206,12 +207,7 @@ export class OperatorController {
     this.#handovers.delete(regionId);
     this.#influences.forget(operator);
     this.#counts[kind]--;
-    this.#records.delete(regionId);
     this.#records.set(regionId, recordOf(operator));
-    if (this.#records.size > MAX_RECORDS) {
-      const [oldest] = this.#records.keys();
-      if (oldest !== undefined) this.#records.delete(oldest);
-    }
     const other = partner === undefined ? undefined : this.#operators.get(partner);
     if (other?.plan.partner === regionId) this.#end(other, state);
   }

@@ -4,6 +4,7 @@
  */
 
 import { createHash } from 'node:crypto';
+import { LruCache } from '../../base/index.ts';
 import { type CallHeaders, RpcError } from '../../base/rpc/index.ts';
 import { SqlError } from '../../engine/index.ts';
 import { type Admission, checkPlainPassword, isStillAdmitted } from '../server/auth/plain-password.ts';
@@ -34,8 +35,12 @@ interface AdmittedLogin {
 export class Logins {
   readonly #context: LoginContext;
   readonly #isEncrypted: boolean;
-  /** By token; the one used last stands last. */
-  readonly #logins = new Map<string, AdmittedLogin>();
+  /** The logins that were evicted and must still be closed. */
+  readonly #evicted: FlightLogin[] = [];
+  /** By token. */
+  readonly #logins = new LruCache<string, AdmittedLogin>(MAX_LOGINS, {
+    onEvict: ({ login }) => this.#evicted.push(login),
+  });
 
   constructor(context: LoginContext, isEncrypted: boolean) {
     this.#context = context;
@@ -73,8 +78,7 @@ export class Logins {
     // Two calls with the same password may have come at once.
     const admitted = this.#logins.get(token) ?? { login: new FlightLogin(this.#context, identity), admission };
     this.#logins.set(token, admitted);
-    const [oldest] = this.#logins;
-    if (this.#logins.size > MAX_LOGINS && oldest !== undefined) await this.#forget(oldest[0]);
+    await this.#evicted.pop()?.close();
     return admitted;
   }
 
@@ -96,8 +100,6 @@ export class Logins {
     const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#add(token, header, host));
     if (admitted === undefined) throw new RpcError('unauthenticated', 'the login is over; log in again');
     admitted.login.usedMs = this.#context.clock.monotonicMs();
-    this.#logins.delete(token);
-    this.#logins.set(token, admitted);
     return admitted.login;
   }
 
@@ -109,13 +111,13 @@ export class Logins {
 
   tidy(): void {
     const nowMs = this.#context.clock.monotonicMs();
-    for (const [token, { login }] of this.#logins) {
+    for (const [token, { login }] of this.#logins.entries) {
       login.tidy(nowMs);
       if (nowMs - login.usedMs > LOGIN_IDLE_MS) void this.#forget(token);
     }
   }
 
   async close(): Promise<void> {
-    for (const token of [...this.#logins.keys()]) await this.#forget(token);
+    for (const token of [...this.#logins.entries.keys()]) await this.#forget(token);
   }
 }

@@ -3,7 +3,7 @@
  * that of the columns and bounds of several columns are one string.
  */
 
-import { assert, defined } from '../../base/index.ts';
+import { assert, defined, partitionPoint } from '../../base/index.ts';
 import {
   type ColumnInfo,
   compileExpression,
@@ -147,14 +147,8 @@ function makeChooser(table: TableInfo, rule: PartitionRule, parts: readonly Part
 
 /** Position of the range that the key is in; -1 behind the last one. */
 export function rangeOf(bounds: readonly string[], key: string): number {
-  let low = 0;
-  let high = bounds.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (key < (bounds[middle] as string)) high = middle;
-    else low = middle + 1;
-  }
-  return low === bounds.length ? -1 : low;
+  const at = partitionPoint(0, bounds.length, (index) => bounds[index]! <= key);
+  return at === bounds.length ? -1 : at;
 }
 
 function ruleColumns(table: TableInfo, { columns }: PartitionRule): readonly number[] {

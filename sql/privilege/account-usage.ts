@@ -4,6 +4,7 @@
  */
 
 import type { Clock } from '../../base/index.ts';
+import { LruCache } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { UNBOUNDED } from './account-options.ts';
 import { type Account, accountName } from './account-store.ts';
@@ -35,17 +36,10 @@ interface Hour {
   readonly used: { [Name in Hourly]?: number };
 }
 
-function remember<Value>(map: Map<string, Value>, name: string, value: Value): void {
-  map.delete(name);
-  map.set(name, value);
-  const [oldest] = map.keys();
-  if (map.size > MAX_COUNTED && oldest !== undefined) map.delete(oldest);
-}
-
 export class AccountUsage {
   readonly #clock: Clock;
-  readonly #failures = new Map<string, Failures>();
-  readonly #hours = new Map<string, Hour>();
+  readonly #failures = new LruCache<string, Failures>(MAX_COUNTED);
+  readonly #hours = new LruCache<string, Hour>(MAX_COUNTED);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -72,7 +66,7 @@ export class AccountUsage {
       this.#failures.delete(name);
       return;
     }
-    remember(this.#failures, name, { unlocking, count: count + 1, day });
+    this.#failures.set(name, { unlocking, count: count + 1, day });
     if (count + 1 >= failedAttempts) throw blocked(lockDays);
   }
 
@@ -85,7 +79,7 @@ export class AccountUsage {
     let hour = this.#hours.get(name);
     if (hour === undefined || nowMs - hour.sinceMs >= HOUR_MS) {
       hour = { sinceMs: nowMs, used: {} };
-      remember(this.#hours, name, hour);
+      this.#hours.set(name, hour);
     }
     const used = hour.used[what] ?? 0;
     if (used >= limit) throw sqlErrors.userLimitReached(user, HOURLY[what], limit);

@@ -3,6 +3,7 @@
  * others. Shares are of all rows, so a distribution stays of use while its table grows.
  */
 
+import { partitionPoint } from '../../base/index.ts';
 import { positionBetween } from './value-keys.ts';
 
 export interface FrequentValue {
@@ -70,14 +71,7 @@ export function shareOfKey(distribution: Distribution, key: string, growth = 1):
 
 /** The first bound that is not smaller, the last one where all are. */
 function firstBound(bounds: readonly string[], key: string): number {
-  let low = 0;
-  let high = bounds.length - 1;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((bounds[middle] as string) < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, bounds.length - 1, (at) => bounds[at]! < key);
 }
 
 /** Undefined limits are open ends; NULL lies in no range. */
@@ -105,14 +99,7 @@ export function shareBetween(
 
 /** The first of the frequent values that is not smaller. */
 function firstFrom(frequent: readonly FrequentValue[], key: string): number {
-  let low = 0;
-  let high = frequent.length;
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if ((frequent[middle] as FrequentValue).key < key) low = middle + 1;
-    else high = middle;
-  }
-  return low;
+  return partitionPoint(0, frequent.length, (at) => frequent[at]!.key < key);
 }
 
 /** Share of the histogram's rows that lie on the low side of the limit; `one` is that of a single value. */

@@ -18,7 +18,7 @@ import type { Catalog } from '../catalog/catalog.ts';
 import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
 import { collectTable } from './collect-table.ts';
-import { CollectedCache } from './collected-cache.ts';
+import { newCollectedCache } from './collected-cache.ts';
 import { CollectedFigures } from './collected-figures.ts';
 import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
 import { GuessedFigures } from './guessed-figures.ts';
@@ -77,7 +77,7 @@ interface CollectingRules {
 
 export class StatisticsKeeper {
   readonly #options: KeeperOptions;
-  readonly #cache = new CollectedCache();
+  readonly #cache = newCollectedCache();
   /** As they are in the KV, by table id. */
   readonly #counts = new Map<number, TableCount>();
   /** By identity. */
@@ -138,7 +138,7 @@ export class StatisticsKeeper {
     const rows = this.#options.catalog.statistics.rows(table.id) ?? UNKNOWN_ROWS;
     const identity = identityOf(table);
     // Those that are on their way yet do not speak for a plan.
-    return { rows, collection: this.#cache.has(identity) ? this.#collected.get(identity) : undefined };
+    return { rows, collection: this.#cache.entries.has(identity) ? this.#collected.get(identity) : undefined };
   }
 
   /** For a plan that is about to be made. */
@@ -201,7 +201,7 @@ export class StatisticsKeeper {
     }
     const { value, wasRepaired } = validateCollected(decoded);
     if (wasRepaired) this.#collectSoon(table.id);
-    this.#cache.put(identity, value);
+    this.#cache.set(identity, value);
     return value;
   }
 
@@ -307,7 +307,7 @@ export class StatisticsKeeper {
     });
     this.#counts.set(table.id, count);
     this.#collected.set(identity, count);
-    this.#cache.put(identity, collected);
+    this.#cache.set(identity, collected);
     this.#epoch++;
   }
 

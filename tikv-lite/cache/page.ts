@@ -81,6 +81,7 @@ export class Page {
       return isBelow ? ~0 : ~this.count;
     }
     const head = headOf(probe.bytes, prefixLength);
+    // Not `partitionPoint`, because its callback would slow down every read of a key.
     let low = 0;
     let high = this.count;
     while (low < high) {

@@ -3,7 +3,7 @@
  * temporary file where there is one, once more than a quota is in memory; their addresses stay.
  */
 
-import { defined, partOf, type TemporaryFile, type TemporaryFiles } from '../../base/index.ts';
+import { defined, partOf, SpillFile, type TemporaryFiles } from '../../base/index.ts';
 
 const BLOCK_BYTES = 1 << 20;
 /** Read ahead of someone who reads on where the last read ended. */
@@ -24,10 +24,9 @@ interface Window {
 const NOTHING: Window = { offset: 0, bytes: new Uint8Array(0) };
 
 export class ByteArena {
-  readonly #files: TemporaryFiles | undefined;
+  readonly #file: SpillFile | undefined;
   readonly #quotaBytes: number;
   readonly #blocks: Block[] = [];
-  #file: TemporaryFile | undefined;
   /** Blocks before this one are in the file. */
   #spilled = 0;
   #memoryBytes = 0;
@@ -37,7 +36,7 @@ export class ByteArena {
   #lastEnd = -1;
 
   constructor(files?: TemporaryFiles, quotaBytes = Number.POSITIVE_INFINITY) {
-    this.#files = files;
+    this.#file = files && new SpillFile(files);
     this.#quotaBytes = quotaBytes;
   }
 
@@ -88,12 +87,11 @@ export class ByteArena {
   }
 
   #spillOldest(): void {
-    if (this.#files === undefined) return;
+    if (this.#file === undefined) return;
     while (this.#memoryBytes > this.#quotaBytes && this.#spilled < this.#blocks.length) {
       const block = this.#blocks[this.#spilled++]!;
       const bytes = defined(block.bytes, 'a block goes to the file once');
-      this.#file ??= this.#files.create();
-      block.fileOffset = this.#file.append(bytes.subarray(0, block.usedBytes));
+      block.fileOffset = this.#file.append(bytes.subarray(0, block.usedBytes)).offset;
       this.#memoryBytes -= bytes.length;
       block.bytes = undefined;
     }

@@ -3,7 +3,7 @@
  * that keys are hashed and compared four bytes at a time.
  */
 
-import { bufferOver, type Key, readBinary, writeBinary } from '../../base/index.ts';
+import { bufferOver, type Key, partitionPoint, readBinary, writeBinary } from '../../base/index.ts';
 import { newMemory, wordsFor } from '../kv/word-copy.ts';
 import { compareKeys, type KeyWords, sortKeys } from './key-order.ts';
 
@@ -109,11 +109,5 @@ const NUMBERS = new Uint16Array(BLOCK_KEYS).map((_, i) => i);
 
 /** The first place from `from` on where `holds` does, as it does at all later ones. */
 function firstOf(order: Uint16Array, from: number, holds: (at: number) => boolean): number {
-  let low = from;
-  for (let high = order.length; low < high; ) {
-    const middle = (low + high) >> 1;
-    if (holds(order[middle]!)) high = middle;
-    else low = middle + 1;
-  }
-  return low;
+  return partitionPoint(from, order.length, (at) => !holds(order[at]!));
 }

@@ -7,6 +7,7 @@
 
 import {
   type Key,
+  LruCache,
   MAX_TS,
   NO_TS,
   physicalMsOf,
@@ -47,7 +48,7 @@ export class LockResolver {
   readonly #oracle: TimestampOracle;
   readonly #timers: Timers;
   readonly #random: Random | undefined;
-  readonly #decided = new Map<Ts, Decision>();
+  readonly #decided = new LruCache<Ts, Decision>(MAX_REMEMBERED);
 
   constructor(parts: {
     readonly router: RegionRouter;
@@ -208,10 +209,6 @@ export class LockResolver {
   }
 
   #remember(startTs: Ts, commitTs: Ts): void {
-    if (this.#decided.size >= MAX_REMEMBERED) {
-      const oldest = this.#decided.keys().next();
-      if (oldest.done !== true) this.#decided.delete(oldest.value);
-    }
     this.#decided.set(startTs, { commitTs });
   }
 }

@@ -4,7 +4,7 @@ import {
   assert,
   isPromise,
   type Key,
-  type TemporaryFile,
+  SpillFile,
   type TemporaryFiles,
   type Timers,
   type Ts,
@@ -29,18 +29,18 @@ export class PrewrittenChanges {
   readonly startTs: Ts;
   /** Undefined while the transaction may still come to nothing. */
   commitTs: Ts | undefined;
-  readonly #file: TemporaryFile;
+  readonly #file: SpillFile;
   readonly #pages: Page[] = [];
 
   constructor(startTs: Ts, files: TemporaryFiles) {
     this.startTs = startTs;
-    this.#file = files.create();
+    this.#file = new SpillFile(files);
   }
 
   /** A promise while the disk does not keep up. */
   add(changes: readonly PrewrittenChange[]): Promise<void> | undefined {
     const bytes = encode(changes);
-    const offset = this.#file.append(bytes);
+    const { offset } = this.#file.append(bytes);
     const last = this.#pages.at(-1);
     if (last === undefined || last.length >= PAGE_BYTES) this.#pages.push({ offset, length: bytes.length });
     else last.length += bytes.length;
@@ -60,7 +60,7 @@ export class PrewrittenChanges {
 
   close(): void {
     // A file that cannot be removed goes with the next start.
-    this.#file.close().catch(() => undefined);
+    Promise.resolve(this.#file.close()).catch(() => undefined);
   }
 }
 

@@ -83,6 +83,7 @@ export function findNext(entries: Entries, key: KeyPlace, from: number, end: num
 }
 
 function search(entries: Entries, key: KeyPlace, from: number, end: number, shared: number): number {
+  // Not `partitionPoint`, because its callback would slow down the inner loop of a scan.
   let low = from;
   let high = end;
   while (low < high) {

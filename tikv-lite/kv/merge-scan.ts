@@ -19,23 +19,7 @@ export function mergePending(
 ): PendingPair[] {
   if (older.length === 0) return newer as PendingPair[];
   if (newer.length === 0) return older as PendingPair[];
-  const merged: PendingPair[] = [];
-  let n = 0;
-  let o = 0;
-  for (;;) {
-    const fresh = newer[n];
-    const old = older[o];
-    if (fresh === undefined && old === undefined) return merged;
-    if (old === undefined || (fresh !== undefined && (fresh.key === old.key || fresh.key < old.key !== reverse))) {
-      if (fresh === undefined) return merged;
-      if (old !== undefined && old.key === fresh.key) o++;
-      merged.push(fresh);
-      n++;
-    } else {
-      merged.push(old);
-      o++;
-    }
-  }
+  return overlaid(older, newer, { limit: Number.POSITIVE_INFINITY, reverse, keepsTombstones: true });
 }
 
 /** At most `limit` live pairs of `base` (a prefix of the range or all of it) under `overlay`. */
@@ -46,6 +30,19 @@ export function mergePage(
   reverse: boolean,
 ): readonly KvPair[] {
   if (overlay.length === 0) return base.length <= limit ? base : base.slice(0, limit);
+  return overlaid(base, overlay, { limit, reverse, keepsTombstones: false });
+}
+
+/** A two-way merge in which a pair of `overlay` hides the pair of `base` that has the same key. */
+function overlaid(
+  base: readonly KvPair[],
+  overlay: readonly PendingPair[],
+  {
+    limit,
+    reverse,
+    keepsTombstones,
+  }: { readonly limit: number; readonly reverse: boolean; readonly keepsTombstones: boolean },
+): KvPair[] {
   const page: KvPair[] = [];
   let b = 0;
   let o = 0;
@@ -58,7 +55,7 @@ export function mergePage(
     ) {
       if (pair !== undefined && pair.key === pending.key) b++;
       o++;
-      if (pending.value !== TOMBSTONE) page.push(pending);
+      if (keepsTombstones || pending.value !== TOMBSTONE) page.push(pending);
     } else if (pair !== undefined) {
       page.push(pair);
       b++;

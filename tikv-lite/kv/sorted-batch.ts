@@ -11,6 +11,7 @@ import {
   type Key,
   type KeyRange,
   type KvPair,
+  partitionPoint,
   readBinary,
   viewOf,
   writeBinary,
@@ -179,13 +180,7 @@ export class SortedBatch {
   #countBelow(key: Key): number {
     if (key <= this.key) return 0;
     if (key > this.lastKey) return this.count;
-    let from = 0;
-    for (let to = this.count; from < to; ) {
-      const middle = (from + to) >> 1;
-      if (this.keyAt(middle) < key) from = middle + 1;
-      else to = middle;
-    }
-    return from;
+    return partitionPoint(0, this.count, (at) => this.keyAt(at) < key);
   }
 }
 

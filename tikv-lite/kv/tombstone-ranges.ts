@@ -3,7 +3,7 @@
  * readers jump over them. The engine tells of every put; removing a key changes nothing.
  */
 
-import { defined, type Key, type KeyRange, nextKey, type Ts } from '../../base/index.ts';
+import { defined, type Key, type KeyRange, nextKey, partitionPoint, type Ts } from '../../base/index.ts';
 import type { WriteOperation } from './kv-engine.ts';
 
 interface Span {
@@ -138,13 +138,7 @@ export class TombstoneRanges {
 
   /** How many end at or below the key. */
   #endingUpTo(key: Key): number {
-    let low = 0;
-    for (let high = this.#all.length; low < high; ) {
-      const middle = (low + high) >> 1;
-      if ((this.#all[middle] as Stretch).end <= key) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, this.#all.length, (at) => this.#all[at]!.end <= key);
   }
 
   /** How many start below the key. */

@@ -1,6 +1,7 @@
 /** Pending writes that came in key order, as those of a load do: they stay as they came, and are found by bisection. */
 
 import type { Key, KeyRange } from '../../base/index.ts';
+import { partitionPoint } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { KeyOperation, WriteOperation } from '../kv/kv-engine.ts';
 import { type PendingPair, TOMBSTONE } from '../kv/merge-scan.ts';
@@ -64,12 +65,6 @@ export class AscendingWrites {
 
   /** Of the operations that have lesser keys only. */
   #countBelow(key: Key): number {
-    let from = 0;
-    for (let to = this.operations.length; from < to; ) {
-      const middle = (from + to) >> 1;
-      if (lastKeyOf(this.operations[middle]!) < key) from = middle + 1;
-      else to = middle;
-    }
-    return from;
+    return partitionPoint(0, this.operations.length, (at) => lastKeyOf(this.operations[at]!) < key);
   }
 }

@@ -7,16 +7,15 @@
  * by the next start.
  */
 
-import { type KeyRange, type Logger, MIN_KEY, type RegionId } from '../../base/index.ts';
+import { type KeyRange, type Logger, LruCache, MIN_KEY, type RegionId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { EntryId } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import { clearRegionData, uncovered } from './clear-data.ts';
-import { SPACE_CHECK_MS } from './limits.ts';
+import { MAX_TOMBSTONES, SPACE_CHECK_MS } from './limits.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
 import { rangesOverlap } from './peer-directory.ts';
-import { Tombstones } from './tombstones.ts';
 
 /** How a replica ends. */
 export interface ReplicaEnd extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
@@ -42,7 +41,8 @@ export interface PeerDestructionHost {
 
 export class PeerDestruction {
   readonly #host: PeerDestructionHost;
-  readonly tombstones = new Tombstones();
+  /** Only the newest are kept, because every checkpoint stores all of them. */
+  readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
   /** Whose log and data are not gone yet. */
   readonly #leaving = new Map<RegionId, KeyRange>();
   /** Where no replica was when the store was opened; not looked through yet. */

@@ -3,7 +3,7 @@
  * initialised replicas never overlap.
  */
 
-import { assert, type Key, type KeyRange, type RegionId } from '../../base/index.ts';
+import { assert, type Key, type KeyRange, partitionPoint, type RegionId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 
 /** What the directory has to know of a replica. */
@@ -104,14 +104,6 @@ export class PeerDirectory<P extends Resident> {
 
   /** How many at the beginning satisfy `isBefore`. */
   #firstBehind(isBefore: (peer: P) => boolean): number {
-    let low = 0;
-    let high = this.#byKey.length;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      const peer = this.#byKey[middle];
-      if (peer !== undefined && isBefore(peer)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, this.#byKey.length, (at) => isBefore(this.#byKey[at]!));
   }
 }

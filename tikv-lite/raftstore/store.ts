@@ -175,7 +175,7 @@ export class Store implements PeerHost, CheckpointHost {
       storeId: this.storeId,
       resident: (regionId) => this.#peers.get(regionId),
       residentsIn: (range) => this.#peers.overlapping(range),
-      tombstone: (regionId) => this.#departures.tombstones.get(regionId),
+      tombstone: (regionId) => this.#departures.tombstones.entries.get(regionId),
       send: (messages) => this.#parts.transport.send(messages),
       monotonicMs: () => this.monotonicMs(),
       remove: (peer, mergedInto) => this.#removeStale(peer, mergedInto),
@@ -343,7 +343,7 @@ export class Store implements PeerHost, CheckpointHost {
     if (to.storeId !== this.storeId) return;
     this.#clock.heard(message.from.storeId);
     const resident = this.#peers.get(regionId);
-    const tombstone = this.#departures.tombstones.get(regionId);
+    const tombstone = this.#departures.tombstones.entries.get(regionId);
     const verdict = routeMessage(message, {
       resident,
       tombstone,
@@ -473,7 +473,7 @@ export class Store implements PeerHost, CheckpointHost {
       region.peers.find(({ storeId }) => storeId === this.storeId),
       'a part has a replica where its parent has one',
     );
-    const tombstone = this.#departures.tombstones.get(regionId);
+    const tombstone = this.#departures.tombstones.entries.get(regionId);
     if (tombstone !== undefined && tombstone.peerId >= own.peerId) return undefined;
     const blank = this.#peers.get(regionId);
     if (blank !== undefined) {
@@ -531,7 +531,7 @@ export class Store implements PeerHost, CheckpointHost {
       this.#bringTogether(source, target);
       return;
     }
-    const end = this.#departures.tombstones.get(expected.regionId);
+    const end = this.#departures.tombstones.entries.get(expected.regionId);
     const witness = target ?? (end && { epoch: end.region.epoch, installedVersion: end.installedVersion });
     if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.rollBackMerge();
     else if (this.#clock.ticks % PASS_ON_TICKS === 0) {
@@ -741,7 +741,7 @@ export class Store implements PeerHost, CheckpointHost {
 
   captureReplicas(): readonly RegionCheckpoint[] {
     this.#quietTime.checkpointBegins();
-    const replicas = captureReplicas(this.#peers, this.#departures.tombstones);
+    const replicas = captureReplicas(this.#peers, this.#departures.tombstones.entries);
     const name = nameOfCheckpoint(replicas);
     const kept = this.observers.flatMap((observer) => observer.checkpoint?.(name, this.#isClosed) ?? []);
     if (kept.length > 0) this.#loop.writeToEngine(kept);
@@ -754,7 +754,7 @@ export class Store implements PeerHost, CheckpointHost {
   }
 
   completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
-    return completeCheckpoint(captured, this.#peers, this.#departures.tombstones, this.#log);
+    return completeCheckpoint(captured, this.#peers, this.#departures.tombstones.entries, this.#log);
   }
 
   writePart(part: GroupPart): void {

@@ -7,6 +7,7 @@
  */
 
 import type { TimerHandle, Timers, Ts } from '../../base/index.ts';
+import { LruCache } from '../../base/index.ts';
 
 const CHECK_MS = 250;
 /** Checks, not time, so that a store that stood still itself reads what came meanwhile before it judges. */
@@ -75,7 +76,9 @@ interface Belonging {
 export class TxnOwners {
   readonly #timers: Timers;
   /** The one that was heard of last stands last. */
-  readonly #transactions = new Map<Ts, Belonging>();
+  readonly #transactions = new LruCache<Ts, Belonging>(MAX_TRANSACTIONS, {
+    onEvict: ({ owner }) => owner.transactions--,
+  });
   readonly #watched = new Set<Owner>();
   #checks = 0;
   #nextCheck: TimerHandle | undefined;
@@ -96,11 +99,10 @@ export class TxnOwners {
     owner.transactions++;
     this.#watched.add(owner);
     this.#nextCheck ??= this.#timers.after(CHECK_MS, () => this.#check());
-    if (this.#transactions.size > MAX_TRANSACTIONS) this.#forgetOldest();
   }
 
   ended(startTs: Ts): void {
-    const known = this.#transactions.get(startTs);
+    const known = this.#transactions.entries.get(startTs);
     if (known === undefined) return;
     this.#transactions.delete(startTs);
     known.owner.transactions--;
@@ -108,7 +110,7 @@ export class TxnOwners {
 
   /** Its client is gone: its locks are as good as expired. */
   isAbandoned(startTs: Ts): boolean {
-    return this.#transactions.get(startTs)?.owner.isGone === true;
+    return this.#transactions.entries.get(startTs)?.owner.isGone === true;
   }
 
   close(): void {
@@ -119,19 +121,14 @@ export class TxnOwners {
 
   #check(): void {
     this.#checks++;
-    for (const { atCheck } of this.#transactions.values()) {
+    for (const [startTs, { atCheck }] of this.#transactions.entries) {
       if (this.#checks - atCheck <= REMEMBERED_CHECKS) break;
-      this.#forgetOldest();
+      this.ended(startTs);
     }
     for (const owner of this.#watched) {
       if (owner.transactions > 0) owner.quietChecks++;
       else this.#watched.delete(owner);
     }
     this.#nextCheck = this.#watched.size > 0 ? this.#timers.after(CHECK_MS, () => this.#check()) : undefined;
-  }
-
-  #forgetOldest(): void {
-    const { value, done } = this.#transactions.keys().next();
-    if (done !== true) this.ended(value);
   }
 }

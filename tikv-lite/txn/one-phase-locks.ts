@@ -4,10 +4,11 @@
  */
 
 import type { Key, KeyRange, Ts } from '../../base/index.ts';
+import { lowerBound } from '../../base/index.ts';
 import { endOf } from '../kv/key-tree.ts';
 import type { Lock } from '../mvcc/lock.ts';
 import { blocksRead } from '../mvcc/read.ts';
-import { hasKey, isAscending, placeOf } from './sorted-keys.ts';
+import { hasKey, isAscending } from './sorted-keys.ts';
 
 interface Guarded {
   readonly lock: Lock;
@@ -56,8 +57,8 @@ export class OnePhaseLocks {
   ): { readonly key: Key; readonly lock: Lock } | undefined {
     let first: { readonly key: Key; readonly lock: Lock } | undefined;
     for (const { lock, keys } of this.#commits.values()) {
-      const from = placeOf(keys, range.start);
-      const to = placeOf(keys, endOf(range));
+      const from = lowerBound(keys, range.start);
+      const to = lowerBound(keys, endOf(range));
       const step = reverse ? -1 : 1;
       for (let i = reverse ? to - 1 : from; i >= from && i < to; i += step) {
         const key = keys[i]!;
@@ -71,8 +72,8 @@ export class OnePhaseLocks {
 
   *entries(range: KeyRange): IterableIterator<readonly [Key, Lock]> {
     for (const { lock, keys } of this.#commits.values()) {
-      const to = placeOf(keys, endOf(range));
-      for (let i = placeOf(keys, range.start); i < to; i++) yield [keys[i]!, lock];
+      const to = lowerBound(keys, endOf(range));
+      for (let i = lowerBound(keys, range.start); i < to; i++) yield [keys[i]!, lock];
     }
   }
 
@@ -84,7 +85,7 @@ export class OnePhaseLocks {
   /** Drops everything outside `range`. */
   retain(range: KeyRange): void {
     for (const [startTs, { lock, keys }] of this.#commits) {
-      const inside = keys.slice(placeOf(keys, range.start), placeOf(keys, endOf(range)));
+      const inside = keys.slice(lowerBound(keys, range.start), lowerBound(keys, endOf(range)));
       if (inside.length === 0) this.#commits.delete(startTs);
       else this.#commits.set(startTs, { lock, keys: inside });
     }

@@ -4,6 +4,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
+import { LruCache } from '../../base/index.ts';
 
 export interface PushedTransaction {
   readonly startTs: Ts;
@@ -15,16 +16,11 @@ export interface PushedTransaction {
 const MAX_TRANSACTIONS = 4096;
 
 export class PushedTransactions {
-  readonly #minCommitTs = new Map<Ts, Ts>();
+  readonly #minCommitTs = new LruCache<Ts, Ts>(MAX_TRANSACTIONS);
 
   note({ startTs, minCommitTs }: PushedTransaction): void {
     if (minCommitTs <= (this.#minCommitTs.get(startTs) ?? startTs)) return;
     this.#minCommitTs.set(startTs, minCommitTs);
-    if (this.#minCommitTs.size <= MAX_TRANSACTIONS) return;
-    for (const oldest of this.#minCommitTs.keys()) {
-      this.#minCommitTs.delete(oldest);
-      return;
-    }
   }
 
   /** The least timestamp at which a transaction may commit, as far as is known. */

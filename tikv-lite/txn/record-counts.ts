@@ -5,7 +5,7 @@
  * Only tables that somebody asked about are followed, and only by this leader: whatever makes it doubt its locks ends all counts.
  */
 
-import { type Key, type KeyRange, MIN_KEY, NO_TS, type Ts } from '../../base/index.ts';
+import { type Key, type KeyRange, LruCache, MIN_KEY, NO_TS, type Ts } from '../../base/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { Growth } from '../mvcc/changes.ts';
 import type { RecordCount } from './region-service.ts';
@@ -29,18 +29,16 @@ interface Tally {
 
 export class RecordCounts {
   /** By the prefix of the records; those asked about last at the end. */
-  readonly #tallies = new Map<Key, Tally>();
+  readonly #tallies = new LruCache<Key, Tally>(MAX_TABLES);
 
   /**
    * No lock of the table may be committed at or below `ts`, and nothing newer than `newestTs` was written there so far. Undefined
    * for a time that lies too far back.
    */
   at(prefix: Key, ts: Ts, newestTs: Ts): RecordCount | undefined {
-    const tally = this.#tallies.get(prefix) ?? emptyTally(newestTs);
+    const tally = this.#tallies.entries.get(prefix) ?? emptyTally(newestTs);
     if (ts < tally.horizon) return undefined;
-    this.#tallies.delete(prefix);
     this.#tallies.set(prefix, tally);
-    if (this.#tallies.size > MAX_TABLES) this.#tallies.delete(this.#tallies.keys().next().value!);
     let { growth } = tally;
     for (const { commitTs, records } of tally.recent) if (commitTs > ts) growth -= records;
     if (tally.base !== undefined) return { kind: 'known', records: tally.base + growth };
@@ -53,7 +51,7 @@ export class RecordCounts {
 
   applied(growths: readonly Growth[]): void {
     for (const { prefix, commitTs, records } of growths) {
-      const tally = this.#tallies.get(prefix);
+      const tally = this.#tallies.entries.get(prefix);
       if (tally === undefined) continue;
       // Nobody knows whether those who are counting have seen it.
       const isBelowCount = tally.base === undefined && commitTs <= tally.countedAt;
@@ -64,7 +62,7 @@ export class RecordCounts {
 
   /** Of the tables that have keys in the range; of all without one. */
   forget(range: KeyRange = { start: MIN_KEY, end: undefined }): void {
-    for (const prefix of this.#tallies.keys()) {
+    for (const prefix of this.#tallies.entries.keys()) {
       const beginsInside = rangeContains(range, prefix);
       if (beginsInside || range.start.startsWith(prefix)) this.#tallies.delete(prefix);
     }

@@ -12,6 +12,7 @@ import {
   type Key,
   MIN_KEY,
   NO_TS,
+  partitionPoint,
   type RegionId,
   type TimerHandle,
   type Timers,
@@ -127,14 +128,7 @@ export class RegionHost implements RegionObserver {
   floor(key: Key): TransactionRegion | undefined {
     const regions = this.#sorted ?? this.#sort();
     if (regions.length <= 1) return regions[0];
-    let low = 0;
-    let high = regions.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >>> 1;
-      if (regions[middle]!.range.start <= key) low = middle;
-      else high = middle - 1;
-    }
-    return regions[low];
+    return regions[partitionPoint(1, regions.length, (at) => regions[at]!.range.start <= key) - 1];
   }
 
   /** Takes over regions that lead already. */

@@ -1,6 +1,7 @@
 /** Keys in ascending order, as a set. */
 
 import type { Key } from '../../base/index.ts';
+import { lowerBound } from '../../base/index.ts';
 
 /** Each key above the one before. */
 export function isAscending(keys: readonly Key[]): boolean {
@@ -8,19 +9,7 @@ export function isAscending(keys: readonly Key[]): boolean {
   return true;
 }
 
-/** Of the first key at or behind `key`. */
-export function placeOf(keys: readonly Key[], key: Key): number {
-  let from = 0;
-  let to = keys.length;
-  while (from < to) {
-    const middle = (from + to) >> 1;
-    if (keys[middle]! < key) from = middle + 1;
-    else to = middle;
-  }
-  return from;
-}
-
 /** Of keys that are not none. Most that are asked for lie before or behind all of them. */
 export function hasKey(keys: readonly Key[], key: Key): boolean {
-  return key >= keys[0]! && key <= keys[keys.length - 1]! && keys[placeOf(keys, key)] === key;
+  return key >= keys[0]! && key <= keys[keys.length - 1]! && keys[lowerBound(keys, key)] === key;
 }

@@ -1,5 +1,7 @@
 /** Virtual time: a binary heap of events ordered by (time, sequence). One queue drives a whole simulated world. */
 
+import { Heap } from '../../collections/heap.ts';
+
 interface Event {
   readonly atMs: number;
   readonly sequence: number;
@@ -11,7 +13,7 @@ function before(a: Event, b: Event): boolean {
 }
 
 export class EventQueue {
-  readonly #heap: Event[] = [];
+  readonly #heap = new Heap(before);
   #nowMs = 0;
   #sequence = 0;
 
@@ -27,7 +29,7 @@ export class EventQueue {
   /** Runs `run` `delayMs` from now; events of the same instant run in the order they were scheduled. */
   schedule(delayMs: number, run: () => void): { cancel(): void } {
     const event: Event = { atMs: this.#nowMs + Math.max(0, delayMs), sequence: this.#sequence++, run };
-    this.#push(event);
+    this.#heap.add(event);
     return {
       cancel: () => {
         event.run = undefined;
@@ -38,7 +40,7 @@ export class EventQueue {
   /** Runs the next event; false when none is left. */
   step(): boolean {
     this.#dropCancelled();
-    const event = this.#pop();
+    const event = this.#heap.shift();
     if (event === undefined) return false;
     this.#nowMs = event.atMs;
     event.run?.();
@@ -48,52 +50,16 @@ export class EventQueue {
   /** The instant of the next event. */
   nextAtMs(): number | undefined {
     this.#dropCancelled();
-    return this.#heap[0]?.atMs;
+    return this.#heap.first?.atMs;
   }
 
   #dropCancelled(): void {
-    for (let top = this.#heap[0]; top !== undefined && top.run === undefined; top = this.#heap[0]) this.#pop();
+    for (let top = this.#heap.first; top !== undefined && top.run === undefined; top = this.#heap.first)
+      this.#heap.shift();
   }
 
   /** Lets time pass without an event. */
   advanceTo(atMs: number): void {
     this.#nowMs = Math.max(this.#nowMs, atMs);
-  }
-
-  #push(event: Event): void {
-    const heap = this.#heap;
-    let at = heap.length;
-    heap.push(event);
-    while (at > 0) {
-      const parentAt = (at - 1) >> 1;
-      const parent = heap[parentAt];
-      if (parent === undefined || !before(event, parent)) break;
-      heap[at] = parent;
-      at = parentAt;
-    }
-    heap[at] = event;
-  }
-
-  #pop(): Event | undefined {
-    const heap = this.#heap;
-    const top = heap[0];
-    const last = heap.pop();
-    if (top === undefined || last === undefined || heap.length === 0) return top;
-    let at = 0;
-    for (;;) {
-      let childAt = 2 * at + 1;
-      let child = heap[childAt];
-      if (child === undefined) break;
-      const right = heap[childAt + 1];
-      if (right !== undefined && before(right, child)) {
-        childAt++;
-        child = right;
-      }
-      if (!before(child, last)) break;
-      heap[at] = child;
-      at = childAt;
-    }
-    heap[at] = last;
-    return top;
   }
 }

@@ -1,5 +1,6 @@
 /** Containment and search in JSON values. */
 
+import { partitionPoint } from '../../../base/index.ts';
 import { isJsonArray, isJsonObject, type JsonNode, type JsonObject } from '../../types/json.ts';
 import { compareJson } from './compare-json.ts';
 import { memberLocation } from './json-path.ts';
@@ -11,14 +12,8 @@ const FEW_CELLS = 32;
 function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
   const sorted = cells.toSorted(compareJson);
   return (value) => {
-    for (let low = 0, high = sorted.length; low < high; ) {
-      const middle = (low + high) >>> 1;
-      const order = compareJson(sorted[middle] as JsonNode, value);
-      if (order === 0) return true;
-      if (order < 0) low = middle + 1;
-      else high = middle;
-    }
-    return false;
+    const at = partitionPoint(0, sorted.length, (index) => compareJson(sorted[index] as JsonNode, value) < 0);
+    return at < sorted.length && compareJson(sorted[at] as JsonNode, value) === 0;
   };
 }
 

@@ -3,7 +3,7 @@
  * each of which the same rules apply.
  */
 
-import { type Key, type KeyRange, MIN_KEY } from '../../../base/index.ts';
+import { type Key, type KeyRange, MIN_KEY, partitionPoint } from '../../../base/index.ts';
 import { DEFAULT_GROUP, DEFAULT_RULE, type PlacementRule, type RuleGroup, type RuleGroups } from './placement-rule.ts';
 
 export interface RuleRange {
@@ -48,14 +48,7 @@ export class RuleBook {
 
   /** Returns the index of the last range that starts at or before the key. */
   #indexOf(key: Key): number {
-    let low = 0;
-    let high = this.ranges.length - 1;
-    while (low < high) {
-      const middle = (low + high + 1) >> 1;
-      if ((this.ranges[middle]?.start ?? MIN_KEY) <= key) low = middle;
-      else high = middle - 1;
-    }
-    return low;
+    return partitionPoint(1, this.ranges.length, (at) => this.ranges[at]!.start <= key) - 1;
   }
 }
 

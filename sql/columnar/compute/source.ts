@@ -1,5 +1,6 @@
 /** Where the rows of a generated loop come from: the blocks of a columnar copy, or rows that were computed before. */
 
+import { lowerBound } from '../../../base/index.ts';
 import {
   type ColumnInfo,
   type DateTime,
@@ -130,7 +131,7 @@ export class ColumnSource implements Source {
       const columns = found.flatMap(({ values, nulls }) => [values, nulls]);
       const shared = { columns, base: number * BLOCK_PLACES, layout: layout.join(' ') };
       for (const { from, to } of ranges) {
-        const present = block.rows?.subarray(firstFrom(block.rows, from), firstFrom(block.rows, to));
+        const present = block.rows?.subarray(lowerBound(block.rows, from), lowerBound(block.rows, to));
         const rows = this.#sieve.sift(block, from, to, present);
         yield rows === undefined ? { from, to, rows, ...shared } : { from: 0, to: rows.length, rows, ...shared };
       }
@@ -151,17 +152,6 @@ export class ColumnSource implements Source {
     const convert = writer.constant(column, 'zone', () => column.convert);
     return `${convert}(${code})`;
   }
-}
-
-/** Where the places from `place` on begin. */
-function firstFrom(rows: Int32Array, place: number): number {
-  let [low, high] = [0, rows.length];
-  while (low < high) {
-    const middle = (low + high) >> 1;
-    if (rows[middle]! < place) low = middle + 1;
-    else high = middle;
-  }
-  return low;
 }
 
 function loadCode(writer: KernelWriter, column: ScannedColumn, c: number, loading: Loading): string {

@@ -10,6 +10,7 @@ import {
   type KeyRange,
   keyFromBytes,
   keyToBytes,
+  LruCache,
   type Ts,
 } from '../../../base/index.ts';
 import { coprocessor, kvrpcpb, tipb } from '../../../base/rpc/index.ts';
@@ -67,15 +68,12 @@ export function requestFromProto(
 
 type DecodedDag = Pick<CoprocessorRequest, 'dag' | 'settings'>;
 /** By their bytes, the least recently used first. */
-const kept = new Map<string, DecodedDag>();
+const kept = new LruCache<string, DecodedDag>(KEPT_DAGS);
 
 function decoded(data: Uint8Array): DecodedDag {
   const bytes = Buffer.from(data.buffer, data.byteOffset, data.length).toString('latin1');
   const known = kept.get(bytes) ?? dagFromProto(tipb.DAGRequest.decode(data));
-  kept.delete(bytes);
   kept.set(bytes, known);
-  const oldest = kept.keys().next();
-  if (kept.size > KEPT_DAGS && oldest.done !== true) kept.delete(oldest.value);
   return known;
 }
 

@@ -5,7 +5,7 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { viewOf } from '../../../base/index.ts';
+import { partitionPoint, viewOf } from '../../../base/index.ts';
 import { KEY_SUFFIX_BYTES } from '../direct-scan/segment.ts';
 import {
   type Block,
@@ -148,14 +148,7 @@ export class BlockMap {
   }
 
   #groupOf(key: Uint8Array): number {
-    let low = 0;
-    let high = this.#separatorOffsets.length - 1;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#compare(middle, key) < 0) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, this.#separatorOffsets.length - 1, (at) => this.#compare(at, key) < 0);
   }
 
   #compare(group: number, key: Uint8Array): number {

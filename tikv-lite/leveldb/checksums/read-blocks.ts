@@ -1,6 +1,6 @@
 /** Works out which blocks of which SSTables LevelDB reads for a point lookup or for a scan. */
 
-import { type Key, type KeyRange, keyToBytes } from '../../../base/index.ts';
+import { type Key, type KeyRange, keyToBytes, partitionPoint } from '../../../base/index.ts';
 import { compareWithKey } from './block-map.ts';
 import type { HeldTable } from './held-table.ts';
 
@@ -29,14 +29,7 @@ function compareFirstKey({ map: { firstKey } }: HeldTable, key: Uint8Array): num
 
 /** Returns the last table that begins before `key`, or else the first table. */
 function tableBefore(level: Level, key: Uint8Array): number {
-  let low = 0;
-  let high = level.length - 1;
-  while (low < high) {
-    const middle = (low + high + 1) >>> 1;
-    if (compareFirstKey(level[middle]!, key) < 0) low = middle;
-    else high = middle - 1;
-  }
-  return low;
+  return partitionPoint(1, level.length, (at) => compareFirstKey(level[at]!, key) < 0) - 1;
 }
 
 export function visitKeyBlocks(level: Level, key: Uint8Array, hash: number, visit: VisitBlocks): void {

@@ -7,10 +7,10 @@
  */
 
 import {
-  assert,
   type Disk,
   DiskError,
   type DiskFile,
+  LruCache,
   type TimerHandle,
   type Timers,
   yieldNow,
@@ -70,7 +70,9 @@ export class LevelFiles {
   #view: Promise<LevelView> | undefined;
   readonly #segments = new Segments(SEGMENTS_BYTES);
   /** By number; those used last at the end. */
-  readonly #tables = new Map<number, Promise<Table>>();
+  readonly #tables = new LruCache<number, Promise<Table>>(MAX_OPEN_TABLES, {
+    onEvict: (table) => void closed(table).catch(() => {}),
+  });
   #logs = new Map<string, OpenLog>();
   #idle: TimerHandle | undefined;
   #isUsed = false;
@@ -106,7 +108,7 @@ export class LevelFiles {
     this.#logs.clear();
     this.#segments.clear();
     forgetSpareMemory();
-    const tables = [...this.#tables.values()];
+    const tables = [...this.#tables.entries.values()];
     this.#tables.clear();
     for (const table of tables) await closed(table);
   }
@@ -180,11 +182,7 @@ export class LevelFiles {
 
   #open({ number, name }: ListedTable): Promise<Table> {
     const known = this.#tables.get(number);
-    if (known !== undefined) {
-      this.#tables.delete(number);
-      this.#tables.set(number, known);
-      return known;
-    }
+    if (known !== undefined) return known;
     const { disk, directory } = this.#options;
     const table = disk.open(`${directory}/${name}`, READ_ONLY).then((file) =>
       Table.open(file, this.#segments).catch(async (error: unknown) => {
@@ -193,13 +191,7 @@ export class LevelFiles {
       }),
     );
     this.#tables.set(number, table);
-    table.catch(() => this.#tables.get(number) === table && this.#tables.delete(number));
-    if (this.#tables.size > MAX_OPEN_TABLES) {
-      const [[oldest, longUnused]] = this.#tables as unknown as [[number, Promise<Table>]];
-      assert(oldest !== number, 'the newest table is the last');
-      this.#tables.delete(oldest);
-      closed(longUnused).catch(() => {});
-    }
+    table.catch(() => this.#tables.entries.get(number) === table && this.#tables.delete(number));
     return table;
   }
 }

@@ -5,7 +5,7 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { type DiskFile, partOf, viewOf } from '../../../base/index.ts';
+import { type DiskFile, partitionPoint, partOf, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
 import { uncompress, uncompressedLength } from '../sstable/snappy.ts';
 import { FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents, verifyBlock } from '../sstable/sstable.ts';
@@ -123,14 +123,7 @@ export class Table {
 
   /** The first segment that may hold `key` or greater ones; `segments` when there is none. */
   find(key: Uint8Array): number {
-    let low = 0;
-    let high = this.segments;
-    while (low < high) {
-      const middle = (low + high) >>> 1;
-      if (this.#isBelow(this.#firstBlocks[middle + 1]! - 1, key)) low = middle + 1;
-      else high = middle;
-    }
-    return low;
+    return partitionPoint(0, this.segments, (at) => this.#isBelow(this.#firstBlocks[at + 1]! - 1, key));
   }
 
   #isBelow(block: number, key: Uint8Array): boolean {

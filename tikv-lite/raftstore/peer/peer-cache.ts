@@ -1,26 +1,25 @@
 /** Senders that a replica's region does not name as members, or not yet: answers to them need an address. */
 
 import type { PeerId } from '../../../base/index.ts';
+import { LruCache } from '../../../base/index.ts';
 import type { PeerDescriptor } from '../../../pd/index.ts';
 
 /** More are forgotten, the oldest first. */
 const MAX_ACQUAINTANCES = 16;
 
 export class PeerCache {
-  readonly #strangers = new Map<PeerId, PeerDescriptor>();
+  readonly #strangers = new LruCache<PeerId, PeerDescriptor>(MAX_ACQUAINTANCES);
 
   find(peerId: PeerId): PeerDescriptor | undefined {
-    return this.#strangers.get(peerId);
+    return this.#strangers.entries.get(peerId);
   }
 
   get all(): readonly PeerDescriptor[] {
-    return [...this.#strangers.values()];
+    return [...this.#strangers.entries.values()];
   }
 
   meet(sender: PeerDescriptor, members: readonly PeerDescriptor[]): void {
-    if (this.#strangers.has(sender.peerId) || members.some(({ peerId }) => peerId === sender.peerId)) return;
-    const [oldest] = this.#strangers.keys();
-    if (this.#strangers.size >= MAX_ACQUAINTANCES && oldest !== undefined) this.#strangers.delete(oldest);
+    if (this.#strangers.entries.has(sender.peerId) || members.some(({ peerId }) => peerId === sender.peerId)) return;
     this.#strangers.set(sender.peerId, sender);
   }
 

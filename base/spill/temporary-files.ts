@@ -4,9 +4,9 @@
  * next start. Nothing here is ever synced.
  */
 
-import { assert, defined } from './assert.ts';
-import { type Disk, DiskError, type DiskFile } from './env/env.ts';
-import type { ValueOrPromise } from './value-or-promise.ts';
+import { assert, defined } from '../assert.ts';
+import { type Disk, DiskError, type DiskFile } from '../env/env.ts';
+import type { ValueOrPromise } from '../value-or-promise.ts';
 
 export interface TemporaryFilesOptions {
   /** Belongs to this object alone: what lies there is removed. Made when it is first needed. */

@@ -1,0 +1,99 @@
+/**
+ * A stable external merge sort. The caller sorts what fits in memory and adds it as a run. The runs are written to spill files,
+ * merged in passes until few enough are left to be read at once, and then returned as one merge.
+ */
+
+import type { YieldPoint } from '../scheduler/task.ts';
+import { SPILL_BLOCK_BYTES, type SpillBlock, type SpillFile, SpillReader } from '../spill/spill-file.ts';
+import { chain } from '../value-or-promise.ts';
+import { type BatchSource, type Gather, KWayMerge, type RowOrder, type Rows } from './k-way-merge.ts';
+
+const MAX_FAN_IN = 64;
+/** The rows per batch in an intermediate merge. */
+const MERGED_ROWS = 1024;
+
+export interface ExternalSortOptions<B extends Rows, F extends SpillFile> {
+  readonly order: RowOrder<B>;
+  readonly gather: Gather<B>;
+  /** Appends the rows to the file as one or more blocks, and pushes those to `blocks`. */
+  write(file: F, batch: B, blocks: SpillBlock[]): void;
+  decode(block: Uint8Array): B;
+  createFile(): F;
+  /**
+   * Whether runs keep arriving while rows are read. Then each run has its own file, which is deleted once it has been read, and
+   * large rows do not reduce the fan-in, because every compaction rewrites all unread rows. Otherwise all runs share one file.
+   */
+  readonly isContinuous: boolean;
+  readonly yieldPoint?: YieldPoint;
+}
+
+export class ExternalSort<B extends Rows, F extends SpillFile> {
+  readonly #options: ExternalSortOptions<B, F>;
+  readonly #files = new Set<F>();
+  /** The runs that are not part of the merge yet, oldest first. */
+  #runs: BatchSource<B>[] = [];
+  #merge: KWayMerge<B>;
+  #largestBlockBytes = SPILL_BLOCK_BYTES;
+
+  constructor(options: ExternalSortOptions<B, F>) {
+    this.#options = options;
+    this.#merge = new KWayMerge(options.order);
+  }
+
+  /** Writes sorted rows to disk. No other method may be called until it has finished. */
+  async addRun(rows: BatchSource<B>): Promise<void> {
+    this.#runs.push(await this.#write(rows));
+  }
+
+  /** Returns a loaded merge of all rows that have not been read yet. It replaces any merge that was returned earlier. */
+  async merge(): Promise<KWayMerge<B>> {
+    const { order, gather } = this.#options;
+    if (this.#merge.width > 0 && this.#merge.width + this.#runs.length > this.#fanIn) {
+      this.#runs.unshift(await this.#write(this.#merge.batches(gather, MERGED_ROWS)));
+    }
+    while (this.#runs.length > this.#fanIn) {
+      const [runs, fanIn] = [this.#runs.splice(0), this.#fanIn];
+      for (let at = 0; at < runs.length; at += fanIn) {
+        await this.addRun(new KWayMerge(order, runs.slice(at, at + fanIn)).batches(gather, MERGED_ROWS));
+      }
+    }
+    for (const run of this.#runs.splice(0)) this.#merge.add(run);
+    await this.#merge.load();
+    return this.#merge;
+  }
+
+  /** Deletes all files. */
+  async close(): Promise<void> {
+    this.#runs = [];
+    this.#merge = new KWayMerge(this.#options.order);
+    await Promise.all([...this.#files].map(async (file) => this.#delete(file)));
+  }
+
+  /** A merge holds one block of each run, so runs with large blocks are merged fewer at a time. */
+  get #fanIn(): number {
+    if (this.#options.isContinuous) return MAX_FAN_IN;
+    return Math.max(2, Math.floor((MAX_FAN_IN * SPILL_BLOCK_BYTES) / this.#largestBlockBytes));
+  }
+
+  async #write(rows: BatchSource<B>): Promise<BatchSource<B>> {
+    const { isContinuous, createFile, write, decode, yieldPoint } = this.#options;
+    const [shared] = isContinuous ? [] : this.#files;
+    const file = shared ?? createFile();
+    this.#files.add(file);
+    const blocks: SpillBlock[] = [];
+    for (let batch = await rows.next(); batch !== null; batch = await rows.next()) {
+      write(file, batch, blocks);
+      await file.whenWritten();
+      await yieldPoint?.();
+    }
+    for (const { memoryBytes } of blocks) this.#largestBlockBytes = Math.max(this.#largestBlockBytes, memoryBytes);
+    const reader = new SpillReader(file, blocks);
+    const end = () => (isContinuous ? this.#delete(file).then(() => null) : null);
+    return { next: () => chain(reader.next(), (block) => (block === null ? end() : decode(block))) };
+  }
+
+  async #delete(file: F): Promise<void> {
+    this.#files.delete(file);
+    await file.close();
+  }
+}
