@@ -1,15 +1,5 @@
 /** The public face of `engine`. */
-export {
-  type AssignmentOptions,
-  type ColumnAssigner,
-  columnAssigner,
-  convertForStore,
-  implicitDefault,
-  zeroValue,
-} from './assignment/assign.ts';
-export { integerRange } from './assignment/assign-number.ts';
-export type { JsonMember, JsonResponse } from './assignment/json-member.ts';
-export type { AssignmentTarget } from './assignment/site.ts';
+
 export { allCharsets, findCharset, inWholeUnits, unitBytes } from './charset/charset.ts';
 export type { Charset, Collation } from './charset/collation.ts';
 export {
@@ -92,6 +82,17 @@ export {
   splitAggregate,
 } from './expression/aggregate/descriptor.ts';
 export { averageOf } from './expression/aggregate/sum.ts';
+export {
+  type AssignmentOptions,
+  type ColumnAssigner,
+  columnAssigner,
+  convertForStore,
+  implicitDefault,
+  zeroValue,
+} from './expression/assignment/assign.ts';
+export { integerRange } from './expression/assignment/assign-number.ts';
+export type { JsonMember, JsonResponse } from './expression/assignment/json-member.ts';
+export type { AssignmentTarget } from './expression/assignment/site.ts';
 export { resolveCast, resolveCollate, resolveConvertUsing } from './expression/cast/explicit-cast.ts';
 export { castTo } from './expression/cast/implicit-cast.ts';
 export { textFunction, timeText } from './expression/cast/text-of.ts';
@@ -125,7 +126,6 @@ export type {
   SpillSpace,
   SpillUse,
   SqlMode,
-  TimeZone,
   TypedValue,
 } from './expression/evaluation-context.ts';
 export type {
@@ -300,6 +300,7 @@ export {
   timeFromNumber,
   timeToNumber,
 } from './types/time-value.ts';
+export type { TimeZone } from './types/time-zone.ts';
 export { findTimeZone } from './types/time-zone.ts';
 export type { Batch, Vector } from './vector/batch.ts';
 export {

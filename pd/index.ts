@@ -1,5 +1,5 @@
 /** The public API of the placement driver (PD). */
-export { LocalPdClient } from './client/local-pd-client.ts';
+
 export type {
   AdminAnswer,
   AdminOperator,
@@ -17,10 +17,12 @@ export type {
   StoreAnswer,
 } from './client/pd-admin.ts';
 export { FLOW_KINDS, REGION_FAULTS } from './client/pd-admin.ts';
+export { type PdClient } from './client/pd-client.ts';
+export type { TimestampOracle } from './client/timestamp-oracle.ts';
+export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './cluster/tso.ts';
 export {
   type Flow,
   type GcState,
-  type PdClient,
   PdError,
   type PdErrorKind,
   type PeerChange,
@@ -33,8 +35,7 @@ export {
   type SplitIds,
   type StoreFlow,
   type StoreHeartbeat,
-} from './client/pd-client.ts';
-export type { TimestampOracle } from './client/timestamp-oracle.ts';
+} from './protocol/messages.ts';
 export {
   compareEpochs,
   type PeerDescriptor,
@@ -43,9 +44,9 @@ export {
   type RegionEpoch,
   type StoreDescriptor,
   type StoreState,
-} from './meta.ts';
-export type { Inventory, RecoveryOrders, ReplicaReport } from './recovery/orders.ts';
-export type { Loss, LostRegion, RecoveryRecord } from './recovery/record.ts';
+} from './protocol/meta.ts';
+export type { Inventory, RecoveryOrders, ReplicaReport } from './protocol/recovery-orders.ts';
+export type { Loss, LostRegion, RecoveryRecord } from './protocol/recovery-record.ts';
 export type { LossAnswer } from './recovery/recovery.ts';
 export { DEFAULT_SCHEDULE, SCHEDULERS, type ScheduleConfig } from './schedule/config.ts';
 export type { Reason } from './schedule/explain-region.ts';
@@ -54,5 +55,5 @@ export type { RuleGroupJson, RuleJson } from './schedule/rules/rule-json.ts';
 export { durationText, type Settings } from './schedule/settings.ts';
 export { STORE_CONDITIONS, type StoreCondition } from './schedule/store-condition.ts';
 export { LocalOracle, type LocalOracleOptions } from './server/local-oracle.ts';
+export { LocalPdClient } from './server/local-pd-client.ts';
 export { type InstructionListener, PlacementDriver, type PlacementDriverOptions } from './server/placement-driver.ts';
-export { CATCH_UP_SHARE, SAVE_AHEAD_MS, TimestampState } from './tso.ts';

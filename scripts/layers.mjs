@@ -25,7 +25,7 @@ export const TOP_LEVEL_IMPORTS = {
 const PUBLIC_MODULES = {
   base: ['base/index.ts', 'base/rpc/index.ts'],
   binlog: ['binlog/index.ts', 'binlog/remote/index.ts'],
-  pd: ['pd/index.ts', 'pd/server/index.ts'],
+  pd: ['pd/index.ts', 'pd/rpc/index.ts'],
   sql: ['sql/index.ts', 'sql/columnar/worker/index.ts', 'sql/flight/index.ts'],
   'tikv-lite': ['tikv-lite/index.ts', 'tikv-lite/server/index.ts'],
 };
@@ -35,6 +35,19 @@ const PUBLIC_MODULES = {
  * top-level folder assemble the subfolders and may import all of them.
  */
 const SUBFOLDER_ORDER = {
+  engine: [
+    'errors',
+    'charset',
+    'types',
+    'geometry',
+    'fulltext',
+    'schema',
+    'vector',
+    'encoding',
+    'expression',
+    'operator',
+  ],
+  pd: ['protocol', 'cluster', 'schedule', 'state', 'recovery', 'client', 'server', 'replica', 'rpc'],
   'tikv-lite': [
     'kv',
     'leveldb',
@@ -86,8 +99,6 @@ const SUBFOLDER_ORDER = {
 
 const MAX_FILES_IN_FOLDER = 60;
 const MAX_FILES_IN_CYCLE = 10;
-/** Top-level folders whose import cycles are not checked yet. */
-const CYCLES_NOT_CHECKED = ['base', 'raft', 'engine', 'pd', 'parser', 'binlog', 'embedded', 'cli'];
 
 function subfolderProblem(from, to) {
   const [top, ...fromParts] = from.split('/');
@@ -144,7 +155,7 @@ export function* layerProblems(imports) {
     if (count > MAX_FILES_IN_FOLDER) yield `${folder}: ${count} files; split a folder above ${MAX_FILES_IN_FOLDER}`;
   }
   for (const cycle of importCycles(imports)) {
-    if (cycle.length <= MAX_FILES_IN_CYCLE || CYCLES_NOT_CHECKED.includes(cycle[0].split('/')[0])) continue;
+    if (cycle.length <= MAX_FILES_IN_CYCLE) continue;
     yield `an import cycle has ${cycle.length} files, more than ${MAX_FILES_IN_CYCLE}: ${cycle.sort().join(' ')}`;
   }
 }

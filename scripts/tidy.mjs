@@ -28,7 +28,27 @@ const adapters = [
   'test',
   'bench',
 ];
+/** Modules that reach the disk, the network, other processes or the timers. Importing only their types is allowed anywhere. */
+const IO_MODULES =
+  /^(node:(fs|net|tls|https?|http2|dgram|dns|child_process|cluster|worker_threads|timers|perf_hooks)(\/|$)|@grpc\/|classic-level$)/;
+/** The only places besides the adapters that may import those modules. base/README.md gives the reasons. */
+const IO_ADAPTERS = [
+  'base/rpc',
+  'base/version.ts',
+  'embedded/connection.ts',
+  'embedded/prepared.ts',
+  'embedded/shoal.ts',
+  'embedded/snapshot.ts',
+  'embedded/watched-files.ts',
+  'sql/server/direct-socket.ts',
+  'sql/server/mysql-server.ts',
+  'sql/server/transport.ts',
+  'tikv-lite/leveldb/level-engine.ts',
+];
 const impure = [
+  [/(?<![\w.#])fetch\((?![^\n]*\): )/, 'fetch'],
+  [/\bAbortSignal\.timeout\(/, 'a timer'],
+  [/\bgetBuiltinModule\s*\(/, 'loading a module without import'],
   [/\bDate\.now\s*\(/, 'Date.now'],
   [/\bnew Date\s*\(\s*\)/, 'new Date()'],
   [/\bperformance\.now\s*\(/, 'performance.now'],
@@ -86,6 +106,17 @@ function checkImports(path, code) {
   return files;
 }
 
+function isWithin(path, places) {
+  return places.some((place) => path === place || path.startsWith(`${place}/`));
+}
+
+function checkInputOutput(path, code) {
+  const withoutTypes = code.replace(/(import|export) type [^;]*;/g, '');
+  for (const [, target] of withoutTypes.matchAll(/(?:from|import)\s*\(?\s*'([^']+)'/g)) {
+    if (IO_MODULES.test(target)) problems.push(`${path}: only adapters may import ${target}; use Env`);
+  }
+}
+
 const imports = new Map();
 for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
   const folder = join(root, layer);
@@ -99,7 +130,8 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
     if (layer in TOP_LEVEL_IMPORTS) imports.set(path, imported);
     const lines = text.split('\n').length;
     if (lines > MAX_LINES) problems.push(`${path}: ${lines} lines; split a file above ${MAX_LINES}`);
-    if (adapters.some((adapter) => path === adapter || path.startsWith(`${adapter}/`))) continue;
+    if (isWithin(path, adapters)) continue;
+    if (!isWithin(path, IO_ADAPTERS)) checkInputOutput(path, code);
     for (const [pattern, name] of impure) {
       const at = code.search(pattern);
       if (at >= 0)

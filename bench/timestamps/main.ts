@@ -9,7 +9,7 @@
 import { parseArgs } from 'node:util';
 import { defined, realEnv, type Ts } from '../../base/index.ts';
 import { GrpcChannel, pdpb } from '../../base/rpc/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { startCluster } from '../../test/support/cluster-process.ts';
 import { leadingDriver } from '../../test/support/cluster-view.ts';
 import { cpuMicros } from '../oltp/cpu-time.ts';

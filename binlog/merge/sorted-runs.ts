@@ -30,7 +30,12 @@ export class SortedRuns<T> {
     this.#sort = new ExternalSort({
       order: arrayOrder(order.compare),
       gather: (batches, batchOf, rows, length) => Array.from({ length }, (_, i) => batches[batchOf[i]!]![rows[i]!]!),
-      write: (file, records, blocks) => writeRecords(file, records.map((record) => order.encode(record)), blocks),
+      write: (file, records, blocks) =>
+        writeRecords(
+          file,
+          records.map((record) => order.encode(record)),
+          blocks,
+        ),
       decode: (block) => Array.from(recordsIn(block), (bytes) => order.decode(bytes)),
       createFile: () => new SpillFile(files),
       isContinuous: true,

@@ -3,7 +3,7 @@
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
 import { GrpcChannel, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { PdAdmin, RuleGroupJson } from '../../pd/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { pdEndpoints, readSecurity } from '../cluster-options.ts';
 import type { Config } from '../config.ts';
 import { tableText } from '../shell/table-text.ts';

@@ -3,7 +3,7 @@
 import type { Clock, Logger } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
 import { binlogAddresses } from '../../binlog/remote/index.ts';
-import type { GrpcPdClient } from '../../pd/server/index.ts';
+import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { ClusterMembers, MemberReport } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { type OwnMember, ownReport } from './own-report.ts';

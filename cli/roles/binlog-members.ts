@@ -3,7 +3,7 @@
 import { type Logger, Rounds, type Timers } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
 import { eventFormats } from '../../binlog/remote/index.ts';
-import type { GrpcPdClient } from '../../pd/server/index.ts';
+import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { EVENT_FORMAT } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 

@@ -7,7 +7,7 @@ import { ConfigError, type Env, type Logger, Metrics, Opened } from '../../base/
 import { GrpcServer } from '../../base/rpc/index.ts';
 import { type OtherWriters, openBinlogNode } from '../../binlog/index.ts';
 import { addBinlogService, announceNode, RemoteLog } from '../../binlog/remote/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ClockSkew, serverUuid as readServerUuid } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage, untilServed } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
@@ -25,9 +25,8 @@ import {
 import type { Config } from '../config.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
-import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
-import { startStatusServer } from '../status/status-server.ts';
 import { BinlogMembers } from './binlog-members.ts';
+import { openRoleStatus } from './role-status.ts';
 
 /** What is in the files is safe without an end in order. */
 const CLOSE_MS = 10_000;
@@ -84,14 +83,9 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     const skew = new ClockSkew(clock, storage);
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);
-    registerDisk(metrics, env.disk, settings['data-dir']);
-    registerCertificates(metrics, { cluster: security?.cert });
-    const status = opened.add(
-      await startStatusServer(
-        { host: wanted.host, port: settings['status-port'] },
-        { metrics, status: () => ({ binlog: node.written.file }), health: async () => void (await node.status()) },
-      ),
-      (it) => it.close(),
+    const status = await openRoleStatus(
+      { opened, disk: env.disk, host: wanted.host, settings, security },
+      { metrics, status: () => ({ binlog: node.written.file }), health: async () => void (await node.status()) },
     );
     return {
       listeners: [

@@ -4,7 +4,7 @@ import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Metrics, Opened, TemporaryFiles } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
 import { PdError } from '../../pd/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { ColumnarNode } from '../../sql/index.ts';
 import { GARBAGE_COLLECTION, hasTikvStores, openClusterStorage } from '../../tikv-lite/index.ts';
 import { GrpcStoreClient, openGrpcFeed } from '../../tikv-lite/server/index.ts';
@@ -23,8 +23,7 @@ import { columnarSettings } from '../helper-settings.ts';
 import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
-import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
-import { startStatusServer } from '../status/status-server.ts';
+import { openRoleStatus } from './role-status.ts';
 
 /** Waits as long as the cluster cannot be reached. Rejects with the first thing that fails. */
 export async function openColumnarRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
@@ -93,18 +92,13 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     const metrics = new Metrics();
     metrics.collectProcessFigures();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
-    registerDisk(metrics, disk, directory);
-    registerCertificates(metrics, { cluster: security?.cert });
-    const status = opened.add(
-      await startStatusServer(
-        { host: wanted.host, port: settings['status-port'] },
-        {
-          metrics,
-          status: () => ({ columnar: running.status() }),
-          health: async () => void (await storage.currentTs()),
-        },
-      ),
-      (it) => it.close(),
+    const status = await openRoleStatus(
+      { opened, disk, host: wanted.host, settings, security },
+      {
+        metrics,
+        status: () => ({ columnar: running.status() }),
+        health: async () => void (await storage.currentTs()),
+      },
     );
     return {
       listeners: [

@@ -15,7 +15,7 @@ import {
   ReplicatedPd,
   type ReplicatedPdOptions,
   rebuiltMap,
-} from '../../pd/server/index.ts';
+} from '../../pd/rpc/index.ts';
 import {
   addressText,
   advertised,
@@ -30,8 +30,7 @@ import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { scheduleOf } from '../schedule-options.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
-import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
-import { startStatusServer } from '../status/status-server.ts';
+import { openRoleStatus } from './role-status.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
 const ALL_REGIONS = 100_000;
@@ -194,21 +193,16 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
     const address = await server.listen(wanted);
     member.reachableAt(advertised(settings['advertise-addr'], address));
     const metrics = metricsOf(member);
-    registerDisk(metrics, env.disk, settings['data-dir']);
-    registerCertificates(metrics, { cluster: security?.cert });
-    const status = opened.add(
-      await startStatusServer(
-        { host: wanted.host, port: settings['status-port'] },
-        {
-          metrics,
-          status: () => clusterStatus(member),
-          health: async () => {
-            if (member.leader === undefined) throw new Error('no placement driver leads');
-            await member.driver?.getTs();
-          },
+    const status = await openRoleStatus(
+      { opened, disk: env.disk, host: wanted.host, settings, security },
+      {
+        metrics,
+        status: () => clusterStatus(member),
+        health: async () => {
+          if (member.leader === undefined) throw new Error('no placement driver leads');
+          await member.driver?.getTs();
         },
-      ),
-      (it) => it.close(),
+      },
     );
     await untilLeadingAlone(env, member);
     return {

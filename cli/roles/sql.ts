@@ -4,7 +4,7 @@ import type { GarbageHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
 import { type Env, type Logger, type Metrics, Opened, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { type ClusterMembers, serverUuid } from '../../sql/index.ts';
 import {
   type ChangeFeed,

@@ -2,7 +2,7 @@
 
 import { ConfigError, type Env, type Logger, Metrics, memoryShares, Opened } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { openStoreNode, readStoreIdentity, type StoreNode } from '../../tikv-lite/index.ts';
 import {
   addChangeDataService,
@@ -25,9 +25,8 @@ import { addMemberService } from '../members/member-service.ts';
 import type { RunningRole } from '../run-role.ts';
 import { MEGABYTE, splitLimitsOf } from '../schedule-options.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
-import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
-import { startStatusServer } from '../status/status-server.ts';
 import { registerStoreMetrics } from '../status/store-metrics.ts';
+import { openRoleStatus } from './role-status.ts';
 
 function metricsOf({ store }: StoreNode): Metrics {
   const metrics = new Metrics();
@@ -118,20 +117,15 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     const address = await server.listen(wanted);
     await node.registered;
     const metrics = metricsOf(node);
-    registerDisk(metrics, env.disk, settings['data-dir']);
-    registerCertificates(metrics, { cluster: security?.cert });
-    const status = opened.add(
-      await startStatusServer(
-        { host: wanted.host, port: settings['status-port'] },
-        {
-          metrics,
-          status: () => statusOf(node),
-          health: async () => {
-            if (node.store.failure !== undefined) throw node.store.failure;
-          },
+    const status = await openRoleStatus(
+      { opened, disk: env.disk, host: wanted.host, settings, security },
+      {
+        metrics,
+        status: () => statusOf(node),
+        health: async () => {
+          if (node.store.failure !== undefined) throw node.store.failure;
         },
-      ),
-      (it) => it.close(),
+      },
     );
     return {
       listeners: [

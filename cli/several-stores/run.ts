@@ -7,7 +7,7 @@
 
 import { join } from 'node:path';
 import { ConfigError, createLogger, DiskError, realEnv } from '../../base/index.ts';
-import { GrpcPdClient } from '../../pd/server/index.ts';
+import { GrpcPdClient } from '../../pd/rpc/index.ts';
 import type { Config } from '../config.ts';
 import { HOST, nameOf, type PlannedProcess, type PlaygroundRole } from '../playground/layout.ts';
 import { ProcessGroup } from '../playground/process-group.ts';

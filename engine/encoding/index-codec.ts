@@ -7,11 +7,11 @@
  */
 
 import { AssertionError, assert, type Key } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, IndexColumn, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import type { Batch } from '../vector/batch.ts';
 import { EvenPairs } from './even-pairs.ts';
 import { IntegerKeys } from './integer-keys.ts';

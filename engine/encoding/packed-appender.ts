@@ -1,9 +1,9 @@
 /** Decoding many rows that lie in one buffer, without an object for each. */
 
 import type { Key } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { Datum } from '../types/datum.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import { indexAppender } from './row-appender.ts';
 import { appendIntHandles, type PackedRows, RowDecoder } from './row-decoder.ts';
 

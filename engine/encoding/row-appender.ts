@@ -1,10 +1,10 @@
 /** Decoding rows of a table straight into vectors: a wanted set of columns, the hidden row id among them. */
 
 import type { Key } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import { IndexCodec } from './index-codec.ts';
 import { decodeHandle, handleLayoutOf, RowDecoder } from './row-decoder.ts';
 import { decodeIntHandle, handleOfRecordKey } from './table-keys.ts';

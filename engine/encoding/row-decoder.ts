@@ -6,11 +6,11 @@
  */
 
 import { AssertionError, assert, type Key, readUtf8, viewOf } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo, TableInfo } from '../schema/schema.ts';
 import { DateTime } from '../types/date-time.ts';
 import { canonicalInt, type Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import { readDecimal } from './decimal-binary.ts';
 import { decodeJson } from './json-binary.ts';
 import { decodeKeyDatum, INT_PART_BYTES, needsRestoredData } from './key-datum.ts';
@@ -28,15 +28,15 @@ import {
   LAYOUT_TIMESTAMP,
   LAYOUT_UINT,
   layoutOf,
+  NANOS_PER_MICRO,
   ROW_VERSION,
+  SIGN_BIT,
+  TWO_32,
   type ValueLayout,
 } from './row-format.ts';
 import { decodeIntHandle, HANDLE_START, type Handle, handleOfRecordKey } from './table-keys.ts';
 import { timestampFromUtc } from './time-zone-shift.ts';
 
-const TWO_32 = 0x1_0000_0000;
-const SIGN_BIT = 0x80000000;
-const NANOS_PER_MICRO = 1000;
 const SHORT_TEXT = 12;
 
 /** Where the primary key's columns lie in a table's handles. */

@@ -1,13 +1,13 @@
 /** Writes rows in format v2 straight from values. One encoder per set of columns, shared by all sessions. */
 
 import { AssertionError, bufferOver, writeUtf8 } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Json } from '../types/json.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import { DECIMAL_GROUP_BYTES, encodeDecimalBinary } from './decimal-binary.ts';
 import { encodeJson } from './json-binary.ts';
 import {
@@ -24,14 +24,14 @@ import {
   LAYOUT_TIMESTAMP,
   LAYOUT_UINT,
   layoutOf,
+  NANOS_PER_MICRO,
   ROW_VERSION,
+  SIGN_BIT,
+  TWO_32,
   type ValueLayout,
 } from './row-format.ts';
 import { timestampToUtc } from './time-zone-shift.ts';
 
-const TWO_32 = 0x1_0000_0000;
-const SIGN_BIT = 0x80000000;
-const NANOS_PER_MICRO = 1000;
 /** Shorter ASCII text is cheaper to copy in a loop than through a native call. */
 const SHORT_TEXT = 24;
 const MAX_SMALL_DATA = 0xffff;

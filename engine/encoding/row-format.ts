@@ -12,6 +12,10 @@ import type { FieldType } from '../types/field-type.ts';
 export const ROW_VERSION = 128;
 export const LARGE_FLAG = 1;
 export const HEADER_BYTES = 6;
+/** 64-bit values are read and written as two 32-bit halves, which avoids bigints. */
+export const TWO_32 = 0x1_0000_0000;
+export const SIGN_BIT = 0x80000000;
+export const NANOS_PER_MICRO = 1000;
 
 /** How values of a column are laid out. Small integers, so that the hot loops can switch on them. */
 export type ValueLayout = number;

@@ -1,7 +1,7 @@
 /** TIMESTAMP values between a session's time zone and UTC, in which rows and keys hold them. */
 
-import type { TimeZone } from '../expression/evaluation-context.ts';
 import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 
 export function timestampToUtc(local: DateTime, zone: TimeZone): DateTime {
   if (local.hasZeroPart) return local;

@@ -5,6 +5,7 @@ import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { GtidSet } from '../types/gtid-set.ts';
+import type { TimeZone } from '../types/time-zone.ts';
 import type { HostCodecs } from './host-codecs.ts';
 
 /** Takes a long call a little further, and answers whether it has ended. Throws what the call would. */
@@ -116,14 +117,6 @@ export interface SessionFunctions {
 export interface TypedValue {
   readonly value: Datum;
   readonly type: FieldType;
-}
-
-export interface TimeZone {
-  readonly name: string;
-  /** Offset in seconds that holds at the UTC instant. */
-  offsetSecondsAt(utcMicros: number): number;
-  /** UTC microseconds of a local wall-clock instant (given as if it were UTC); for gaps and overlaps MySQL's choice. */
-  toUtcMicros(localMicros: number): number;
 }
 
 /** The modes that change how values are computed; parser-only modes are the parser's business. */

@@ -1,9 +1,9 @@
 /** An operator that reads spilled batches, from the start each time it is opened. It does not close the file. */
 
 import { chain, type SpillBlock, type SpillFile, SpillReader, type ValueOrPromise } from '../../base/index.ts';
+import { decodeBatch } from '../encoding/batch-codec.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { decodeBatch } from '../vector/batch-codec.ts';
 import type { Operator } from './operator.ts';
 
 export class BlockReader implements Operator {

@@ -1,7 +1,7 @@
 /** JSON_TABLE: the rows that paths find in a document. It is read anew for each row of what stands before it in FROM. */
 
-import { type JsonMember, type JsonMemberReader, jsonMemberReader } from '../assignment/json-member.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
+import { type JsonMember, type JsonMemberReader, jsonMemberReader } from '../expression/assignment/json-member.ts';
 import { strictly } from '../expression/derived-evaluation.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import { type JsonPath, selectJson } from '../expression/json/json-path.ts';

@@ -5,11 +5,11 @@
  */
 
 import { type BatchSource, chain, ExternalSort, type ValueOrPromise } from '../../base/index.ts';
+import { decodeBatch } from '../encoding/batch-codec.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
-import { decodeBatch } from '../vector/batch-codec.ts';
 import { batchBytes, MAX_BATCH_ROWS, RowStore, sliceBatch } from '../vector/row-store.ts';
 import { KeyOrder, MAX_SORTED_ROWS } from './key-order.ts';
 import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';

@@ -1,9 +1,9 @@
 /** A spill file that holds batches. One file serves all lists of an operator. Disk failures become errors of the statement. */
 
 import { DiskError, SPILL_BLOCK_BYTES, type SpillBlock, SpillFile } from '../../base/index.ts';
+import { encodeBatch } from '../encoding/batch-codec.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
 import type { Batch } from '../vector/batch.ts';
-import { encodeBatch } from '../vector/batch-codec.ts';
 import { batchBytes, sliceBatch } from '../vector/row-store.ts';
 
 export class BatchSpillFile extends SpillFile {

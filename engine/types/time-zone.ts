@@ -4,7 +4,14 @@
  */
 
 import { partitionPoint } from '../../base/index.ts';
-import type { TimeZone } from '../expression/evaluation-context.ts';
+
+export interface TimeZone {
+  readonly name: string;
+  /** Offset in seconds that holds at the UTC instant. */
+  offsetSecondsAt(utcMicros: number): number;
+  /** UTC microseconds of a local wall-clock instant (given as if it were UTC); for gaps and overlaps MySQL's choice. */
+  toUtcMicros(localMicros: number): number;
+}
 
 const MICROS_PER_SECOND = 1_000_000;
 const DAY_SECONDS = 86_400;

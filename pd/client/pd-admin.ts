@@ -3,15 +3,15 @@
  * SQL statements and system tables all use this API.
  */
 
-import type { PeerRole, RegionEpoch, StoreDescriptor } from '../meta.ts';
-import type { RecoveryRecord } from '../recovery/record.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { PeerRole, RegionEpoch, StoreDescriptor } from '../protocol/meta.ts';
+import type { RecoveryRecord } from '../protocol/recovery-record.ts';
 import type { LossAnswer } from '../recovery/recovery.ts';
 import type { Reason } from '../schedule/explain-region.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import type { RuleGroupJson, RuleJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';
 import type { StoreCondition } from '../schedule/store-condition.ts';
-import { PdError } from './pd-client.ts';
 
 /** The problems that the replicas of a region can have. */
 export const REGION_FAULTS = [

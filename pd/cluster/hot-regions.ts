@@ -4,7 +4,7 @@
  */
 
 import type { RegionId, StoreId } from '../../base/index.ts';
-import type { Flow, RegionFlow, StoreHeartbeat } from '../client/pd-client.ts';
+import type { Flow, RegionFlow, StoreHeartbeat } from '../protocol/messages.ts';
 import type { RegionInfo } from './region-info.ts';
 import type { RegionTree } from './region-tree.ts';
 

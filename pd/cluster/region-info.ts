@@ -1,8 +1,8 @@
 /** PD's in-memory record of a region: its newest descriptor and the statistics from its leader's last heartbeat. */
 
 import type { StoreId } from '../../base/index.ts';
-import type { RegionHeartbeat } from '../client/pd-client.ts';
-import type { PeerDescriptor, Region } from '../meta.ts';
+import type { RegionHeartbeat } from '../protocol/messages.ts';
+import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 
 /** Traffic is that of the last heartbeat interval. The term is 0 if it is unknown. */
 export interface RegionInfo extends Omit<RegionHeartbeat, 'leader'> {

@@ -6,7 +6,7 @@
 
 import sortedBtree from 'sorted-btree';
 import { assert, type Key, type KeyRange, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
-import type { Region } from '../meta.ts';
+import type { Region } from '../protocol/meta.ts';
 import { type RegionInfo, weightOf } from './region-info.ts';
 import { type RegionEntry, type StoreLoad, StoreRegions } from './store-regions.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { PdError } from '../client/pd-client.ts';
-import type { Region, StoreDescriptor } from '../meta.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { Region, StoreDescriptor } from '../protocol/meta.ts';
 import { compareVersions, isCompatible, parseVersion, type StoreVersion } from './version.ts';
 
 export type Stores = ReadonlyMap<StoreId, StoreDescriptor>;

@@ -11,9 +11,9 @@
 import type { Key, KeyRange, RegionId, StoreId } from '../../base/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
-import type { Region } from '../meta.ts';
-import type { Inventory, ReplicaReport } from './orders.ts';
-import { hasMajority } from './quorum.ts';
+import type { Region } from '../protocol/meta.ts';
+import type { Inventory, ReplicaReport } from '../protocol/recovery-orders.ts';
+import { hasMajority } from '../schedule/quorum.ts';
 
 interface Replica extends ReplicaReport {
   readonly storeId: StoreId;

@@ -16,15 +16,15 @@ import {
   type RegionId,
   type StoreId,
 } from '../../base/index.ts';
-import { PdError } from '../client/pd-client.ts';
 import { type Stores, withStoreState } from '../cluster/store-rules.ts';
-import { compareEpochs, type Region } from '../meta.ts';
+import { PdError } from '../protocol/messages.ts';
+import { compareEpochs, type Region } from '../protocol/meta.ts';
+import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import { type LostRegion, MAX_NOTED_REGIONS, type RecoveryRecord, withStep } from '../protocol/recovery-record.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
-import type { DurableState } from '../server/durable-state.ts';
-import type { Inventory, RecoveryOrders } from './orders.ts';
+import { isMissing, regionsWithoutMajority } from '../schedule/quorum.ts';
+import type { DurableState } from '../state/durable-state.ts';
 import { type Gap, isTaken, planRecovery, type RecoveryPlan, regionIdsOn, type Survival } from './plan.ts';
-import { isMissing, regionsWithoutMajority } from './quorum.ts';
-import { type LostRegion, MAX_NOTED_REGIONS, type RecoveryRecord, withStep } from './record.ts';
 
 export interface RecoveryHost {
   readonly logger: Logger | undefined;

@@ -13,7 +13,7 @@ import { crc32 } from 'node:zlib';
 import { type Disk, DiskError, type DiskFile } from '../../base/index.ts';
 import { encodeMessage, pdmemberpb } from '../../base/rpc/index.ts';
 import type { Entry, HardState, Snapshot } from '../../raft/index.ts';
-import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from '../rpc/eraft-message.ts';
+import { entryFromProto, entryToProto, snapshotFromProto, snapshotToProto } from './eraft-message.ts';
 import { JOURNAL_BYTES } from './limits.ts';
 
 export interface Round {

@@ -2,7 +2,7 @@
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import { BoundedOracle } from '../server/bounded-oracle.ts';
-import type { DurableState, StateKeeper } from '../server/durable-state.ts';
+import type { DurableState, StateKeeper } from '../state/durable-state.ts';
 import { notLeading, type Replica } from './replica.ts';
 import { changeBetween, type SharedMap } from './shared-map.ts';
 import { boundInMap, mapOfState, newBound } from './shared-state.ts';

@@ -9,8 +9,8 @@
 
 import { assert, ConfigError, type Disk, DiskError } from '../../base/index.ts';
 import { EMPTY_CONF_STATE } from '../../raft/index.ts';
-import { type DurableState, markStateMoved, readStandaloneState } from '../server/durable-state.ts';
 import { readBoundFile } from '../server/local-oracle.ts';
+import { type DurableState, markStateMoved, readStandaloneState } from '../state/durable-state.ts';
 import { Journal, type Round } from './journal.ts';
 import type { Member } from './member.ts';
 import { mapInJournal } from './rebuild.ts';

@@ -15,9 +15,9 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import { decodeConfChange } from '../../raft/index.ts';
-import { PdError } from '../client/pd-client.ts';
-import type { StoreDescriptor } from '../meta.ts';
-import { type DurableState, newClusterState } from '../server/durable-state.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
+import { type DurableState, newClusterState } from '../state/durable-state.ts';
 import type { Round } from './journal.ts';
 import { applyChange, decodeMap, type SharedMap, withChange } from './shared-map.ts';
 import { boundInMap, mapOfState, newBound, stateInMap, withoutMembers } from './shared-state.ts';

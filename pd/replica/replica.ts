@@ -22,7 +22,7 @@ import {
   type StepOutcome,
   type Storage,
 } from '../../raft/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { Journal, Round } from './journal.ts';
 import { Lease } from './lease.ts';
 import {

@@ -7,13 +7,13 @@
 
 import { type Env, type Logger, Rounds } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
-import { PdError } from '../client/pd-client.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { ScheduleConfig } from '../schedule/config.ts';
-import { newClusterState } from '../server/durable-state.ts';
 import { PlacementDriver } from '../server/placement-driver.ts';
-import { RegionFile } from '../server/region-file.ts';
+import { newClusterState } from '../state/durable-state.ts';
+import { RegionFile } from '../state/region-file.ts';
 import { LeaderOracle, SharedState } from './leading.ts';
 import { MAX_MEMBERS } from './limits.ts';
 import { type Member, newMemberId } from './member.ts';

@@ -4,7 +4,7 @@
  */
 
 import { groupText } from '../schedule/rules/rule-json.ts';
-import { type DurableState, recordOf, type StateRecord, stateOf } from '../server/durable-state.ts';
+import { type DurableState, recordOf, type StateRecord, stateOf } from '../state/durable-state.ts';
 import type { Member } from './member.ts';
 import type { MapChange, SharedMap } from './shared-map.ts';
 

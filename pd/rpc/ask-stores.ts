@@ -2,7 +2,7 @@
 
 import { type Clock, type Logger, pause, type StoreId, type Timers, type Ts } from '../../base/index.ts';
 import { debugpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { StoreEvidence } from '../replica/rebuild.ts';
 
 const TIMEOUT_MS = 10_000;

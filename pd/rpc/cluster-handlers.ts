@@ -6,7 +6,7 @@
 import type { StoreId } from '../../base/index.ts';
 import { type Handlers, pdpb } from '../../base/rpc/index.ts';
 import { parseQuestion } from '../client/pd-admin.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { storeHeartbeatFromProto, storeHeartbeatToProto, timestampToProto } from './convert-heartbeat.ts';
 import { inventoryFromProto, ordersToProto } from './convert-recovery.ts';

@@ -12,6 +12,7 @@ import {
   type Ts,
 } from '../../base/index.ts';
 import { eraftpb, pdpb } from '../../base/rpc/index.ts';
+import type { RegionInfo } from '../cluster/region-info.ts';
 import type {
   Flow,
   PeerChange,
@@ -20,8 +21,7 @@ import type {
   RegionInstruction,
   StoreFlow,
   StoreHeartbeat,
-} from '../client/pd-client.ts';
-import type { RegionInfo } from '../cluster/region-info.ts';
+} from '../protocol/messages.ts';
 import { peerFromProto, peerToProto, regionFromProto, regionToProto } from './metapb.ts';
 
 const CHANGES: Readonly<Record<PeerChangeKind, eraftpb.ConfChangeType>> = {

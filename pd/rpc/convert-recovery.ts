@@ -2,7 +2,7 @@
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
 import { type pdpb, raft_serverpb } from '../../base/rpc/index.ts';
-import type { Inventory, RecoveryOrders, ReplicaReport } from '../recovery/orders.ts';
+import type { Inventory, RecoveryOrders, ReplicaReport } from '../protocol/recovery-orders.ts';
 import { regionFromProto, regionToProto } from './metapb.ts';
 
 export function inventoryToProto({ round, replicas }: Inventory): pdpb.StoreReport {

@@ -4,7 +4,7 @@
  */
 
 import { pdpb, RpcError } from '../../base/rpc/index.ts';
-import { PdError, type PdErrorKind } from '../client/pd-client.ts';
+import { PdError, type PdErrorKind } from '../protocol/messages.ts';
 
 const TYPES: Readonly<Partial<Record<PdErrorKind, pdpb.ErrorType>>> = {
   'not-bootstrapped': pdpb.ErrorType.NOT_BOOTSTRAPPED,

@@ -5,7 +5,7 @@
 
 import { MAX_TS, type Ts } from '../../base/index.ts';
 import { type Handlers, pdpb } from '../../base/rpc/index.ts';
-import { type FullGcState, GC_WORKER, type GcBarrier } from '../gc.ts';
+import { type FullGcState, GC_WORKER, type GcBarrier } from '../cluster/gc.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import type { Responder } from './responder.ts';
 

@@ -11,9 +11,9 @@ import {
 } from '../../base/index.ts';
 import { type CallOptions, pdpb } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
+import { type PdClient } from '../client/pd-client.ts';
 import {
   type GcState,
-  type PdClient,
   PdError,
   type RegionHeartbeat,
   type RegionInstruction,
@@ -21,9 +21,9 @@ import {
   type RegionWithLeader,
   type SplitIds,
   type StoreHeartbeat,
-} from '../client/pd-client.ts';
-import type { Region, StoreDescriptor } from '../meta.ts';
-import type { Inventory, RecoveryOrders } from '../recovery/orders.ts';
+} from '../protocol/messages.ts';
+import type { Region, StoreDescriptor } from '../protocol/meta.ts';
+import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
 import { downPeersFromProto, storeHeartbeatFromProto, storeHeartbeatToProto } from './convert-heartbeat.ts';
 import { inventoryToProto, ordersFromProto } from './convert-recovery.ts';
 import { checkHeader } from './errors.ts';

@@ -5,7 +5,7 @@
 
 import type { PeerId, StoreId, Timers } from '../../base/index.ts';
 import { type MessageStream, pdpb } from '../../base/rpc/index.ts';
-import type { RegionHeartbeat, RegionInstruction } from '../client/pd-client.ts';
+import type { RegionHeartbeat, RegionInstruction } from '../protocol/messages.ts';
 import { instructionFromProto, regionHeartbeatToProto } from './convert-heartbeat.ts';
 import { peerToProto } from './metapb.ts';
 

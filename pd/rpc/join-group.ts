@@ -2,7 +2,7 @@
 
 import { type Clock, type Logger, pause, type Timers } from '../../base/index.ts';
 import { etcdserverpb, GrpcChannel, type RpcSecurity, rpcErrorOf } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { Member } from '../replica/member.ts';
 
 export interface JoinOptions {

@@ -13,7 +13,7 @@ import {
   type RpcSecurity,
   type ServiceClient,
 } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import { addressOfUrl } from '../replica/member.ts';
 import { checkHeader, pdErrorOf } from './errors.ts';
 

@@ -5,7 +5,7 @@
 
 import { keyFromBytes, type Ts } from '../../base/index.ts';
 import { etcdserverpb, type Handlers, mvccpb, pdpb, RpcError } from '../../base/rpc/index.ts';
-import { SAVED_SAFE_POINT } from '../gc.ts';
+import { SAVED_SAFE_POINT } from '../cluster/gc.ts';
 import type { MemberState } from '../replica/replicated-pd.ts';
 
 /** One member's view of the PD group. */

@@ -5,8 +5,8 @@
 import type { Clock, Logger, Timers } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, pdmemberpb, type RpcSecurity } from '../../base/rpc/index.ts';
 import type { Message } from '../../raft/index.ts';
+import { messageToProto } from '../replica/eraft-message.ts';
 import type { MemberTransport } from '../replica/replica.ts';
-import { messageToProto } from './eraft-message.ts';
 
 export interface MemberTransportOptions {
   readonly clock: Clock;

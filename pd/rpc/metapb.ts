@@ -13,7 +13,7 @@ import {
   type StoreId,
 } from '../../base/index.ts';
 import { metapb } from '../../base/rpc/index.ts';
-import type { PeerDescriptor, PeerRole, Region, RegionEpoch, StoreDescriptor, StoreState } from '../meta.ts';
+import type { PeerDescriptor, PeerRole, Region, RegionEpoch, StoreDescriptor, StoreState } from '../protocol/meta.ts';
 
 const ROLES: readonly PeerRole[] = ['voter', 'learner', 'incoming-voter', 'demoting-voter'];
 const STATES: readonly StoreState[] = ['up', 'offline', 'tombstone'];

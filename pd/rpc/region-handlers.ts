@@ -2,8 +2,8 @@
 
 import { type Key, keyFromBytes, type RegionId, type StoreId } from '../../base/index.ts';
 import { type Handlers, type MessageStream, pdpb } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { OperatorState } from '../schedule/operator.ts';
 import type { InstructionListener, PlacementDriver } from '../server/placement-driver.ts';
 import { given } from './cluster-handlers.ts';

@@ -16,11 +16,11 @@ import {
   RpcError,
   type RpcSecurity,
 } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
+import { messageFromProto } from '../replica/eraft-message.ts';
 import { addressOfUrl } from '../replica/member.ts';
 import type { ReplicatedPd } from '../replica/replicated-pd.ts';
 import { stateInMap } from '../replica/shared-state.ts';
-import { messageFromProto } from './eraft-message.ts';
 import { LeadingService } from './leading-service.ts';
 import { etcdHeader, etcdMembers, type Group, keyHandlers, listHandlers, memberHandlers } from './member-services.ts';
 import { leaderHandlers } from './pd-service.ts';

@@ -2,7 +2,7 @@
 
 import type { Ts } from '../../base/index.ts';
 import { pdpb } from '../../base/rpc/index.ts';
-import type { GcState } from '../client/pd-client.ts';
+import type { GcState } from '../protocol/messages.ts';
 import { checkHeader } from './errors.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
 

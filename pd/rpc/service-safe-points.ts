@@ -6,8 +6,8 @@
 
 import { keyFromBytes, MAX_TS, type Ts } from '../../base/index.ts';
 import { etcdserverpb, type pdpb } from '../../base/rpc/index.ts';
-import { type GcState, PdError } from '../client/pd-client.ts';
-import { GC_WORKER, SAVED_SAFE_POINT } from '../gc.ts';
+import { GC_WORKER, SAVED_SAFE_POINT } from '../cluster/gc.ts';
+import { type GcState, PdError } from '../protocol/messages.ts';
 import { checkHeader } from './errors.ts';
 import { CALL_TIMEOUT_MS, type LeaderFinder } from './leader-finder.ts';
 import type { SafePoints } from './safe-points.ts';

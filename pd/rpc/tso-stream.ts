@@ -9,7 +9,7 @@
 
 import { pause, type Timers, type Ts } from '../../base/index.ts';
 import type { MessageStream, pdpb } from '../../base/rpc/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import { timestampFromProto } from './convert-heartbeat.ts';
 import { checkHeader } from './errors.ts';
 import { type LeaderFinder, type PdLink, SILENCE_MS } from './leader-finder.ts';

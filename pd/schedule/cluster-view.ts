@@ -1,10 +1,10 @@
 /** A read-only view of the cluster at one moment, which is the input of all checkers and schedulers. */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
-import type { StoreHeartbeat } from '../client/pd-client.ts';
 import type { HotRegions } from '../cluster/hot-regions.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import type { StoreDescriptor } from '../meta.ts';
+import type { StoreHeartbeat } from '../protocol/messages.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { ScheduleConfig } from './config.ts';
 import type { RuleBook } from './rules/rule-book.ts';
 import { conditionOf } from './store-condition.ts';

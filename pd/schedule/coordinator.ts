@@ -5,8 +5,8 @@
  */
 
 import { type Key, LruCache, MIN_KEY, type RegionId, type StoreId } from '../../base/index.ts';
-import type { RegionInstruction } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
+import type { RegionInstruction } from '../protocol/messages.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { checkMerge, type RecentSplits } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';

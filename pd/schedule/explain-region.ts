@@ -5,7 +5,6 @@
 
 import type { PeerId } from '../../base/index.ts';
 import { peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import { hasMajority, isMissing } from '../recovery/quorum.ts';
 import { checkJointState } from './checkers/joint-state-checker.ts';
 import { isSmall, type MergeObstacle, obstacleToMerge } from './checkers/merge-checker.ts';
 import { checkRuleBoundaries } from './checkers/rule-boundary-checker.ts';
@@ -21,6 +20,7 @@ import {
 import type { ScheduleMemory } from './coordinator.ts';
 import { explainHeat } from './explain-hot-region.ts';
 import type { OperatorPlan } from './operator.ts';
+import { hasMajority, isMissing } from './quorum.ts';
 import { whyReplaced } from './replaced-peers.ts';
 import { fitRegion, isPlain } from './rules/fit.ts';
 import { isApart } from './rules/isolation.ts';

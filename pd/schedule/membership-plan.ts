@@ -6,7 +6,7 @@
 
 import type { StoreId } from '../../base/index.ts';
 import { isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import type { PeerDescriptor } from '../meta.ts';
+import type { PeerDescriptor } from '../protocol/meta.ts';
 import type { Step } from './step.ts';
 
 export interface MembershipGoal {

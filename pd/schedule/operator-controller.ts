@@ -5,10 +5,10 @@
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import { LruCache } from '../../base/index.ts';
-import type { RegionInstruction } from '../client/pd-client.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import { compareEpochs } from '../meta.ts';
+import type { RegionInstruction } from '../protocol/messages.ts';
+import { compareEpochs } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
 import type { ScheduleConfig } from './config.ts';
 import { Influences } from './influences.ts';

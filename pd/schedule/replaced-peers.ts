@@ -1,7 +1,7 @@
 /** Decides whether a replica must be rebuilt on another store because its store is down or offline. */
 
 import type { RegionInfo } from '../cluster/region-info.ts';
-import type { PeerDescriptor } from '../meta.ts';
+import type { PeerDescriptor } from '../protocol/meta.ts';
 import type { ClusterView } from './cluster-view.ts';
 
 export function whyReplaced(view: ClusterView, info: RegionInfo, peer: PeerDescriptor): 'down' | 'offline' | undefined {

@@ -4,7 +4,7 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { PdError } from '../client/pd-client.ts';
+import { PdError } from '../protocol/messages.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from './config.ts';
 
 /** Values by setting name. A setting that this version does not know is kept and ignored. */

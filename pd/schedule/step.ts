@@ -4,9 +4,9 @@
  */
 
 import { assertNever, type Key, type StoreId } from '../../base/index.ts';
-import type { PeerChange, RegionInstruction } from '../client/pd-client.ts';
 import { isFutureVoter, isJoint, isPeerHealthy, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import type { PeerDescriptor, Region } from '../meta.ts';
+import type { PeerChange, RegionInstruction } from '../protocol/messages.ts';
+import type { PeerDescriptor, Region } from '../protocol/meta.ts';
 
 export type Step =
   | { readonly kind: 'transfer-leader'; readonly to: StoreId }

@@ -1,6 +1,6 @@
 /** Derives the displayed state of a store, as TiKV's PD names it, from its administrative state and its heartbeats. */
 
-import type { StoreDescriptor } from '../meta.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { ScheduleConfig } from './config.ts';
 
 /**

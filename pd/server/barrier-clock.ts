@@ -4,7 +4,7 @@
  */
 
 import type { Clock } from '../../base/index.ts';
-import type { FullGcState, GcBarrier } from '../gc.ts';
+import type { FullGcState, GcBarrier } from '../cluster/gc.ts';
 
 /** Smaller differences are noise from reading the two clocks at different times. */
 const JITTER_MS = 100;

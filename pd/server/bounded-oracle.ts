@@ -5,7 +5,7 @@
 
 import type { Clock, Ts, ValueOrPromise } from '../../base/index.ts';
 import type { TimestampOracle } from '../client/timestamp-oracle.ts';
-import { TimestampState } from '../tso.ts';
+import { TimestampState } from '../cluster/tso.ts';
 
 export interface BoundKeeper {
   /** Resolves when `boundMs` is durable, so that the next PD instance will read it. */

@@ -16,23 +16,23 @@ import type {
   SchedulerAnswer,
   StoreAnswer,
 } from '../client/pd-admin.ts';
-import { PdError } from '../client/pd-client.ts';
+import type { FullGcState } from '../cluster/gc.ts';
 import type { RegionInfo } from '../cluster/region-info.ts';
-import type { FullGcState } from '../gc.ts';
-import type { StoreDescriptor } from '../meta.ts';
-import { hasMajority, isMissing } from '../recovery/quorum.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
 import type { Recovery } from '../recovery/recovery.ts';
-import { plansFor } from '../schedule/admin-plans.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import { SCHEDULERS, type ScheduleConfig, type SchedulerName } from '../schedule/config.ts';
 import { type Coordinator, LIMITS } from '../schedule/coordinator.ts';
 import { type Asked, explainRegion, type Reason } from '../schedule/explain-region.ts';
 import { explainStore } from '../schedule/explain-store.ts';
+import { hasMajority, isMissing } from '../schedule/quorum.ts';
 import { fitRegion } from '../schedule/rules/fit.ts';
 import { type Settings, shownSettings, withSetting } from '../schedule/settings.ts';
 import { conditionOf } from '../schedule/store-condition.ts';
+import type { DurableState } from '../state/durable-state.ts';
+import { plansFor } from './admin-plans.ts';
 import { columnarNodes, withColumnarNode, withoutColumnarNode } from './columnar-nodes.ts';
-import type { DurableState } from './durable-state.ts';
 import { hotRegions, hotStores } from './hot-region-admin.ts';
 import { placementStates, ruleChangeOf, rulesAfter, shownRules } from './rule-admin.ts';
 

@@ -4,8 +4,8 @@
  */
 
 import type { ColumnarNodeAnswer } from '../client/pd-admin.ts';
-import { PdError } from '../client/pd-client.ts';
-import type { DurableState } from './durable-state.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { DurableState } from '../state/durable-state.ts';
 
 /** The limit is low because every node consumes the whole change feed and every query goes to all nodes. */
 const MAX_NODES = 32;

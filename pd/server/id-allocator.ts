@@ -1,6 +1,6 @@
 /** Allocates ids that are unique in the cluster. Ids come from windows that are persisted before they are used. */
 
-import type { StateKeeper } from './durable-state.ts';
+import type { StateKeeper } from '../state/durable-state.ts';
 
 const WINDOW = 1000;
 

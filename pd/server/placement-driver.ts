@@ -22,18 +22,17 @@ import {
   type ValueOrPromise,
 } from '../../base/index.ts';
 import {
-  PdError,
-  type RegionHeartbeat,
-  type RegionInstruction,
-  type RegionStatistics,
-  type RegionWithLeader,
-  type SplitIds,
-  type StoreHeartbeat,
-} from '../client/pd-client.ts';
+  advanceGcSafePoint,
+  advanceTxnSafePoint,
+  type FullGcState,
+  type GcBarrier,
+  liveBarriers,
+  setBarrier,
+  withoutBarrier,
+} from '../cluster/gc.ts';
 import { HotRegions } from '../cluster/hot-regions.ts';
 import { infoOfHeartbeat, peerOnStore, type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
-import { checkReplacement } from '../cluster/replacement.ts';
 import { StoreReports } from '../cluster/store-reports.ts';
 import {
   checkBootstrap,
@@ -44,16 +43,16 @@ import {
   withStoreState,
 } from '../cluster/store-rules.ts';
 import {
-  advanceGcSafePoint,
-  advanceTxnSafePoint,
-  type FullGcState,
-  type GcBarrier,
-  liveBarriers,
-  setBarrier,
-  withoutBarrier,
-} from '../gc.ts';
-import { compareEpochs, type Region, type StoreDescriptor } from '../meta.ts';
-import type { Inventory, RecoveryOrders } from '../recovery/orders.ts';
+  PdError,
+  type RegionHeartbeat,
+  type RegionInstruction,
+  type RegionStatistics,
+  type RegionWithLeader,
+  type SplitIds,
+  type StoreHeartbeat,
+} from '../protocol/messages.ts';
+import { compareEpochs, type Region, type StoreDescriptor } from '../protocol/meta.ts';
+import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
 import { Recovery } from '../recovery/recovery.ts';
 import type { ClusterView, StoreView } from '../schedule/cluster-view.ts';
 import { DEFAULT_SCHEDULE, type ScheduleConfig } from '../schedule/config.ts';
@@ -61,13 +60,14 @@ import { Coordinator } from '../schedule/coordinator.ts';
 import type { OperatorRecord } from '../schedule/operator-controller.ts';
 import { type Settings, scheduleWith } from '../schedule/settings.ts';
 import { conditionOf, type StoreCondition } from '../schedule/store-condition.ts';
+import { checkReplacement } from '../schedule/store-replacement.ts';
+import { type DurableState, newClusterState, StateFile, type StateKeeper } from '../state/durable-state.ts';
+import { RegionFile } from '../state/region-file.ts';
 import { BarrierClock } from './barrier-clock.ts';
 import type { BoundedOracle } from './bounded-oracle.ts';
 import { ClusterAdmin } from './cluster-admin.ts';
-import { type DurableState, newClusterState, StateFile, type StateKeeper } from './durable-state.ts';
 import { IdAllocator } from './id-allocator.ts';
 import { LocalOracle } from './local-oracle.ts';
-import { RegionFile } from './region-file.ts';
 import { RuleView } from './rule-view.ts';
 
 export interface PlacementDriverOptions {

@@ -4,8 +4,8 @@
 
 import { type Key, keyFromBytes } from '../../base/index.ts';
 import type { AdminAnswer, HexRange, PlacementState, RuleChangeQuestion } from '../client/pd-admin.ts';
-import { PdError } from '../client/pd-client.ts';
 import { isHealthy, type RegionInfo } from '../cluster/region-info.ts';
+import { PdError } from '../protocol/messages.ts';
 import type { ClusterView } from '../schedule/cluster-view.ts';
 import type { OperatorController } from '../schedule/operator-controller.ts';
 import { fitRegion, satisfiesRules } from '../schedule/rules/fit.ts';

@@ -9,7 +9,7 @@ import { version } from '../../base/index.ts';
 import { FORMAT as BINLOG_CHECKPOINT } from '../../binlog/files/checkpoint.ts';
 import { FORMAT as EMBEDDED_SNAPSHOT } from '../../embedded/snapshot.ts';
 import { FORMAT as PD_MEMBERS } from '../../pd/replica/open-member.ts';
-import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/server/durable-state.ts';
+import { MEMBER_FORMAT as PD_DIRECTORY, FORMAT as PD_STATE } from '../../pd/state/durable-state.ts';
 import { EVENT_FORMAT as BINLOG_EVENTS } from '../../sql/catalog/binlog-records.ts';
 import { FORMAT as COLUMNAR_REPLICA_FILES } from '../../sql/columnar/worker/copy-files.ts';
 import { FORMAT as TABLE_STATISTICS } from '../../sql/statistics/collected-table.ts';

@@ -5,7 +5,7 @@
 
 import { type Key, type KeyRange, keyFromBytes, keyToBytes, type Ts } from '../../base/index.ts';
 import type { kvrpcpb } from '../../base/rpc/index.ts';
-import { endToProto } from '../../pd/server/index.ts';
+import { endToProto } from '../../pd/rpc/index.ts';
 import { LockedRead, readTsOf } from '../mvcc/read.ts';
 import type { KvService } from '../txn/kv-service.ts';
 import { lockedPair, type RegionsOfStore, regionRange } from './command-support.ts';

@@ -16,7 +16,7 @@ import {
 } from '../../base/index.ts';
 import { addHealthService, type GrpcServer, type Handlers, kvrpcpb, tikvpb } from '../../base/rpc/index.ts';
 import type { PdClient, Region } from '../../pd/index.ts';
-import { regionToProto } from '../../pd/server/index.ts';
+import { regionToProto } from '../../pd/rpc/index.ts';
 import { rawRange } from '../kv/raw-keys.ts';
 import { regionKeyOf } from '../raftstore/region-keys.ts';
 import type { RegionAdmin } from '../raftstore/region-kv.ts';

@@ -5,6 +5,7 @@ import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { Decimal } from '../../types/decimal.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { clampTime, MAX_TIME_MICROS } from '../../types/time-value.ts';
+import type { TimeZone } from '../../types/time-zone.ts';
 import { isRefusedZero } from '../cast/explicit-cast.ts';
 import { castTo, fractionOf, numericFractionOf } from '../cast/implicit-cast.ts';
 import { localDateTime } from '../cast/temporal-cast.ts';
@@ -12,7 +13,7 @@ import { timeText } from '../cast/text-of.ts';
 import { lift1, lift2, liftNullary, liftRows } from '../compiled-node.ts';
 import type { FunctionDefinition, ResultRequest } from '../definition.ts';
 import { reportDataError } from '../diagnostics.ts';
-import type { EvaluationContext, TimeZone } from '../evaluation-context.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import type { Expression } from '../expression.ts';
 import { DEPENDS_ON_SETTINGS, IMMUTABLE, STABLE } from '../function-traits.ts';
 import {

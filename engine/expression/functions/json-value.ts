@@ -1,12 +1,12 @@
 /** JSON_VALUE(document, path RETURNING type … ON EMPTY … ON ERROR): the one value at a path, as a value of a type. */
 
-import { type JsonMember, type JsonResponse, jsonMemberReader } from '../../assignment/json-member.ts';
 import { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
 import type { FieldType } from '../../types/field-type.ts';
 import { fieldTypes } from '../../types/field-types.ts';
 import { Json, type JsonNode } from '../../types/json.ts';
+import { type JsonMember, type JsonResponse, jsonMemberReader } from '../assignment/json-member.ts';
 import { castToText } from '../cast/implicit-cast.ts';
 import { liftMany } from '../compiled-node.ts';
 import type { FunctionDefinition } from '../definition.ts';

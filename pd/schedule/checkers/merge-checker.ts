@@ -5,7 +5,7 @@
 
 import type { RegionId } from '../../../base/index.ts';
 import { isHealthy, isJoint, peerOnStore, type RegionInfo } from '../../cluster/region-info.ts';
-import type { PeerDescriptor } from '../../meta.ts';
+import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, isServing } from '../cluster-view.ts';
 import { planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';

@@ -6,7 +6,7 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { isFutureVoter, isHealthy, isPeerHealthy, type RegionInfo } from '../../cluster/region-info.ts';
-import type { PeerDescriptor } from '../../meta.ts';
+import type { PeerDescriptor } from '../../protocol/meta.ts';
 import { type ClusterView, mayLead } from '../cluster-view.ts';
 import { type MembershipGoal, planMembership } from '../membership-plan.ts';
 import type { OperatorPlan } from '../operator.ts';

@@ -6,7 +6,7 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { isFutureVoter, type RegionInfo } from '../../cluster/region-info.ts';
-import type { PeerDescriptor } from '../../meta.ts';
+import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView } from '../cluster-view.ts';
 import { whyReplaced } from '../replaced-peers.ts';
 import { isolationOf, locationLabelsOf, storesToIsolateFrom } from './isolation.ts';

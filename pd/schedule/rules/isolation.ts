@@ -5,7 +5,7 @@
 
 import type { StoreId } from '../../../base/index.ts';
 import { isFutureVoter } from '../../cluster/region-info.ts';
-import type { PeerDescriptor } from '../../meta.ts';
+import type { PeerDescriptor } from '../../protocol/meta.ts';
 import type { ClusterView, StoreView } from '../cluster-view.ts';
 import { type Labels, labelOf, type PlacementRule } from './placement-rule.ts';
 

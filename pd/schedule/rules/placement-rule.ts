@@ -4,7 +4,7 @@
  */
 
 import type { Key } from '../../../base/index.ts';
-import type { StoreDescriptor } from '../../meta.ts';
+import type { StoreDescriptor } from '../../protocol/meta.ts';
 
 /** A 'voter' may be the leader or a follower. 'leader' and 'follower' are voters with a fixed role. */
 export const RULE_ROLES = ['voter', 'leader', 'follower', 'learner'] as const;

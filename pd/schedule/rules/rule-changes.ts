@@ -4,8 +4,8 @@
  */
 
 import { keyToBytes } from '../../../base/index.ts';
-import { PdError } from '../../client/pd-client.ts';
-import type { StoreDescriptor } from '../../meta.ts';
+import { PdError } from '../../protocol/messages.ts';
+import type { StoreDescriptor } from '../../protocol/meta.ts';
 import {
   admitsStore,
   constraintText,

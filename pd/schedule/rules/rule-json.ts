@@ -1,7 +1,7 @@
 /** Parses and formats placement rules in the JSON format of TiKV's PD, which is used both for input and for storage. */
 
 import { type Key, keyFromBytes, keyToBytes } from '../../../base/index.ts';
-import { PdError } from '../../client/pd-client.ts';
+import { PdError } from '../../protocol/messages.ts';
 import {
   CONSTRAINT_OPERATORS,
   type LabelConstraint,

@@ -299,7 +299,7 @@ class FusedQuery implements Operator {
     const leftStream = (): Promise<Stream> => this.#stream(join.left, withColumnsIn(kept.left, leftKeys));
     const rightStream = (): Promise<Stream> => this.#stream(join.right, withColumnsIn(kept.right, rightKeys));
     if (isMarkedJoin(join)) {
-      const marked = new MarkedJoin(join, kept.left, evaluation, this.#memory);
+      const marked = new MarkedJoin(join, 'left', kept.left, evaluation, this.#memory);
       await this.#drive(await leftStream(), marked.sink);
       const { marking, partners } = marked;
       if (marking === undefined || partners === undefined) return marked.stream;
@@ -308,7 +308,7 @@ class FusedQuery implements Operator {
       await this.#drive(right, marking);
       return marked.stream;
     }
-    const build = new JoinBuild(join, kept.right, evaluation, this.#memory);
+    const build = new JoinBuild(join, 'right', kept.right, evaluation, this.#memory);
     await this.#drive(await rightStream(), build.sink);
     const below = keysBelow(join);
     if (below !== undefined) this.#spared.set(below.groups, (stream) => build.filter(stream, below.keys));

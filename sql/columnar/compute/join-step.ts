@@ -31,62 +31,66 @@ export function withoutTwins(plan: PhysicalHashJoin): PhysicalHashJoin {
   return { ...plan, leftKeys: pick(leftKeys), rightKeys: pick(rightKeys), nullSafe: pick(nullSafe) };
 }
 
-/** What both sides of a join know of its keys. */
-export class JoinBuild {
-  readonly #plan: PhysicalHashJoin;
-  readonly #evaluation: EvaluationContext;
-  readonly #sink: RowsSink<JoinTable>;
-  /** By key: of those that are no numbers. */
-  readonly #classes: readonly (ValueClasses | undefined)[];
-  readonly #scopes = { build: newScope(), keys: newScope(), pairs: newScope() };
-  /** Columns of the right side that are kept. */
-  readonly #wanted: ReadonlySet<number>;
+/** The state of a hash join whose hash table is built from one of its sides. */
+export class HashedSide {
+  protected readonly plan: PhysicalHashJoin;
+  protected readonly evaluation: EvaluationContext;
+  protected readonly build: RowsSink<JoinTable>;
+  /** For each key that is not a number, the equivalence classes of its values. */
+  protected readonly classes: readonly (ValueClasses | undefined)[];
+  protected readonly scopes = { build: newScope(), keys: newScope(), pairs: newScope() };
+  /** The columns of the hashed side that are kept. */
+  protected readonly wanted: ReadonlySet<number>;
 
   constructor(
     plan: PhysicalHashJoin,
+    side: 'left' | 'right',
     wanted: ReadonlySet<number>,
     evaluation: EvaluationContext,
     memory: MemoryTracker,
   ) {
-    this.#plan = plan;
-    this.#wanted = wanted;
-    this.#evaluation = evaluation;
-    this.#classes = classesOf(plan.rightKeys);
-    const keys = plan.rightKeys.length;
-    this.#sink = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys, tracker), memory);
+    const keys = side === 'left' ? plan.leftKeys : plan.rightKeys;
+    this.plan = plan;
+    this.wanted = wanted;
+    this.evaluation = evaluation;
+    this.classes = classesOf(keys);
+    this.build = new RowsSink((shapes, tracker) => new JoinTable(shapes, keys.length, tracker), memory);
   }
+}
 
+/** A hash join that builds its table from the right side and probes it with the left. */
+export class JoinBuild extends HashedSide {
   /** For the loop over the right side. */
   get sink(): Sink {
     return (writer, columns) => {
-      const terms = new TermWriter(writer, columns, this.#evaluation, this.#scopes.build);
-      const keys = this.#plan.rightKeys.map((key, k) => keyTerm(writer, terms.term(key), this.#classes[k]));
-      const kept = [...keys.map(present), ...keptColumns(columns, this.#wanted).map((column) => column())];
-      const table = writer.constant(this, 'table', () => this.#sink.rowsFor(kept.map(shapeOf)));
+      const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.build);
+      const keys = this.plan.rightKeys.map((key, k) => keyTerm(writer, terms.term(key), this.classes[k]));
+      const kept = [...keys.map(present), ...keptColumns(columns, this.wanted).map((column) => column())];
+      const table = writer.constant(this, 'table', () => this.build.rowsFor(kept.map(shapeOf)));
       for (const key of keys) {
         if (key.nullable) writer.line(`if (${isNull(key)}) { ${table}.hasNull = true; continue; }`);
       }
-      this.#sink.write(writer, kept);
+      this.build.write(writer, kept);
     };
   }
 
   /** For the loop over the left side; the right one is there. */
   get step(): Step {
-    const table = this.#sink.rows;
+    const table = this.build.rows;
     const index = table?.finish();
-    const { type } = this.#plan;
+    const { type } = this.plan;
     if (table === undefined || index === undefined || table.count === 0) {
       // NOT IN over nothing but NULL is never true.
       const mayPass = type === 'left' || type === 'anti' || (type === 'null-aware-anti' && table?.hasNull !== true);
-      return emptyStep(type, mayPass, this.#plan.right.columns.length);
+      return emptyStep(type, mayPass, this.plan.right.columns.length);
     }
     return (writer, columns, next) => this.#search(writer, columns, next, table, index);
   }
 
   /** The right side, once it is there; undefined where left rows without a partner are wanted. */
   get partners(): JoinTable | undefined {
-    const { type } = this.#plan;
-    return type === 'inner' || type === 'semi' ? this.#sink.rows : undefined;
+    const { type } = this.plan;
+    return type === 'inner' || type === 'semi' ? this.build.rows : undefined;
   }
 
   /** For a loop further down: leaves out rows whose `keys` nobody on the right side has. Some that nobody has may pass. */
@@ -97,9 +101,9 @@ export class JoinBuild {
     const index = table.finish();
     const scope = newScope();
     return withStep(stream, (writer, columns, next) => {
-      const terms = new TermWriter(writer, columns, this.#evaluation, scope);
+      const terms = new TermWriter(writer, columns, this.evaluation, scope);
       const found = keys.map((key, k) =>
-        inFormOf(keyTerm(writer, terms.term(key), this.#classes[k]), table.shapes[k]!, writer),
+        inFormOf(keyTerm(writer, terms.term(key), this.classes[k]), table.shapes[k]!, writer),
       );
       writer.line(`if (!(${firstRow(writer, table.hash, found, index)} >= 0)) continue;`);
       next(columns);
@@ -113,10 +117,10 @@ export class JoinBuild {
     table: JoinTable,
     index: JoinIndex,
   ): void {
-    const { type, leftKeys, conditions } = this.#plan;
-    const terms = new TermWriter(writer, columns, this.#evaluation, this.#scopes.keys);
+    const { type, leftKeys, conditions } = this.plan;
+    const terms = new TermWriter(writer, columns, this.evaluation, this.scopes.keys);
     const keys = leftKeys.map((key, k) =>
-      inFormOf(keyTerm(writer, terms.term(key), this.#classes[k]), table.shapes[k]!, writer),
+      inFormOf(keyTerm(writer, terms.term(key), this.classes[k]), table.shapes[k]!, writer),
     );
     const rows = writer.constant(this, 'rows', () => table);
     const column = (c: number): string => {
@@ -146,9 +150,9 @@ export class JoinBuild {
       });
     // What is loaded inside a loop of its own is not there behind it.
     for (const column of conditions.flatMap((condition) => compileExpression(condition).columns)) columns[column]?.();
-    const right = atTheirPlaces(keptAt(type === 'left'), this.#wanted, this.#plan.right.columns.length);
+    const right = atTheirPlaces(keptAt(type === 'left'), this.wanted, this.plan.right.columns.length);
     const pairs = [...columns, ...right];
-    const pairTerms = new TermWriter(writer, pairs, this.#evaluation, this.#scopes.pairs);
+    const pairTerms = new TermWriter(writer, pairs, this.evaluation, this.scopes.pairs);
     const skipOthers = (): void => {
       const same = isKey(row);
       if (same.length > 0) writer.line(`if (!(${same.join(' && ')})) continue;`);

@@ -1,7 +1,7 @@
 /** Timestamps as the placement drivers hand them out under fire: each is new, and greater than all that were answered before it was asked for. */
 
 import { createLogger, realEnv, type Ts } from '../../../base/index.ts';
-import { GrpcPdClient } from '../../../pd/server/index.ts';
+import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import type { ClusterProcesses } from '../../support/cluster-process.ts';
 import { WrongResult } from './client.ts';
 

@@ -14,7 +14,7 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
-import { parseInitialCluster, ReplicatedPd, rebuiltMap } from '../../../pd/server/index.ts';
+import { parseInitialCluster, ReplicatedPd, rebuiltMap } from '../../../pd/rpc/index.ts';
 import { aStore } from '../support/fixtures.ts';
 
 const EARLIER = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'upgrade', '4a3c884', 'pd');

@@ -5,7 +5,7 @@ import { keyOf, type PeerId, type RegionId, type StoreId } from '../../../base/i
 import { metapb, pdpb } from '../../../base/rpc/index.ts';
 import type { Region, StoreDescriptor, StoreHeartbeat } from '../../../pd/index.ts';
 import { storeHeartbeatFromProto, storeHeartbeatToProto } from '../../../pd/rpc/convert-heartbeat.ts';
-import { regionFromProto, regionToProto, storeFromProto, storeToProto } from '../../../pd/server/index.ts';
+import { regionFromProto, regionToProto, storeFromProto, storeToProto } from '../../../pd/rpc/index.ts';
 
 const region: Region = {
   regionId: 7 as RegionId,

@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { realEnv, type Ts } from '../../../base/index.ts';
 import { GrpcServer } from '../../../base/rpc/index.ts';
-import { GrpcPdClient } from '../../../pd/server/index.ts';
+import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import { addOlderDriver, setPair } from './older-pd.ts';
 
 const SAVED = '/tidb/store/gcworker/saved_safe_point';

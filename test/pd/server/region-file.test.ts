@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { SeededRandom, SimulatedDisk, SimulatedWorld } from '../../../base/index.ts';
 import { unheardInfo } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
-import { RegionFile } from '../../../pd/server/region-file.ts';
+import { RegionFile } from '../../../pd/state/region-file.ts';
 import { aRegion } from '../support/fixtures.ts';
 
 const PATH = '/pd/regions';

@@ -2,7 +2,7 @@
 
 import type { Clock, Disk, SeededRandom } from '../../../base/index.ts';
 import type { PlacementDriver } from '../../../pd/index.ts';
-import { type Member, parseInitialCluster, ReplicatedPd, type ReplicatedPdOptions } from '../../../pd/server/index.ts';
+import { type Member, parseInitialCluster, ReplicatedPd, type ReplicatedPdOptions } from '../../../pd/rpc/index.ts';
 import type { Message } from '../../../raft/index.ts';
 import type { Fabric } from '../cluster/fabric.ts';
 import type { Host } from '../cluster/host.ts';

@@ -6,7 +6,7 @@
 
 import { DiskError, SeededRandom, SimulatedWorld } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
-import type { Member } from '../../../pd/server/index.ts';
+import type { Member } from '../../../pd/rpc/index.ts';
 import { Fabric } from '../cluster/fabric.ts';
 import { Host } from '../cluster/host.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';

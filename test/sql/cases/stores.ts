@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { createLogger, MIN_KEY, Opened, pause, realEnv, type TableId } from '../../../base/index.ts';
 import { recordPrefix } from '../../../engine/index.ts';
-import { GrpcPdClient } from '../../../pd/server/index.ts';
+import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import {
   type ClusterView,
   clusterViewOf,

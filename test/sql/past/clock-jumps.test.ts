@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { type Clock, keyOf, MemoryDisk, physicalMsOf, realEnv } from '../../../base/index.ts';
-import { liveBarriers } from '../../../pd/gc.ts';
+import { liveBarriers } from '../../../pd/cluster/gc.ts';
 import { BarrierClock } from '../../../pd/server/barrier-clock.ts';
 import { ClockHistory } from '../../../sql/cluster/clock-history.ts';
 import { whyTimeIsUnreliable } from '../../../sql/index.ts';

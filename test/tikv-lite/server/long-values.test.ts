@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';
 import { kvrpcpb, tikvpb } from '../../../base/rpc/index.ts';
-import { epochToProto, peerToProto } from '../../../pd/server/index.ts';
+import { epochToProto, peerToProto } from '../../../pd/rpc/index.ts';
 import { openNetworkedCluster } from './network.ts';
 
 const MIB = 1 << 20;

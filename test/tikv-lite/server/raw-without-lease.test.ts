@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { kvrpcpb } from '../../../base/rpc/index.ts';
-import { epochToProto, peerToProto } from '../../../pd/server/index.ts';
+import { epochToProto, peerToProto } from '../../../pd/rpc/index.ts';
 import { rawCommands } from '../../../tikv-lite/server/raw-commands.ts';
 import { Stores } from '../client/stores.ts';
 

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
 import { type errorpb, kvrpcpb, type ServiceClient, tikvpb } from '../../../base/rpc/index.ts';
-import { epochToProto, peerToProto } from '../../../pd/server/index.ts';
+import { epochToProto, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RegionAdmin } from '../../../tikv-lite/index.ts';
 import { crc64 } from '../../../tikv-lite/raw/crc64.ts';
 import { decodeRawValue, encodeRawValue } from '../../../tikv-lite/raw/raw-value.ts';

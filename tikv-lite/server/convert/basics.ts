@@ -2,7 +2,7 @@
 
 import { type Key, type KeyRange, keyFromBytes, type RegionId, type Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/server/index.ts';
+import { epochFromProto, epochToProto, peerOrNone, peerToProto } from '../../../pd/rpc/index.ts';
 import type { RequestContext } from '../../txn/kv-service.ts';
 
 export const NO_BYTES = new Uint8Array(0);

@@ -14,7 +14,7 @@ import {
   type Ts,
 } from '../../../base/index.ts';
 import { type errorpb, kvrpcpb, type tikvpb } from '../../../base/rpc/index.ts';
-import { endToProto, rangeFromProto } from '../../../pd/server/index.ts';
+import { endToProto, rangeFromProto } from '../../../pd/rpc/index.ts';
 import {
   replyFromProto as coprocessorReplyFromProto,
   requestToProto as coprocessorToProto,

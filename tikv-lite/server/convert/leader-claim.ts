@@ -2,7 +2,7 @@
 
 import type { PeerId, RegionId, Ts } from '../../../base/index.ts';
 import type { kvrpcpb } from '../../../base/rpc/index.ts';
-import { epochFromProto, epochToProto } from '../../../pd/server/index.ts';
+import { epochFromProto, epochToProto } from '../../../pd/rpc/index.ts';
 import type { LeaderClaim } from '../../txn/leader-check.ts';
 
 export function claimToProto({ regionId, leader, term, epoch, readState }: LeaderClaim): kvrpcpb.LeaderInfo {

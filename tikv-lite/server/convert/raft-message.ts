@@ -17,7 +17,7 @@ import {
   rangeFromProto,
   regionFromProto,
   regionToProto,
-} from '../../../pd/server/index.ts';
+} from '../../../pd/rpc/index.ts';
 import type { EntryId } from '../../../raft/index.ts';
 import type { PeerSignal, RegionMessage } from '../../raftstore/transport.ts';
 

@@ -2,7 +2,7 @@
 
 import { assertNever, NO_TS, type RegionId, type Ts } from '../../../base/index.ts';
 import type { errorpb } from '../../../base/rpc/index.ts';
-import { peerFromProto, peerToProto, regionFromProto, regionToProto } from '../../../pd/server/index.ts';
+import { peerFromProto, peerToProto, regionFromProto, regionToProto } from '../../../pd/rpc/index.ts';
 import { RegionError, type RegionErrorDetails, type RegionErrorKind } from '../../raftstore/region-kv.ts';
 import { NO_BYTES } from './basics.ts';
 

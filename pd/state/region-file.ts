@@ -18,7 +18,7 @@ import {
 } from '../../base/index.ts';
 import { type RegionInfo, unheardInfo } from '../cluster/region-info.ts';
 import type { RegionTree } from '../cluster/region-tree.ts';
-import type { PeerRole } from '../meta.ts';
+import type { PeerRole } from '../protocol/meta.ts';
 
 const SAVE_INTERVAL_MS = 5000;
 /** With more regions, the save interval grows in proportion, so that saving takes a constant share of the time. */

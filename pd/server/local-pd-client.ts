@@ -4,19 +4,19 @@
  */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Region, StoreDescriptor } from '../meta.ts';
-import type { Inventory, RecoveryOrders } from '../recovery/orders.ts';
-import { type PlacementDriver, statisticsOf, withLeader } from '../server/placement-driver.ts';
-import type { AdminAnswer, AdminQuestion } from './pd-admin.ts';
+import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
+import type { PdClient } from '../client/pd-client.ts';
 import type {
   GcState,
-  PdClient,
   RegionHeartbeat,
   RegionInstruction,
   RegionWithLeader,
   SplitIds,
   StoreHeartbeat,
-} from './pd-client.ts';
+} from '../protocol/messages.ts';
+import type { Region, StoreDescriptor } from '../protocol/meta.ts';
+import type { Inventory, RecoveryOrders } from '../protocol/recovery-orders.ts';
+import { type PlacementDriver, statisticsOf, withLeader } from './placement-driver.ts';
 
 export class LocalPdClient implements PdClient {
   readonly clusterId: bigint;

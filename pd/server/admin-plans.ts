@@ -5,15 +5,15 @@
 
 import type { RegionId, StoreId } from '../../base/index.ts';
 import type { AdminOperator } from '../client/pd-admin.ts';
-import { PdError } from '../client/pd-client.ts';
 import { isFutureVoter, peerOnStore, type RegionInfo } from '../cluster/region-info.ts';
-import type { PeerDescriptor } from '../meta.ts';
-import { planMerge } from './checkers/merge-checker.ts';
-import { type ClusterView, isServing } from './cluster-view.ts';
-import { planMembership } from './membership-plan.ts';
-import type { OperatorPlan } from './operator.ts';
-import { scatter } from './schedulers/scatter.ts';
-import type { Step } from './step.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { PeerDescriptor } from '../protocol/meta.ts';
+import { planMerge } from '../schedule/checkers/merge-checker.ts';
+import { type ClusterView, isServing } from '../schedule/cluster-view.ts';
+import { planMembership } from '../schedule/membership-plan.ts';
+import type { OperatorPlan } from '../schedule/operator.ts';
+import { scatter } from '../schedule/schedulers/scatter.ts';
+import type { Step } from '../schedule/step.ts';
 
 /** Returns one plan, or two for a merge: one for the source and one for the target. */
 export function plansFor(view: ClusterView, wanted: AdminOperator): readonly OperatorPlan[] {

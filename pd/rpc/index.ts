@@ -1,12 +1,13 @@
 /** The second entry point of `pd`: the gRPC server and client, and the replicated PD. */
+
+export { messageFromProto, messageToProto } from '../replica/eraft-message.ts';
 export { type Member, newMemberId, parseInitialCluster } from '../replica/member.ts';
 export { rebuiltMap } from '../replica/rebuild.ts';
 export { type MemberState, ReplicatedPd, type ReplicatedPdOptions } from '../replica/replicated-pd.ts';
-export { askStores } from '../rpc/ask-stores.ts';
-export { messageFromProto, messageToProto } from '../rpc/eraft-message.ts';
-export { GrpcPdClient, type GrpcPdClientOptions } from '../rpc/grpc-pd-client.ts';
-export { isKnownMember, joinGroup } from '../rpc/join-group.ts';
-export { GrpcMemberTransport } from '../rpc/member-transport.ts';
+export { askStores } from './ask-stores.ts';
+export { GrpcPdClient, type GrpcPdClientOptions } from './grpc-pd-client.ts';
+export { isKnownMember, joinGroup } from './join-group.ts';
+export { GrpcMemberTransport } from './member-transport.ts';
 export {
   endToProto,
   epochFromProto,
@@ -19,6 +20,6 @@ export {
   regionToProto,
   storeFromProto,
   storeToProto,
-} from '../rpc/metapb.ts';
-export { addPdService, type PdServiceOptions } from '../rpc/pd-service.ts';
-export { addReplicatedService } from '../rpc/replicated-service.ts';
+} from './metapb.ts';
+export { addPdService, type PdServiceOptions } from './pd-service.ts';
+export { addReplicatedService } from './replicated-service.ts';

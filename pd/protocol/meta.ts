@@ -6,7 +6,7 @@
  * their regions by comparing bytes.
  */
 
-import type { KeyRange, PeerId, RegionId, StoreId } from '../base/index.ts';
+import type { KeyRange, PeerId, RegionId, StoreId } from '../../base/index.ts';
 
 /**
  * `version` increases when the range changes, and `confVer` when the membership changes. Descriptors of a region are

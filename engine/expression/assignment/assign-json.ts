@@ -1,10 +1,10 @@
 /** Into JSON: texts are parsed, JSON is kept, everything else needs a CAST. */
 
-import { SqlError } from '../errors/sql-error.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
-import { parseJsonText } from '../expression/json/parse-json.ts';
-import type { FieldType } from '../types/field-type.ts';
-import { Json, type JsonNode } from '../types/json.ts';
+import { SqlError } from '../../errors/sql-error.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import { Json, type JsonNode } from '../../types/json.ts';
+import { parseJsonText } from '../json/parse-json.ts';
 import type { Assignment, Site } from './site.ts';
 
 const INVALID_TEXT_IN_PARAMETER = 3141;

@@ -1,23 +1,23 @@
 /** Into DATE, DATETIME, TIMESTAMP and TIME. */
 
-import { timestampToUtc } from '../encoding/time-zone-shift.ts';
-import type { SqlError } from '../errors/sql-error.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
-import { textFunction } from '../expression/cast/text-of.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../types/date-time.ts';
+import { timestampToUtc } from '../../encoding/time-zone-shift.ts';
+import type { SqlError } from '../../errors/sql-error.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import { DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
 import {
   type DateRules,
   dateFollowsRules,
   dateTimeFromNumber,
   LENIENT_DATES,
   parseDateTime,
-} from '../types/date-time-parse.ts';
-import type { Datum } from '../types/datum.ts';
-import { Decimal } from '../types/decimal.ts';
-import type { FieldType } from '../types/field-type.ts';
-import type { Json, JsonTemporal } from '../types/json.ts';
-import { clampTime, parseTime, timeFromNumber } from '../types/time-value.ts';
+} from '../../types/date-time-parse.ts';
+import type { Datum } from '../../types/datum.ts';
+import { Decimal } from '../../types/decimal.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import type { Json, JsonTemporal } from '../../types/json.ts';
+import { clampTime, parseTime, timeFromNumber } from '../../types/time-value.ts';
+import { textFunction } from '../cast/text-of.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type Assignment, isStrict, note, report, type Site, shown, storableDates } from './site.ts';
 
 type Value = Exclude<Datum, null>;

@@ -4,7 +4,7 @@
  */
 
 import type { PeerId, RegionId, StoreId } from '../../base/index.ts';
-import type { Region } from '../meta.ts';
+import type { Region } from './meta.ts';
 
 /** The state of one replica on a store. */
 export interface ReplicaReport {

@@ -3,12 +3,12 @@
  * what is missing and what does not fit is NULL, a default or an error, as the statement says.
  */
 
-import { SqlError } from '../errors/sql-error.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { Datum } from '../types/datum.ts';
-import type { FieldType } from '../types/field-type.ts';
-import { fieldTypes } from '../types/field-types.ts';
-import { isJsonArray, isJsonObject, Json, type JsonNode } from '../types/json.ts';
+import { SqlError } from '../../errors/sql-error.ts';
+import type { Datum } from '../../types/datum.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import { fieldTypes } from '../../types/field-types.ts';
+import { isJsonArray, isJsonObject, Json, type JsonNode } from '../../types/json.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type ColumnAssigner, columnAssigner } from './assign.ts';
 
 /** What ON EMPTY and ON ERROR answer; a default is converted as what is found is. */

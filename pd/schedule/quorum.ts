@@ -2,8 +2,8 @@
 
 import type { StoreId } from '../../base/index.ts';
 import { isFutureVoter, isJoint } from '../cluster/region-info.ts';
-import type { PeerDescriptor, Region } from '../meta.ts';
-import type { ClusterView } from '../schedule/cluster-view.ts';
+import type { PeerDescriptor, Region } from '../protocol/meta.ts';
+import type { ClusterView } from './cluster-view.ts';
 
 type IsThere = (storeId: StoreId) => boolean;
 

@@ -1,10 +1,10 @@
 /** Spatial columns take the bytes of a geometry, of their own kind and reference system; anything else is an error in every mode. */
 
-import { spatialErrors } from '../errors/spatial-errors.ts';
-import { PART_KINDS } from '../geometry/shape.ts';
-import { readGeometry } from '../geometry/wkb.ts';
-import type { Datum } from '../types/datum.ts';
-import type { FieldType } from '../types/field-type.ts';
+import { spatialErrors } from '../../errors/spatial-errors.ts';
+import { PART_KINDS } from '../../geometry/shape.ts';
+import { readGeometry } from '../../geometry/wkb.ts';
+import type { Datum } from '../../types/datum.ts';
+import type { FieldType } from '../../types/field-type.ts';
 import type { Assignment, AssignmentTarget } from './site.ts';
 
 export function assignGeometry(from: FieldType): Assignment {

@@ -7,7 +7,7 @@
  * back until it is deleted or expires. TiDB's older name for a barrier is "service safe point".
  */
 
-import type { Ts } from '../base/index.ts';
+import type { Ts } from '../../base/index.ts';
 
 /** The service id that represents the transaction safe point in the older service safe point API. */
 export const GC_WORKER = 'gc_worker';

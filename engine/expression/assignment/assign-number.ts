@@ -1,15 +1,15 @@
 /** Into integers, decimals and reals. */
 
-import { sqlErrors } from '../errors/sql-errors.ts';
-import { textFunction } from '../expression/cast/text-of.ts';
-import { type DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../types/date-time.ts';
-import { canonicalInt, type Datum } from '../types/datum.ts';
-import { Decimal, parseDecimalPrefix } from '../types/decimal.ts';
-import type { FieldType } from '../types/field-type.ts';
-import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../types/field-types.ts';
-import type { Json } from '../types/json.ts';
-import { restIsSpace } from '../types/number-parse.ts';
-import { timeToNumber } from '../types/time-value.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import { type DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
+import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import { INTEGER_BYTES, type IntegerName, UNSPECIFIED_SCALE } from '../../types/field-types.ts';
+import type { Json } from '../../types/json.ts';
+import { restIsSpace } from '../../types/number-parse.ts';
+import { timeToNumber } from '../../types/time-value.ts';
+import { textFunction } from '../cast/text-of.ts';
 import { type Assignment, isStrict, note, report, type Site, shown } from './site.ts';
 
 type Value = Exclude<Datum, null>;

@@ -1,14 +1,14 @@
 /** Into BIT, YEAR, ENUM and SET. */
 
-import { trimEndSpaces } from '../charset/weighted-order.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
-import { textFunction } from '../expression/cast/text-of.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
-import { canonicalInt, type Datum } from '../types/datum.ts';
-import { Decimal, parseDecimalPrefix } from '../types/decimal.ts';
-import type { FieldType } from '../types/field-type.ts';
-import { restIsSpace } from '../types/number-parse.ts';
+import { trimEndSpaces } from '../../charset/weighted-order.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
+import { canonicalInt, type Datum } from '../../types/datum.ts';
+import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import { restIsSpace } from '../../types/number-parse.ts';
+import { textFunction } from '../cast/text-of.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { type Assignment, report, type Site, shown } from './site.ts';
 
 type Value = Exclude<Datum, null>;

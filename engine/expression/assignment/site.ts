@@ -1,11 +1,11 @@
 /** Where a value is being stored, for messages, and how faults are reported. */
 
-import type { SqlError } from '../errors/sql-error.ts';
-import { reportDataError } from '../expression/diagnostics.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import type { DateRules } from '../types/date-time-parse.ts';
-import type { Datum } from '../types/datum.ts';
-import type { FieldType } from '../types/field-type.ts';
+import type { SqlError } from '../../errors/sql-error.ts';
+import type { DateRules } from '../../types/date-time-parse.ts';
+import type { Datum } from '../../types/datum.ts';
+import type { FieldType } from '../../types/field-type.ts';
+import { reportDataError } from '../diagnostics.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 
 export interface AssignmentTarget {
   readonly name: string;

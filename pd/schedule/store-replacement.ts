@@ -5,11 +5,11 @@
  */
 
 import type { StoreId } from '../../base/index.ts';
-import { PdError } from '../client/pd-client.ts';
-import type { StoreDescriptor } from '../meta.ts';
-import { type ClusterView, isServing } from '../schedule/cluster-view.ts';
-import { durationText } from '../schedule/settings.ts';
-import { isFutureVoter } from './region-info.ts';
+import { isFutureVoter } from '../cluster/region-info.ts';
+import { PdError } from '../protocol/messages.ts';
+import type { StoreDescriptor } from '../protocol/meta.ts';
+import { type ClusterView, isServing } from './cluster-view.ts';
+import { durationText } from './settings.ts';
 
 /** Allows for a heartbeat of the former store that was in flight when the new store first registered. */
 const UNDERWAY_MS = 1000;

@@ -1,14 +1,14 @@
 /** Into character strings and byte strings. */
 
-import { TextBuilder } from '../../base/index.ts';
-import { inWholeUnits } from '../charset/charset.ts';
-import { shownBytes, validPrefixBytes } from '../charset/valid-prefix.ts';
-import { trimEndSpaces } from '../charset/weighted-order.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
-import { textFunction } from '../expression/cast/text-of.ts';
-import { type FieldType, isBitString } from '../types/field-type.ts';
-import { characterCount, TEXT_BYTES } from '../types/field-types.ts';
-import { doubleCastText, doubleTextInWidth } from '../types/number-text.ts';
+import { TextBuilder } from '../../../base/index.ts';
+import { inWholeUnits } from '../../charset/charset.ts';
+import { shownBytes, validPrefixBytes } from '../../charset/valid-prefix.ts';
+import { trimEndSpaces } from '../../charset/weighted-order.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import { type FieldType, isBitString } from '../../types/field-type.ts';
+import { characterCount, TEXT_BYTES } from '../../types/field-types.ts';
+import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
+import { textFunction } from '../cast/text-of.ts';
 import { type Assignment, isStrict, note, report, type Site } from './site.ts';
 
 /** Bytes that the TEXT and BLOB types hold; undefined for the types that count characters. */

@@ -10,7 +10,7 @@
  * advancing with the monotonic clock, but 1 % slower, so that the wall clock eventually catches up.
  */
 
-import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../base/index.ts';
+import { assert, type Clock, composeTs, LOGICALS_PER_MS, type Ts } from '../../base/index.ts';
 
 /** How far ahead of use the durable bound is kept (PD's tso-save-interval). */
 export const SAVE_AHEAD_MS = 3000;

@@ -7,14 +7,14 @@
  */
 
 import { assert, defined } from '../../base/index.ts';
-import { decodeJson, encodeJson } from '../encoding/json-binary.ts';
 import { DateTime } from '../types/date-time.ts';
 import { canonicalInt, type Datum } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Json } from '../types/json.ts';
-import type { Batch } from './batch.ts';
-import { plainVector } from './row-store.ts';
+import type { Batch } from '../vector/batch.ts';
+import { plainVector } from '../vector/row-store.ts';
+import { decodeJson, encodeJson } from './json-binary.ts';
 
 const HEADER = 8;
 

@@ -8,9 +8,9 @@
 
 import { crc32 } from 'node:zlib';
 import { type Disk, DiskError, MAX_TS, NO_TS, type StoreId, type Ts } from '../../base/index.ts';
-import type { FullGcState } from '../gc.ts';
-import type { Region, StoreDescriptor } from '../meta.ts';
-import type { RecoveryRecord } from '../recovery/record.ts';
+import type { FullGcState } from '../cluster/gc.ts';
+import type { Region, StoreDescriptor } from '../protocol/meta.ts';
+import type { RecoveryRecord } from '../protocol/recovery-record.ts';
 import type { RuleGroups } from '../schedule/rules/placement-rule.ts';
 import { groupJson, groupsOfRecord, type RuleGroupJson } from '../schedule/rules/rule-json.ts';
 import type { Settings } from '../schedule/settings.ts';

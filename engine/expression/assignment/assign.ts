@@ -4,14 +4,14 @@
  * becomes a warning and the nearest value is stored.
  */
 
-import { spatialErrors } from '../errors/spatial-errors.ts';
-import { sqlErrors } from '../errors/sql-errors.ts';
-import type { EvaluationContext } from '../expression/evaluation-context.ts';
-import { DateTime } from '../types/date-time.ts';
-import type { Datum } from '../types/datum.ts';
-import { Decimal } from '../types/decimal.ts';
-import { declaredType, type FieldType } from '../types/field-type.ts';
-import { Json } from '../types/json.ts';
+import { spatialErrors } from '../../errors/spatial-errors.ts';
+import { sqlErrors } from '../../errors/sql-errors.ts';
+import { DateTime } from '../../types/date-time.ts';
+import type { Datum } from '../../types/datum.ts';
+import { Decimal } from '../../types/decimal.ts';
+import { declaredType, type FieldType } from '../../types/field-type.ts';
+import { Json } from '../../types/json.ts';
+import type { EvaluationContext } from '../evaluation-context.ts';
 import { assignGeometry } from './assign-geometry.ts';
 import { assignJson } from './assign-json.ts';
 import { assignDecimal, assignInt, assignReal } from './assign-number.ts';

@@ -1,0 +1,24 @@
+/** The status port of a cluster role that has a data directory. */
+
+import type { Disk, Opened } from '../../base/index.ts';
+import type { RpcSecurity } from '../../base/rpc/index.ts';
+import { registerCertificates, registerDisk } from '../status/process-metrics.ts';
+import { type StatusServer, type StatusSource, startStatusServer } from '../status/status-server.ts';
+
+export interface RoleParts {
+  readonly opened: Opened;
+  readonly disk: Disk;
+  readonly host: string;
+  readonly settings: { readonly 'data-dir': string; readonly 'status-port': number };
+  readonly security: RpcSecurity | undefined;
+}
+
+/** Adds the metrics of the disk and the cluster certificate to `source`, and serves it until `opened` is closed. */
+export async function openRoleStatus(
+  { opened, disk, host, settings, security }: RoleParts,
+  source: StatusSource,
+): Promise<StatusServer> {
+  registerDisk(source.metrics, disk, settings['data-dir']);
+  registerCertificates(source.metrics, { cluster: security?.cert });
+  return opened.add(await startStatusServer({ host, port: settings['status-port'] }, source), (it) => it.close());
+}

@@ -1,0 +1,146 @@
+/** What PD exchanges with stores and gateways: heartbeats, instructions, results and errors. */
+
+import type { Key, PeerId, RegionId, StoreId, Ts } from '../../base/index.ts';
+import type { PeerDescriptor, Region, RegionEpoch } from './meta.ts';
+
+export interface RegionWithLeader {
+  readonly region: Region;
+  /** Undefined if the leader is not known. */
+  readonly leader: PeerDescriptor | undefined;
+  /** Set only by `scanRegions`. */
+  readonly statistics?: RegionStatistics;
+}
+
+/** The statistics from the last heartbeat of a region. They are zero before the first heartbeat. */
+export interface RegionStatistics {
+  readonly approximateBytes: number;
+  readonly approximateKeys: number;
+  /** Measured between the last two heartbeats. */
+  readonly bytesWritten: number;
+  readonly bytesRead: number;
+  readonly downPeers: RegionHeartbeat['downPeers'];
+  readonly pendingPeers: readonly PeerDescriptor[];
+  /** True if an operator is running for the region. */
+  readonly isScheduling: boolean;
+}
+
+/** The report that a region's leader sends once a minute and whenever the epoch or the leader changes. */
+export interface RegionHeartbeat {
+  readonly region: Region;
+  readonly leader: PeerDescriptor;
+  readonly term: number;
+  /** Peers that have not responded to the leader for some time. */
+  readonly downPeers: readonly { readonly peer: PeerDescriptor; readonly downMs: number }[];
+  /** Peers that lag behind the log of the leader, e.g. because they wait for a snapshot. */
+  readonly pendingPeers: readonly PeerDescriptor[];
+  readonly approximateBytes: number;
+  readonly approximateKeys: number;
+  /** Counted since the previous heartbeat. */
+  readonly bytesWritten: number;
+  readonly keysWritten: number;
+  readonly bytesRead: number;
+  readonly keysRead: number;
+}
+
+/** The read and write traffic during an interval. */
+export interface Flow {
+  readonly bytesRead: number;
+  readonly keysRead: number;
+  readonly readRequests: number;
+  readonly bytesWritten: number;
+  readonly keysWritten: number;
+  readonly writeRequests: number;
+}
+
+export interface RegionFlow extends Flow {
+  readonly regionId: RegionId;
+}
+
+/** The traffic of the regions that a store leads, since its previous heartbeat. */
+export interface StoreFlow {
+  readonly intervalMs: number;
+  readonly total: Flow;
+  /** Only the regions with significant traffic. */
+  readonly regions: readonly RegionFlow[];
+}
+
+/** The report that a store sends every ten seconds. */
+export interface StoreHeartbeat {
+  readonly storeId: StoreId;
+  readonly capacityBytes: number;
+  readonly availableBytes: number;
+  readonly usedBytes: number;
+  readonly regionCount: number;
+  readonly leaderCount: number;
+  readonly sendingSnapshots: number;
+  readonly receivingSnapshots: number;
+  /** True if the store is overloaded and throttles requests. */
+  readonly isBusy: boolean;
+  /** The slowness of the store's disk, from 1 to 100. The default is 1. */
+  readonly slowScore?: number;
+  /** Absent if the store does not measure its traffic. */
+  readonly flow?: StoreFlow | undefined;
+}
+
+export type PeerChangeKind = 'add-voter' | 'add-learner' | 'remove';
+
+export interface PeerChange {
+  readonly kind: PeerChangeKind;
+  readonly peer: PeerDescriptor;
+}
+
+/**
+ * One operator step that PD sends to the leader of a region. PD repeats the step until a heartbeat shows that it is
+ * done. A store ignores a step whose epoch differs from the region's.
+ */
+export type RegionInstruction = {
+  readonly regionId: RegionId;
+  readonly epoch: RegionEpoch;
+  /** The leader that the instruction is addressed to. */
+  readonly target: PeerDescriptor;
+} & (
+  | { readonly kind: 'transfer-leader'; readonly to: PeerDescriptor }
+  /**
+   * A single change is applied directly, and several changes use joint consensus. An empty list leaves the joint state.
+   */
+  | { readonly kind: 'change-peers'; readonly changes: readonly PeerChange[] }
+  | { readonly kind: 'merge'; readonly into: Region }
+  /** If `keys` is empty, the store splits the region in the middle. */
+  | { readonly kind: 'split'; readonly keys: readonly Key[] }
+);
+
+/**
+ * The ids for one new region of a split. There is one peer id for each peer of the parent region, in the same order.
+ */
+export interface SplitIds {
+  readonly newRegionId: RegionId;
+  readonly newPeerIds: readonly PeerId[];
+}
+
+export interface GcState {
+  readonly gcSafePoint: Ts;
+  readonly txnSafePoint: Ts;
+}
+
+export type PdErrorKind =
+  | 'unavailable'
+  | 'not-bootstrapped'
+  | 'already-bootstrapped'
+  | 'cluster-mismatch'
+  | 'region-not-found'
+  | 'regions-have-gaps'
+  | 'store-tombstone'
+  | 'store-not-found'
+  | 'incompatible-version'
+  | 'invalid-value'
+  /** The server does not implement the call: it is another version or another implementation of PD. */
+  | 'unsupported';
+
+export class PdError extends Error {
+  override readonly name = 'PdError';
+  readonly kind: PdErrorKind;
+  constructor(kind: PdErrorKind, message: string) {
+    super(message);
+    this.kind = kind;
+  }
+}
