@@ -92,6 +92,8 @@ const SUBFOLDER_ORDER = {
     'dispatch',
     'offload',
     'columnar',
+    'planner',
+    'background',
     'flight',
     'infoschema',
   ],

@@ -2,6 +2,8 @@
 
 import { type Env, Rounds, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
+import { JobRunner } from './background/ddl-job-runner.ts';
+import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
 import { Catalog } from './catalog/catalog.ts';
 import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
 import { SchemaSync } from './catalog/schema-sync.ts';
@@ -11,15 +13,13 @@ import { Columns } from './columnar/columns.ts';
 import { ColumnarNodes, type ColumnarNodesOptions } from './columnar/nodes/columnar-nodes.ts';
 import { addressOf, openServerContext, type SessionLayerOptions } from './dispatch/open-server-context.ts';
 import { SqlSessionFactory } from './dispatch/session-factory.ts';
-import { type EventFailureListener, EventScheduler } from './event-scheduler.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
-import { JobRunner } from './job-runner.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { Offload } from './offload/offload.ts';
 import { PlacementKeeper } from './placement/placement-keeper.ts';
+import { SqlPlanner } from './planner/sql-planner.ts';
 import { SlotKeeper } from './replication/slot-keeper.ts';
 import type { ServerContext } from './session/server-context.ts';
-import { SqlPlanner } from './sql-planner.ts';
 import { StatisticsKeeper } from './statistics/statistics-keeper.ts';
 import { resumeIds } from './table/resume-ids.ts';
 import { loadGcSettings } from './variables/gc-settings.ts';

@@ -15,6 +15,8 @@ export function jsonText(node: JsonNode): string {
       return jsonDoubleText(node);
     case 'string':
       return quoteJson(node);
+    default:
+      break;
   }
   if (Array.isArray(node)) return `[${(node as readonly JsonNode[]).map(jsonText).join(', ')}]`;
   if (node instanceof Map) return objectText(node);

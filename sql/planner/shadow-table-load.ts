@@ -5,7 +5,7 @@
  * table wait meanwhile, readers see it empty. What a failed load has written is destroyed.
  */
 
-import type { TableId } from '../base/index.ts';
+import type { TableId } from '../../base/index.ts';
 import {
   callsFunction,
   type IndexInfo,
@@ -15,23 +15,23 @@ import {
   sqlErrors,
   type TableInfo,
   tableRange,
-} from '../engine/index.ts';
-import type { LoadData } from '../parser/index.ts';
-import type { Transaction } from '../tikv-lite/index.ts';
-import type { PlanEnvironment } from './binder/bind-context.ts';
-import { type BoundInsert, bindLoad, type LoadOptions } from './binder/bind-insert.ts';
-import { writeBinlogNote } from './catalog/binlog-records.ts';
-import type { Catalog } from './catalog/catalog.ts';
-import type { CatalogSnapshot } from './catalog/catalog-snapshot.ts';
-import { autoIncrementKey, rowIdKey } from './catalog/meta-keys.ts';
-import { isTemporaryTable } from './catalog/temporary-ids.ts';
-import { loadIndexes } from './ddl/index-load.ts';
-import { type LoadBatch, LoadPlan } from './dml/load-rows.ts';
-import { inTransaction } from './statement/in-transaction.ts';
-import type { StatementContext } from './statement/statement-context.ts';
-import { AscendingKeys } from './table/ascending-keys.ts';
-import { tableCodec } from './table/table-codec.ts';
-import { isEmptyRange } from './table/table-scan.ts';
+} from '../../engine/index.ts';
+import type { LoadData } from '../../parser/index.ts';
+import type { Transaction } from '../../tikv-lite/index.ts';
+import type { PlanEnvironment } from '../binder/bind-context.ts';
+import { type BoundInsert, bindLoad, type LoadOptions } from '../binder/bind-insert.ts';
+import { writeBinlogNote } from '../catalog/binlog-records.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
+import { autoIncrementKey, rowIdKey } from '../catalog/meta-keys.ts';
+import { isTemporaryTable } from '../catalog/temporary-ids.ts';
+import { loadIndexes } from '../ddl/index-load.ts';
+import { type LoadBatch, LoadPlan } from '../dml/load-rows.ts';
+import { inTransaction } from '../statement/in-transaction.ts';
+import type { StatementContext } from '../statement/statement-context.ts';
+import { AscendingKeys } from '../table/ascending-keys.ts';
+import { tableCodec } from '../table/table-codec.ts';
+import { isEmptyRange } from '../table/table-scan.ts';
 
 const TRANSACTION_BYTES = 1 << 28;
 const MAX_COMMITTING = 8;

@@ -4,20 +4,20 @@
  * taken back.
  */
 
-import { type Env, Rounds } from '../base/index.ts';
-import { SqlError, sqlErrors } from '../engine/index.ts';
-import { TransactionError } from '../tikv-lite/index.ts';
-import type { Catalog } from './catalog/catalog.ts';
-import { type DdlJob, decodeJob, encodeJob } from './catalog/ddl-job.ts';
-import { runningJobsOf } from './catalog/job-list.ts';
-import { JobLost, JobNote } from './catalog/job-recorder.ts';
-import { runningJobKey } from './catalog/meta-keys.ts';
-import { takeBack } from './ddl/online-job.ts';
-import type { ClientSession } from './dispatch/client-session.ts';
-import { openOwnSession, resultOf } from './dispatch/internal-session.ts';
-import type { SqlSessionFactory } from './dispatch/session-factory.ts';
-import { OWN_CONNECTION } from './session/limits.ts';
-import { STRICT_COMPATIBILITY } from './statement/compatibility.ts';
+import { type Env, Rounds } from '../../base/index.ts';
+import { SqlError, sqlErrors } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { type DdlJob, decodeJob, encodeJob } from '../catalog/ddl-job.ts';
+import { runningJobsOf } from '../catalog/job-list.ts';
+import { JobLost, JobNote } from '../catalog/job-recorder.ts';
+import { runningJobKey } from '../catalog/meta-keys.ts';
+import { takeBack } from '../ddl/online-job.ts';
+import type { ClientSession } from '../dispatch/client-session.ts';
+import { openOwnSession, resultOf } from '../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import { OWN_CONNECTION } from '../session/limits.ts';
+import { STRICT_COMPATIBILITY } from '../statement/compatibility.ts';
 
 const LOOK_MS = 2_000;
 const RECORD_BYTES = 16 << 20;

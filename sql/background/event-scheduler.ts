@@ -3,22 +3,22 @@
  * again goes, or is disabled where it says PRESERVE.
  */
 
-import { type Env, Rounds } from '../base/index.ts';
-import { findTimeZone, SqlError } from '../engine/index.ts';
-import { TransactionError } from '../tikv-lite/index.ts';
-import { writeBinlogNote } from './catalog/binlog-records.ts';
-import type { Catalog } from './catalog/catalog.ts';
-import { encodeCounter, parseCounter } from './catalog/id-allocator.ts';
-import { eventTimeKey } from './catalog/meta-keys.ts';
-import { runEvent } from './commands/programs/run-event.ts';
-import type { ClientSession } from './dispatch/client-session.ts';
-import { openOwnSession } from './dispatch/internal-session.ts';
-import type { SqlSessionFactory } from './dispatch/session-factory.ts';
-import { quoteIdentifier } from './plan/quoting.ts';
-import { dueAt, isOver } from './program/event-times.ts';
-import type { ServerContext } from './session/server-context.ts';
-import type { ProgramInfo } from './statement/program-info.ts';
-import { requireVariable } from './variables/variable-definition.ts';
+import { type Env, Rounds } from '../../base/index.ts';
+import { findTimeZone, SqlError } from '../../engine/index.ts';
+import { TransactionError } from '../../tikv-lite/index.ts';
+import { writeBinlogNote } from '../catalog/binlog-records.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { encodeCounter, parseCounter } from '../catalog/id-allocator.ts';
+import { eventTimeKey } from '../catalog/meta-keys.ts';
+import { runEvent } from '../commands/programs/run-event.ts';
+import type { ClientSession } from '../dispatch/client-session.ts';
+import { openOwnSession } from '../dispatch/internal-session.ts';
+import type { SqlSessionFactory } from '../dispatch/session-factory.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
+import { dueAt, isOver } from '../program/event-times.ts';
+import type { ServerContext } from '../session/server-context.ts';
+import type { ProgramInfo } from '../statement/program-info.ts';
+import { requireVariable } from '../variables/variable-definition.ts';
 
 const SCHEDULER = requireVariable('event_scheduler');
 const LOOK_MS = 1000;

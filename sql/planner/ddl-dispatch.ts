@@ -3,7 +3,7 @@
  * session has to itself. The code is the same for both.
  */
 
-import { sqlErrors } from '../engine/index.ts';
+import { sqlErrors } from '../../engine/index.ts';
 import {
   type BaseTable,
   type CreateTable,
@@ -11,27 +11,27 @@ import {
   type DropTable,
   statementSource,
   type TableName,
-} from '../parser/index.ts';
-import { tellText } from './catalog/binlog-records.ts';
-import type { Catalog } from './catalog/catalog.ts';
-import { changeKeys } from './catalog/change-keys.ts';
-import { reportIgnoredClauses } from './ddl/compatibility/ignored-clauses.ts';
-import type { FilledTable, RowCopier } from './ddl/create-table-select.ts';
-import { type DefinitionContext, databaseFor, qualify } from './ddl/definition-context.ts';
-import { withDefinitionLocks } from './ddl/definition-locks.ts';
-import { countingOutcome, executeDefinition } from './ddl/execute-definition.ts';
-import { definerOf, routineInfo } from './ddl/program-statements.ts';
-import { loggedDefinition } from './ddl/program-text.ts';
-import { showTableLike } from './ddl/show-create.ts';
-import { noteOf } from './ddl/statement-job.ts';
-import { copyIntoTable, copyWithStatement, type SessionView } from './dml/copy-into-table.ts';
-import { okOutcome } from './dml/write-outcome.ts';
-import { quoteIdentifier } from './plan/quoting.ts';
-import type { StatementOutcome } from './statement/statement-context.ts';
-import type { SchemaChange } from './statement/traits.ts';
-import { tableInZone } from './table/zoned-default.ts';
-import { RoutedStorage } from './temporary/routed-storage.ts';
-import type { TemporaryTables } from './temporary/temporary-tables.ts';
+} from '../../parser/index.ts';
+import { tellText } from '../catalog/binlog-records.ts';
+import type { Catalog } from '../catalog/catalog.ts';
+import { changeKeys } from '../catalog/change-keys.ts';
+import { reportIgnoredClauses } from '../ddl/compatibility/ignored-clauses.ts';
+import type { FilledTable, RowCopier } from '../ddl/create-table-select.ts';
+import { type DefinitionContext, databaseFor, qualify } from '../ddl/definition-context.ts';
+import { withDefinitionLocks } from '../ddl/definition-locks.ts';
+import { countingOutcome, executeDefinition } from '../ddl/execute-definition.ts';
+import { definerOf, routineInfo } from '../ddl/program-statements.ts';
+import { loggedDefinition } from '../ddl/program-text.ts';
+import { showTableLike } from '../ddl/show-create.ts';
+import { noteOf } from '../ddl/statement-job.ts';
+import { copyIntoTable, copyWithStatement, type SessionView } from '../dml/copy-into-table.ts';
+import { okOutcome } from '../dml/write-outcome.ts';
+import { quoteIdentifier } from '../plan/quoting.ts';
+import type { StatementOutcome } from '../statement/statement-context.ts';
+import type { SchemaChange } from '../statement/traits.ts';
+import { tableInZone } from '../table/zoned-default.ts';
+import { RoutedStorage } from '../temporary/routed-storage.ts';
+import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
 export interface DefinitionRun {
   /** The cluster's. */

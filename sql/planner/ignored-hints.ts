@@ -1,10 +1,10 @@
 /** The optimizer hints that change more than a plan in MySQL, and have no effect in Shoal. */
 
-import type { Hint, Statement } from '../parser/index.ts';
-import { leadingSelect } from './binder/prepare-query.ts';
-import { type Ignored, reportIgnored } from './statement/compatibility.ts';
-import type { ExecutablePlan } from './statement/statement-context.ts';
-import { isHarmlessVariable } from './variables/ignored-variables.ts';
+import type { Hint, Statement } from '../../parser/index.ts';
+import { leadingSelect } from '../binder/prepare-query.ts';
+import { type Ignored, reportIgnored } from '../statement/compatibility.ts';
+import type { ExecutablePlan } from '../statement/statement-context.ts';
+import { isHarmlessVariable } from '../variables/ignored-variables.ts';
 
 /** Makes each execution of `plan` report such hints of its statement. */
 export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): void {
