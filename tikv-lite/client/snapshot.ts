@@ -331,7 +331,7 @@ export class SnapshotReader implements Snapshot {
 }
 
 function noneIfRetryable(error: unknown): undefined {
-  if (!isRetryable(error)) throw error;
+  if (!isRetryable(error)) throw regionFailure(error);
 }
 
 interface FirstTry<T> {

@@ -16,6 +16,8 @@ test('after a store failed in the middle of a one-phase commit, nothing is read 
   );
   const snapshot = cluster.storage.snapshot(await cluster.now());
   await assert.rejects(cluster.world.settle(Promise.resolve(snapshot.get(key('a')))), TransactionError);
+  const several = Promise.resolve().then(() => snapshot.batchGet([key('a'), key('b')]));
+  await assert.rejects(cluster.world.settle(several), TransactionError);
   const latest = Promise.resolve().then(() => cluster.storage.getLatest(key('b')));
   await assert.rejects(cluster.world.settle(latest), TransactionError);
 });
