@@ -1,4 +1,5 @@
 /** The public face of `base`. */
+
 export { AssertionError, assert, assertNever, defined } from './assert.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
@@ -61,11 +62,7 @@ export { connectToParent, realProcesses } from './env/real/real-processes.ts';
 export { realThreads } from './env/real/real-threads.ts';
 export { wallClock } from './env/real/wall-clock.ts';
 export { Rounds, type RoundsOptions } from './env/rounds.ts';
-export { EventQueue } from './env/simulated/event-queue.ts';
-export { SeededRandom } from './env/simulated/seeded-random.ts';
-export { SimulatedDisk } from './env/simulated/simulated-disk.ts';
-export { SimulatedNetwork } from './env/simulated/simulated-network.ts';
-export { type SimulatedMachine, SimulatedWorld } from './env/simulated/simulated-world.ts';
+export { SeededRandom } from './env/seeded-random.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { ExpectedError } from './expected-error.ts';
 export type {

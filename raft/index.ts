@@ -23,16 +23,6 @@ export {
   parseConfChanges,
 } from './confchange/conf-change.ts';
 export type { Config, Logger, ReadOnlyOption } from './config.ts';
-export {
-  describeConfState,
-  describeEntries,
-  describeEntry,
-  describeHardState,
-  describeMessage,
-  describeReady,
-  describeSnapshot,
-  describeSoftState,
-} from './describe.ts';
 export { MemoryStorage } from './log/memory-storage.ts';
 export type { EntryId } from './log/raft-log.ts';
 export type { LogGap, Storage } from './log/storage.ts';
@@ -61,7 +51,7 @@ export {
   type StateType,
   type StepOutcome,
 } from './message.ts';
-export { describeJoint, describeProgressBars, describeVoters } from './quorum/describe.ts';
+export { describeJoint, describeVoters } from './quorum/describe.ts';
 export {
   type AckedIndex,
   isVoter,
@@ -76,5 +66,5 @@ export {
 } from './quorum/quorum.ts';
 export { RawNode, type Status } from './raw-node.ts';
 export type { Ready } from './ready.ts';
-export { describeProgressMap, Progress, type ProgressLimits, type ProgressState } from './tracker/progress.ts';
+export { Progress, type ProgressLimits, type ProgressState } from './tracker/progress.ts';
 export { describeTrackerConfig, type TrackerConfig } from './tracker/tracker.ts';

@@ -92,11 +92,6 @@ export function findFunction(name: string): FunctionDefinition | undefined {
   return functions.get(ALIASES[name] ?? name);
 }
 
-/** Names of everything that can be called, sorted. */
-export function functionNames(): string[] {
-  return [...functions.keys(), ...Object.keys(ALIASES)].sort();
-}
-
 /** A name that is not in the registry is a form that the binder replaces, such as GROUPING(), and counts as stable. */
 export function functionTraits(name: string): FunctionTraits {
   return findFunction(name)?.traits ?? DEPENDS_ON_SETTINGS;

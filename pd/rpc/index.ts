@@ -21,5 +21,4 @@ export {
   storeFromProto,
   storeToProto,
 } from './metapb.ts';
-export { addPdService, type PdServiceOptions } from './pd-service.ts';
 export { addReplicatedService } from './replicated-service.ts';

@@ -142,11 +142,3 @@ export class Progress {
     this.inflights.reset();
   }
 }
-
-/** Formats one follower per line, in order of id. */
-export function describeProgressMap(progress: ReadonlyMap<number, Progress>): string {
-  return [...progress]
-    .sort(([a], [b]) => a - b)
-    .map(([id, one]) => `${id}: ${one}\n`)
-    .join('');
-}

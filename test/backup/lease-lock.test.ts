@@ -3,7 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DirectoryTarget } from '../../backup/directory-target.ts';
-import { type Env, MemoryDisk, SimulatedWorld } from '../../base/index.ts';
+import { type Env, MemoryDisk } from '../../base/index.ts';
+import { SimulatedWorld } from '../simulation/env/index.ts';
 
 function mounted() {
   const world = new SimulatedWorld(1);

@@ -1,4 +1,4 @@
-import { SeededRandom } from '../../base/env/simulated/seeded-random.ts';
+import { SeededRandom } from '../../base/env/seeded-random.ts';
 
 /** Repeatable decisions. */
 export class Choices {

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { InterruptibleWaits, pause, SimulatedWorld } from '../../../base/index.ts';
+import { InterruptibleWaits, pause } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const KILLED = new Error('killed');
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, Rounds, SimulatedWorld, yieldNow } from '../../../base/index.ts';
+import { pause, Rounds, yieldNow } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const INTERVAL_MS = 100;
 

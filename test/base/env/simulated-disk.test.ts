@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type DiskError, SimulatedWorld } from '../../../base/index.ts';
+import { type DiskError } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);
 const read = (bytes: Uint8Array | undefined): string => new TextDecoder().decode(bytes);

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, SimulatedWorld, type TimerHandle, within } from '../../../base/index.ts';
+import { pause, type TimerHandle, within } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LIMIT_MS = 100;
 

@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { realEnv, SimulatedWorld, yieldNow } from '../../../base/index.ts';
+import { realEnv, yieldNow } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 test('long tasks alternate, and other events run between any two slices', async () => {
   const { timers } = realEnv;

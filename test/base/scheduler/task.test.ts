@@ -1,6 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { BatchSizer, type Priority, SimulatedWorld, Task } from '../../../base/index.ts';
+import { BatchSizer, type Priority, Task } from '../../../base/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 function server() {
   const world = new SimulatedWorld(1);

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import { pause, SeededRandom } from '../../../base/index.ts';
 import { readEvents } from '../../../binlog/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { type Commit, filesOf, openLog, randomHistory, writeHistory } from './histories.ts';
 
 /** A world in which nothing went wrong. */

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { composeTs, SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import { composeTs, SeededRandom } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import { type BinlogSlot, moveSlot, newSlot } from '../../../sql/catalog/binlog-slots.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { openLog, randomHistory, SETTINGS, START_MS, UUID, writeHistory } from './histories.ts';
 

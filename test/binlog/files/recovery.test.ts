@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createLogger, SeededRandom, SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { createLogger, SeededRandom, type Ts } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { CollectingClient, REQUEST } from '../serve/collecting-client.ts';
 import { entryOf, filesOf, openLog, randomHistory, SETTINGS, UUID, writeHistory } from './histories.ts';
 

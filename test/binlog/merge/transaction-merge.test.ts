@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, SeededRandom, SimulatedWorld, TemporaryFiles, type Ts } from '../../../base/index.ts';
+import { type Key, keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { type CommittedTransaction, type TransactionItem, TransactionMerge } from '../../../binlog/index.ts';
 import { binlogNoteKey, encodeBinlogNote } from '../../../sql/index.ts';
 import type { CommittedChange } from '../../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 interface Expected {
   readonly startTs: Ts;

@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { type Ts } from '../../../base/index.ts';
 import { EVENT, ServedLog } from '../../../binlog/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import type { DumpClient } from '../../../sql/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { entryOf, openLog, SETTINGS, START_TS, UUID } from '../files/histories.ts';
 import { CollectingClient, REQUEST } from './collecting-client.ts';
 

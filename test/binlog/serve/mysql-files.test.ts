@@ -4,9 +4,9 @@ import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
 import type { LogEventLine } from '../../../sql/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { openFiles, UUID } from '../files/histories.ts';
 import { CollectingClient, REQUEST } from './collecting-client.ts';
 

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom, SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { SeededRandom, type Ts } from '../../../base/index.ts';
 import { EVENT, ServedLog } from '../../../binlog/index.ts';
 import { GtidSet, SqlError } from '../../../engine/index.ts';
 import type { LogStatus } from '../../../sql/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { openLog, randomHistory, UUID, writeHistory } from '../files/histories.ts';
 import { CollectingClient, REQUEST } from './collecting-client.ts';
 

@@ -1,9 +1,9 @@
 /** A file of another server in a log of ours, and what a client gets of it. */
 
-import { SimulatedWorld } from '../../../base/index.ts';
 import { ServedLog } from '../../../binlog/index.ts';
 import { openFiles, UUID } from '../../binlog/files/histories.ts';
 import { CollectingClient, REQUEST } from '../../binlog/serve/collecting-client.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 /** Where the format description says that the file is being written; clients are not told. */
 const IN_USE_AT = 21;

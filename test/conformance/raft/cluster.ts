@@ -8,10 +8,6 @@ import {
   type ConfChangeV2,
   type Config,
   decodeConfChange,
-  describeEntries,
-  describeMessage,
-  describeProgressMap,
-  describeReady,
   EMPTY_HARD_STATE,
   type Entry,
   type HardState,
@@ -24,6 +20,7 @@ import {
   type Snapshot,
   type StepOutcome,
 } from '../../../raft/index.ts';
+import { describeEntries, describeMessage, describeProgressMap, describeReady } from './describe.ts';
 import { Output } from './output.ts';
 
 export type NodeSettings = Partial<Omit<Config, 'id' | 'storage' | 'logger'>>;

@@ -1,7 +1,6 @@
 /** The confchange/ cases: transitions of one configuration, which lives as long as the file. */
 import {
   type ConfChangeSingle,
-  describeProgressMap,
   describeTrackerConfig,
   enterJoint,
   leaveJoint,
@@ -11,6 +10,7 @@ import {
   type Refusal,
   simpleChange,
 } from '../../../raft/index.ts';
+import { describeProgressMap } from './describe.ts';
 import { type Case, valuesOf } from './script.ts';
 
 const LIMITS = { maxInflightMsgs: 10, maxInflightBytes: Number.POSITIVE_INFINITY };

@@ -1,6 +1,5 @@
 /** The quorum/ cases: `committed` and `vote` over a majority (cfg) or a joint pair (cfg, cfgj). */
 import {
-  describeProgressBars,
   type JointConfig,
   jointCommittedIndex,
   jointIds,
@@ -8,6 +7,7 @@ import {
   majorityCommittedIndex,
   majorityVoteResult,
 } from '../../../raft/index.ts';
+import { describeProgressBars } from './describe.ts';
 import { type Case, valuesOf } from './script.ts';
 
 /** The n-th value belongs to the n-th distinct voter in the order (cfg, cfgj); `_` is a voter of whom nothing is known. */

@@ -2,10 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import { openMember } from '../../../pd/replica/open-member.ts';
 import { Replica } from '../../../pd/replica/replica.ts';
 import type { Message } from '../../../raft/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const MEMBERS = [1, 2, 3].map((memberId) => ({ memberId, name: `pd${memberId}`, address: `pd${memberId}:2379` }));
 const LATENCY_MS = 2;

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import { Journal, type Round } from '../../../pd/replica/journal.ts';
 import type { Entry } from '../../../raft/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const CONF_STATE = { voters: [1], votersOutgoing: [], learners: [], learnersNext: [], autoLeave: false };
 

@@ -5,16 +5,10 @@ import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { gunzipSync } from 'node:zlib';
-import {
-  composeTs,
-  physicalMsOf,
-  type SimulatedMachine,
-  SimulatedWorld,
-  type StoreId,
-  type Ts,
-} from '../../../base/index.ts';
+import { composeTs, physicalMsOf, type StoreId, type Ts } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
 import { parseInitialCluster, ReplicatedPd, rebuiltMap } from '../../../pd/rpc/index.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aStore } from '../support/fixtures.ts';
 
 const EARLIER = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'upgrade', '4a3c884', 'pd');

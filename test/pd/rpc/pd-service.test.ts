@@ -8,8 +8,9 @@ import { type TestContext, test } from 'node:test';
 import { type Key, type RegionId, realEnv, type StoreId, type Ts } from '../../../base/index.ts';
 import { etcdserverpb, GrpcChannel, GrpcServer, health, pdpb } from '../../../base/rpc/index.ts';
 import { LocalPdClient, type PdError, PlacementDriver, type RegionInstruction } from '../../../pd/index.ts';
-import { addPdService, GrpcPdClient } from '../../../pd/rpc/index.ts';
+import { GrpcPdClient } from '../../../pd/rpc/index.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';
+import { addPdService } from '../support/lone-pd-service.ts';
 
 const SOON = { timeoutMs: 10_000 };
 

@@ -2,9 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import { parseQuestion } from '../../../pd/client/pd-admin.ts';
 import type { AdminAnswer, AdminQuestion } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
 const MINUTE_MS = 60_000;

@@ -2,8 +2,9 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld, type StoreId } from '../../../base/index.ts';
+import { type StoreId } from '../../../base/index.ts';
 import type { PdError } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { aStore } from '../support/fixtures.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 

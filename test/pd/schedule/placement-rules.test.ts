@@ -2,8 +2,8 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import type { AdminAnswer, AdminQuestion, Region, RuleJson } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 
 const MINUTE_MS = 60_000;

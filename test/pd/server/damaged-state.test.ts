@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { DiskError, SimulatedWorld } from '../../../base/index.ts';
+import { DiskError } from '../../../base/index.ts';
 import { PlacementDriver } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const PATH = '/pd/cluster';
 

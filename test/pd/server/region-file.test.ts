@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom, SimulatedDisk, SimulatedWorld } from '../../../base/index.ts';
+import { SeededRandom } from '../../../base/index.ts';
 import { unheardInfo } from '../../../pd/cluster/region-info.ts';
 import { RegionTree } from '../../../pd/cluster/region-tree.ts';
 import { RegionFile } from '../../../pd/state/region-file.ts';
+import { SimulatedDisk, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aRegion } from '../support/fixtures.ts';
 
 const PATH = '/pd/regions';

@@ -5,7 +5,7 @@
  */
 
 import assert from 'node:assert/strict';
-import type { Env, Key, PeerId, RegionId, SimulatedWorld, StoreId } from '../../../base/index.ts';
+import type { Env, Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
 import {
   LocalPdClient,
   type PeerChange,
@@ -15,6 +15,7 @@ import {
   type RegionInstruction,
   type ScheduleConfig,
 } from '../../../pd/index.ts';
+import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { aRegion, aStore } from './fixtures.ts';
 
 const GIB = 2 ** 30;

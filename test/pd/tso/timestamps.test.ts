@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { composeTs, DiskError, physicalMsOf, SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { composeTs, DiskError, physicalMsOf, type Ts } from '../../../base/index.ts';
 import { LocalOracle, SAVE_AHEAD_MS, TimestampState } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
 test('strictly increasing under any clock, across restarts at the durable bound', () => {

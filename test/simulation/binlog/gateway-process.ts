@@ -1,6 +1,6 @@
 /** A SQL gateway on a machine of its own, as `shoal sql` runs it, and the clients' way to it. */
 
-import { type SimulatedMachine, TemporaryFiles } from '../../../base/index.ts';
+import { TemporaryFiles } from '../../../base/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
 import type { ClusterStorageOptions } from '../../../tikv-lite/client/cluster-storage.ts';
@@ -8,6 +8,7 @@ import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/inde
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
 import { type ClusterWorld, type Process, StartFailed } from '../cluster/world.ts';
+import { type SimulatedMachine } from '../env/index.ts';
 import { LogLink } from './log-link.ts';
 import type { NodeProcess } from './node-process.ts';
 import { isRefusal } from './tables.ts';

@@ -4,11 +4,12 @@
  * the log has the tables' rows, and both nodes have written the same bytes.
  */
 
-import { DiskError, type SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import { DiskError, type SeededRandom } from '../../../base/index.ts';
 import { type BinlogNode, MAGIC } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
 import { type ChangeFeed, MemoryEngine, TransactionError } from '../../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
 import { Trace } from '../support/trace.ts';

@@ -3,7 +3,7 @@
  * with files of its own, which comes and goes.
  */
 
-import { createLogger, type SimulatedMachine, TemporaryFiles, type Ts } from '../../../base/index.ts';
+import { createLogger, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { BinlogNode } from '../../../binlog/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
 import {
@@ -14,6 +14,7 @@ import {
   type Storage,
 } from '../../../tikv-lite/index.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
+import { type SimulatedMachine } from '../env/index.ts';
 
 export interface ServerLife {
   readonly storage: Storage;

@@ -3,7 +3,8 @@
  * lost, come twice, late, or after younger ones; links can be cut in one direction.
  */
 
-import type { SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import type { SeededRandom } from '../../../base/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 import type { Host } from './host.ts';
 
 /** No answer came. */

@@ -1,6 +1,7 @@
 /** A machine of a simulated cluster with at most one process on it: what others can reach, and whether it is the same life. */
 
-import type { SeededRandom, SimulatedMachine, SimulatedWorld } from '../../../base/index.ts';
+import type { SeededRandom } from '../../../base/index.ts';
+import type { SimulatedMachine, SimulatedWorld } from '../env/index.ts';
 
 export class Host {
   readonly name: string;

@@ -1,9 +1,10 @@
 /** The machines of the placement drivers of a simulated cluster: one that is alone, or several that share their state. */
 
-import { defined, type SimulatedWorld } from '../../../base/index.ts';
+import { defined } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import { type DriverComponents, DriverProcess, SOUND_DRIVER } from '../drivers/driver-process.ts';
+import { type SimulatedWorld } from '../env/index.ts';
 import type { Fabric } from './fabric.ts';
 import { Host } from './host.ts';
 import type { RemotePd } from './remote-pd.ts';

@@ -1,19 +1,13 @@
 /** A simulated cluster: the machines, what connects them, and switching processes on and off. */
 
-import {
-  DiskError,
-  type RegionId,
-  type SeededRandom,
-  SimulatedWorld,
-  type StoreId,
-  type Ts,
-} from '../../../base/index.ts';
+import { DiskError, type RegionId, type SeededRandom, type StoreId, type Ts } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';
 import type { DeadlockRequest } from '../../../tikv-lite/txn/deadlock-service.ts';
 import { judgeClaims, type LeaderClaim } from '../../../tikv-lite/txn/leader-check.ts';
 import { TimestampOrder } from '../check/timestamps.ts';
 import type { DriverComponents } from '../drivers/driver-process.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure } from '../support/outcome.ts';
 import { Trace } from '../support/trace.ts';
 import { Fabric } from './fabric.ts';

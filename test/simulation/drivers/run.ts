@@ -4,11 +4,12 @@
  * promised twice. Then everything heals, the drivers must work again soon, and their states must become equal.
  */
 
-import { DiskError, SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import { DiskError, SeededRandom } from '../../../base/index.ts';
 import { PdError } from '../../../pd/index.ts';
 import type { Member } from '../../../pd/rpc/index.ts';
 import { Fabric } from '../cluster/fabric.ts';
 import { Host } from '../cluster/host.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
 import { Trace } from '../support/trace.ts';

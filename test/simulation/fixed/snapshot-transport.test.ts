@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type PeerId, type RegionId, SimulatedWorld, type StoreId } from '../../../base/index.ts';
+import { type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor } from '../../../pd/index.ts';
 import type { RegionMessage } from '../../../tikv-lite/index.ts';
 import { Fabric } from '../cluster/fabric.ts';
 import { Host } from '../cluster/host.ts';
 import { SimulatedStoreTransport } from '../cluster/store-transport.ts';
+import { SimulatedWorld } from '../env/index.ts';
 
 const CHUNK = new Uint8Array(3);
 

@@ -3,7 +3,7 @@
  * LevelDB, and the real transactional storage on top. `boot` begins a life, `crash` ends one at any moment.
  */
 
-import { type Key, keyOf, type RegionId, type SeededRandom, type SimulatedMachine } from '../../../base/index.ts';
+import { type Key, keyOf, type RegionId, type SeededRandom } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
 import {
   type LocalStorage,
@@ -15,6 +15,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
+import { type SimulatedMachine } from '../env/index.ts';
 import { regionOver } from '../support/region-over.ts';
 import type { Components } from './components.ts';
 

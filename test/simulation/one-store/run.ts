@@ -3,9 +3,10 @@
  * then the world is healed, every workload must get on, and what everybody remembers is checked against what is there.
  */
 
-import { DiskError, type SeededRandom, SimulatedWorld } from '../../../base/index.ts';
+import { DiskError, type SeededRandom } from '../../../base/index.ts';
 import { checkPercolator, recordsOf } from '../check/percolator.ts';
 import { TimestampOrder } from '../check/timestamps.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { planFaults, type RunPlan } from '../support/plan.ts';
 import { Trace } from '../support/trace.ts';

@@ -3,9 +3,10 @@
  * store after store until one takes its operation, and gives up on one that does not answer.
  */
 
-import { type Key, keyOf, type SeededRandom, type SimulatedWorld } from '../../../base/index.ts';
+import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';
 import { RegionError } from '../../../tikv-lite/index.ts';
 import { checkRegisters, type RegisterOperation } from '../check/register.ts';
+import { type SimulatedWorld } from '../env/index.ts';
 import { CheckFailed } from '../support/outcome.ts';
 import type { Components } from './components.ts';
 import type { Node, NodeLife } from './node.ts';

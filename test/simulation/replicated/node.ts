@@ -1,6 +1,6 @@
 /** One of the stores of a replicated region: its machine, its lives, and what checks may look at. */
 
-import { DiskError, type PeerId, type SeededRandom, type SimulatedMachine, type StoreId } from '../../../base/index.ts';
+import { DiskError, type PeerId, type SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
 import {
   type Bootstrap,
@@ -14,6 +14,7 @@ import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
+import { type SimulatedMachine } from '../env/index.ts';
 import type { Components } from './components.ts';
 
 const SEGMENT_BYTES = 1 << 20;

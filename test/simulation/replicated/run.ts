@@ -4,16 +4,9 @@
  * become equal.
  */
 
-import {
-  DiskError,
-  keyOf,
-  type PeerId,
-  type RegionId,
-  SeededRandom,
-  SimulatedWorld,
-  type StoreId,
-} from '../../../base/index.ts';
+import { DiskError, keyOf, type PeerId, type RegionId, SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
 import { Trace } from '../support/trace.ts';

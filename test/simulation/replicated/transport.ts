@@ -3,8 +3,9 @@
  * links can be cut in one direction. What is sent is shown to a listener, for checks.
  */
 
-import type { SeededRandom, SimulatedWorld, StoreId } from '../../../base/index.ts';
+import type { SeededRandom, StoreId } from '../../../base/index.ts';
 import type { OutgoingSnapshot, RegionMessage, StoreTransport } from '../../../tikv-lite/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 
 export type Deliver = (to: StoreId, message: RegionMessage) => void;
 export type DeliverSnapshot = (

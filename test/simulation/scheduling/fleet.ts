@@ -3,11 +3,12 @@
  * the production code, from the bytes of a heartbeat on; the stores hold nothing.
  */
 
-import { SimulatedWorld, type StoreId } from '../../../base/index.ts';
+import { type StoreId } from '../../../base/index.ts';
 import { encodeMessage, pdpb } from '../../../base/rpc/index.ts';
 import { PlacementDriver, type RegionFlow, type RegionInstruction, type ScheduleConfig } from '../../../pd/index.ts';
 import { regionHeartbeatFromProto, regionHeartbeatToProto } from '../../../pd/rpc/convert-heartbeat.ts';
 import { aRegion, aStore } from '../../pd/support/fixtures.ts';
+import { SimulatedWorld } from '../env/index.ts';
 import { flowOf, MIB, RegionCells } from './cells.ts';
 import { Meter, meteredTimers } from './meter.ts';
 

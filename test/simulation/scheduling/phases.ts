@@ -1,6 +1,6 @@
 /** What happens to a fleet, and how long and how much it takes until everything lies evenly again. */
 
-import type { SimulatedWorld } from '../../../base/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 import { Fleet, type FleetOptions, type Load } from './fleet.ts';
 
 export interface PhaseReport {

@@ -1,8 +1,9 @@
 /** What a workload is to a run: clients that come back after every restart, and checks of what they remember. */
 
-import type { Random, SimulatedMachine } from '../../../base/index.ts';
+import type { Random } from '../../../base/index.ts';
 import { DiskError } from '../../../base/index.ts';
 import { type ReadOptions, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import type { SimulatedMachine } from '../env/index.ts';
 
 /** One life of the store, as the clients inside the process see it. */
 export interface Session {

@@ -2,10 +2,11 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SeededRandom, SimulatedDisk } from '../../../base/index.ts';
+import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, fieldTypes } from '../../../engine/index.ts';
 import { CopyFiles } from '../../../sql/columnar/worker/copy-files.ts';
 import { ColumnTable } from '../../../tikv-lite/index.ts';
+import { SimulatedDisk } from '../../simulation/env/index.ts';
 import { changeOf, follow, rowsOf, tableOf, ts } from '../../tikv-lite/columnar/small-tables.ts';
 
 /** A disk whose power can be cut after some more of its operations. */

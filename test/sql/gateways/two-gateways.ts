@@ -1,6 +1,6 @@
 /** Two SQL gateways over one storage in a simulated world, each with sessions of its own. */
 
-import type { Key, KeyRange, SimulatedWorld, Ts, ValueOrPromise } from '../../../base/index.ts';
+import type { Key, KeyRange, Ts, ValueOrPromise } from '../../../base/index.ts';
 import { textFunction } from '../../../engine/index.ts';
 import { CapturingWriter, openSql, type SqlLayer } from '../../../sql/index.ts';
 import type { SqlOptions } from '../../../sql/open-sql.ts';
@@ -16,6 +16,7 @@ import {
   TransactionError,
   type TransactionOptions,
 } from '../../../tikv-lite/index.ts';
+import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
 /** Timestamps can be held up, as when the gateway or its network stands still; reads and transactions can fail. */

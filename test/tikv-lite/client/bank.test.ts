@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { composeTs, pause, physicalMsOf, SeededRandom, SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { composeTs, pause, physicalMsOf, SeededRandom, type Ts } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
 import { MemoryEngine, openStorage, openStore } from '../../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { Bank } from './bank.ts';
 import { type Cluster, openCluster } from './cluster.ts';
 

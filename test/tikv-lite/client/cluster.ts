@@ -9,8 +9,6 @@ import {
   keyOf,
   type PeerId,
   type RegionId,
-  type SimulatedMachine,
-  SimulatedWorld,
   type StoreId,
   type Ts,
 } from '../../../base/index.ts';
@@ -22,6 +20,7 @@ import type { KvEngine, KvReader, WriteOperation } from '../../../tikv-lite/kv/k
 import { MemoryEngine } from '../../../tikv-lite/kv/memory-engine.ts';
 import { regionRangeOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { RegionError, type RegionErrorKind, type RegionKv } from '../../../tikv-lite/raftstore/region-kv.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 export class MemoryRegion implements RegionKv {
   readonly regionId: RegionId;

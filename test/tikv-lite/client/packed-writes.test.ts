@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, SimulatedWorld, TemporaryFiles } from '../../../base/index.ts';
+import { type Key, TemporaryFiles } from '../../../base/index.ts';
 import { PackedWrites } from '../../../tikv-lite/client/packed-writes.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
 const KEYS = 12_000;

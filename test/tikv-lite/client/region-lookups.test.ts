@@ -2,12 +2,13 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, type PeerId, type RegionId, SimulatedWorld, type StoreId } from '../../../base/index.ts';
+import { type Key, keyOf, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PdClient, RegionWithLeader } from '../../../pd/index.ts';
 import { clusterViewOf } from '../../../tikv-lite/client/cluster-view.ts';
 import { RegionCache } from '../../../tikv-lite/client/region-cache.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const REGIONS = 1000;
 const ANSWER_MS = 5;

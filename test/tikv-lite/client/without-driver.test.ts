@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { isPromise, type Key, SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { isPromise, type Key, type Ts } from '../../../base/index.ts';
 import { type PdClient, PdError } from '../../../pd/index.ts';
 import { RegionCache } from '../../../tikv-lite/client/region-cache.ts';
 import { openClusterStorage } from '../../../tikv-lite/index.ts';
 import type { StoreClient } from '../../../tikv-lite/txn/kv-service.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 test('a look-up that nobody waits for may fail', async () => {
   const world = new SimulatedWorld(1);

@@ -1,11 +1,4 @@
-import {
-  keyOf,
-  SeededRandom,
-  type SimulatedMachine,
-  SimulatedWorld,
-  TemporaryFiles,
-  type Ts,
-} from '../../../base/index.ts';
+import { keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import {
   type LocalStorage,
   type LoneStore,
@@ -14,6 +7,7 @@ import {
   openStorage,
   type SplitLimits,
 } from '../../../tikv-lite/index.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 export class LoneHost {
   readonly world: SimulatedWorld;

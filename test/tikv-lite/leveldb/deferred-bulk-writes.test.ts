@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld } from '../../../base/index.ts';
 import { DeferredBulkWrites } from '../../../tikv-lite/leveldb/deferred-bulk-writes.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LITTLE = { sizeBytes: 1 << 20 };
 

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Disk, DiskError, type DiskFile, pause, SimulatedWorld } from '../../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, pause } from '../../../base/index.ts';
 import { DeferredUnlink } from '../../../tikv-lite/leveldb/deferred-unlink.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const MB = 1 << 20;
 

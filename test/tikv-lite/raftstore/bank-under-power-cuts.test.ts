@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, type SimulatedMachine, SimulatedWorld } from '../../../base/index.ts';
+import { type Key, keyOf } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
 import { MemoryEngine, openStorage, openStore, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const ACCOUNTS = 12;
 const START = 100;

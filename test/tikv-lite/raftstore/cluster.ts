@@ -4,16 +4,7 @@
  */
 
 import assert from 'node:assert/strict';
-import {
-  defined,
-  type Key,
-  type KeyRange,
-  type PeerId,
-  type RegionId,
-  type SimulatedMachine,
-  SimulatedWorld,
-  type StoreId,
-} from '../../../base/index.ts';
+import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import {
   MemoryEngine,
@@ -27,6 +18,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 export const FIRST_REGION = 2 as RegionId;
 const DIRECTORY = '/data';

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, type SimulatedMachine, SimulatedWorld } from '../../../base/index.ts';
+import { type Key, keyOf } from '../../../base/index.ts';
 import { MemoryEngine, openStore, type Store } from '../../../tikv-lite/index.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { put } from '../kv/engine-conformance.ts';
 
 const DIRECTORY = '/data';

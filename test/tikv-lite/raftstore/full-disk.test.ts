@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, SimulatedWorld } from '../../../base/index.ts';
+import { keyOf } from '../../../base/index.ts';
 import { MemoryEngine, openStore, RegionError } from '../../../tikv-lite/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { FaultEngine } from '../kv/fault-engine.ts';
 

@@ -2,13 +2,14 @@ import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { keyOf, type PeerId, type RegionId, realEnv, SimulatedWorld } from '../../../base/index.ts';
+import { keyOf, type PeerId, type RegionId, realEnv } from '../../../base/index.ts';
 import type { Entry } from '../../../raft/index.ts';
 import { dumpSegment, StoreError } from '../../../tikv-lite/index.ts';
 import { checkpointItems } from '../../../tikv-lite/raftstore/checkpoint.ts';
 import { encodeWrite } from '../../../tikv-lite/raftstore/command-codec.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { temporaryDirectory } from '../kv/temporary-directory.ts';
 
 const SEGMENT_BYTES = 1 << 18;

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, type PeerId, type RegionId, SimulatedWorld, type StoreId } from '../../../base/index.ts';
+import { keyOf, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SOUND } from '../../simulation/replicated/components.ts';
 import { Node } from '../../simulation/replicated/node.ts';
 import { SimulatedTransport } from '../../simulation/replicated/transport.ts';

@@ -1,8 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type SimulatedMachine, SimulatedWorld } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PlacementDriver, type StoreDescriptor } from '../../../pd/index.ts';
 import { type JoinOptions, joinCluster, joined, type StoreIdentity } from '../../../tikv-lite/server/join-cluster.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const directory = '/store';
 

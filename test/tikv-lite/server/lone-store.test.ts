@@ -1,13 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  type Key,
-  keyOf,
-  type PeerId,
-  type RegionId,
-  type SimulatedMachine,
-  SimulatedWorld,
-} from '../../../base/index.ts';
+import { type Key, keyOf, type PeerId, type RegionId } from '../../../base/index.ts';
 import { LocalOracle, type ScheduleConfig } from '../../../pd/index.ts';
 import {
   type LocalStorage,
@@ -19,6 +12,7 @@ import {
   type SplitLimits,
 } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const MINUTE_MS = 60_000;
 

@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, keyOf, type SimulatedMachine, type StoreId } from '../../../base/index.ts';
+import { type Key, keyOf, type StoreId } from '../../../base/index.ts';
 import { LocalPdClient, type LossAnswer, PlacementDriver, type RecoveryRecord } from '../../../pd/index.ts';
 import { PdWorker } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
+import { type SimulatedMachine } from '../../simulation/env/index.ts';
 import { Cluster, FIRST_REGION } from '../raftstore/cluster.ts';
 
 const FIGURES = {

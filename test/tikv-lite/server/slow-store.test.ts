@@ -2,16 +2,10 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import {
-  defined,
-  type Key,
-  MIN_KEY,
-  type SimulatedMachine,
-  SimulatedWorld,
-  type StoreId,
-} from '../../../base/index.ts';
+import { defined, type Key, MIN_KEY, type StoreId } from '../../../base/index.ts';
 import { LocalPdClient, PlacementDriver } from '../../../pd/index.ts';
 import { MemoryEngine, openStoreNode, type StoreNode, type StoreTransport } from '../../../tikv-lite/index.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LATENCY_MS = 1;
 const MINUTE_MS = 60_000;

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, type SimulatedMachine, SimulatedWorld } from '../../../base/index.ts';
+import { keyOf } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PdError, PlacementDriver } from '../../../pd/index.ts';
 import { MemoryEngine, openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
+import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { DirectStores } from './direct-stores.ts';
 
 function openDriver(world: SimulatedWorld, host: string): Promise<PlacementDriver> {

@@ -1,7 +1,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { SimulatedWorld, type Ts } from '../../../base/index.ts';
+import { type Ts } from '../../../base/index.ts';
 import { TxnOwners } from '../../../tikv-lite/server/txn-owners.ts';
+import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const FIRST = 1n as Ts;
 

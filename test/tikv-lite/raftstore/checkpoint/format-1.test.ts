@@ -1,10 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, type RegionId, SimulatedWorld } from '../../../../base/index.ts';
+import { type Key, type RegionId } from '../../../../base/index.ts';
 import { MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
 import { encodeWrite } from '../../../../tikv-lite/raftstore/command-codec.ts';
 import { openRaftLog } from '../../../../tikv-lite/raftstore/log/replay.ts';
 import { applyStateKey, encodeApplyState } from '../../../../tikv-lite/raftstore/region.ts';
+import { SimulatedWorld } from '../../../simulation/env/index.ts';
 
 const REGION = 2 as RegionId;
 const SEGMENT_BYTES = 1 << 18;

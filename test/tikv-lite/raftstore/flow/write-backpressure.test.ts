@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { keyOf, SimulatedWorld } from '../../../../base/index.ts';
+import { keyOf } from '../../../../base/index.ts';
 import { type KvEngine, MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
 import { MAX_ENGINE_PENDING_BYTES_FOR_MANY, STALL_MS } from '../../../../tikv-lite/raftstore/limits.ts';
+import { SimulatedWorld } from '../../../simulation/env/index.ts';
 import { bytes, openCluster, read, write } from '../../client/cluster.ts';
 import { put } from '../../kv/engine-conformance.ts';
 

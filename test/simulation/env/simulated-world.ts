@@ -5,11 +5,10 @@
  * promises is as deterministic as plain callbacks. Two runs of one seed on one V8 version are identical.
  */
 
-import { withScheduler } from '../../scheduler/scheduler.ts';
-import type { Clock, Disk, Env, Host, Network } from '../env.ts';
+import type { Clock, Disk, Env, Host, Network } from '../../../base/index.ts';
+import { SeededRandom, withScheduler } from '../../../base/index.ts';
 import { EventQueue } from './event-queue.ts';
 import { HostEvents } from './host-events.ts';
-import { SeededRandom } from './seeded-random.ts';
 import { SimulatedDisk } from './simulated-disk.ts';
 import { SimulatedNetwork } from './simulated-network.ts';
 

@@ -4,9 +4,8 @@
  * transports above it.
  */
 
-import type { Address, Connection, Listener, Network } from '../env.ts';
+import type { Address, Connection, Listener, Network, SeededRandom } from '../../../base/index.ts';
 import type { EventQueue } from './event-queue.ts';
-import type { SeededRandom } from './seeded-random.ts';
 
 const RETRY_MS = 50;
 

@@ -1,5 +1,6 @@
-/** Formats Raft entries, messages and `Ready` batches as text, for logs, dumps and golden files. */
-import { asConfChangeV2, decodeConfChange, describeConfChanges } from './confchange/conf-change.ts';
+/** Formats entries, messages, quorums and progress as the golden files of etcd-io/raft show them. */
+
+import { asConfChangeV2, decodeConfChange, describeConfChanges } from '../../../raft/confchange/conf-change.ts';
 import {
   type ConfState,
   type Entry,
@@ -10,8 +11,10 @@ import {
   NONE,
   type Snapshot,
   type SoftState,
-} from './message.ts';
-import type { Ready } from './ready.ts';
+} from '../../../raft/message.ts';
+import { type AckedIndex, type JointConfig, jointIds } from '../../../raft/quorum/quorum.ts';
+import type { Ready } from '../../../raft/ready.ts';
+import type { Progress } from '../../../raft/tracker/progress.ts';
 
 function quoted(data: Uint8Array): string {
   return JSON.stringify(Buffer.from(data.buffer, data.byteOffset, data.byteLength).toString('latin1'));
@@ -91,4 +94,31 @@ export function describeReady(ready: Ready): string {
   const messages = [...ready.messages, ...ready.messagesAfterAppend];
   if (messages.length > 0) text += `Messages:\n${messages.map((message) => `${describeMessage(message)}\n`).join('')}`;
   return text === '' ? '<empty Ready>' : `Ready MustSync=${ready.mustSync}:\n${text}`;
+}
+
+/** Returns one line per voter. A longer bar means a higher index, and `?` an unknown one. */
+export function describeProgressBars(config: JointConfig, acked: AckedIndex): string {
+  const ids = jointIds(config);
+  if (ids.length === 0) return '<empty majority quorum>';
+  const rows = ids.map((id) => ({ id, index: acked(id), bar: 0 }));
+  const ascending = [...rows].sort((a, b) => (a.index ?? 0) - (b.index ?? 0) || a.id - b.id);
+  ascending.forEach((row, rank) => {
+    const below = ascending[rank - 1];
+    if (below === undefined) return;
+    row.bar = (below.index ?? 0) < (row.index ?? 0) ? rank : below.bar;
+  });
+  const width = rows.length;
+  const lines = rows.map(({ id, index, bar }) => {
+    const drawn = index === undefined ? '?'.padEnd(width + 1) : `${'x'.repeat(bar)}>`.padEnd(width + 1);
+    return `${drawn} ${String(index ?? 0).padStart(5)}    (id=${id})\n`;
+  });
+  return `${' '.repeat(width)}    idx\n${lines.join('')}`;
+}
+
+/** Formats one follower per line, in order of id. */
+export function describeProgressMap(progress: ReadonlyMap<number, Progress>): string {
+  return [...progress]
+    .sort(([a], [b]) => a - b)
+    .map(([id, one]) => `${id}: ${one}\n`)
+    .join('');
 }

@@ -1,6 +1,6 @@
 /** A small fast generator for reproducible runs: xoshiro128** seeded through splitmix32. Not for secrets. */
 
-import type { Random } from '../env.ts';
+import type { Random } from './env.ts';
 
 export class SeededRandom implements Random {
   readonly #state = new Uint32Array(4);

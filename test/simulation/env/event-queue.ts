@@ -1,6 +1,6 @@
 /** Virtual time: a binary heap of events ordered by (time, sequence). One queue drives a whole simulated world. */
 
-import { Heap } from '../../collections/heap.ts';
+import { Heap } from '../../../base/index.ts';
 
 interface Event {
   readonly atMs: number;

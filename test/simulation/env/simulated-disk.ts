@@ -6,9 +6,9 @@
  * completes. `failNext` and `capacityBytes` inject errors.
  */
 
-import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../env.ts';
+import type { SeededRandom } from '../../../base/index.ts';
+import { type Disk, DiskError, type DiskErrorCode, type DiskFile } from '../../../base/index.ts';
 import type { EventQueue } from './event-queue.ts';
-import type { SeededRandom } from './seeded-random.ts';
 
 type Operation = 'write' | 'sync' | 'read';
 
