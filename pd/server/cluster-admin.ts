@@ -148,6 +148,8 @@ export class ClusterAdmin implements PdAdmin {
         await this.#set((config) => ['evict-leader-stores', withItem(config.evictLeaderStores, storeId, isEvicted)]);
         return;
       }
+      default:
+        throw new PdError('invalid-value', `unknown administration request ${question.kind}`);
     }
   }
 

@@ -139,7 +139,10 @@ function jsonNumber(value: Value, site: Site): Decimal {
       const isWhole = /^\s*[+-]?\d+$/.test(root);
       const number = isWhole || site.column.type.class !== 'int' ? Decimal.parse(root.trimStart()) : undefined;
       if (number !== undefined) return number;
+      break;
     }
+    default:
+      break;
   }
   const { name, type } = site.column;
   const target = type.class === 'int' ? 'INTEGER' : type.class === 'decimal' ? 'DECIMAL' : 'DOUBLE';

@@ -83,6 +83,10 @@ export function assignYear(from: FieldType, isHexLiteral: boolean): Assignment {
         const number = value as Decimal;
         return yearInRange(number.sign < 0 ? -1 : Number(number.toBigInt()), false, site) ?? 0;
       };
+    case 'json':
+    case 'null':
+    case 'string':
+      break;
   }
   const text = textFunction(from);
   return (value, site) => yearOfText(text(value), (given) => shown(value, given), site);

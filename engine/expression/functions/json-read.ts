@@ -146,6 +146,8 @@ function typeName(node: JsonNode): string {
       return 'DOUBLE';
     case 'string':
       return 'STRING';
+    default:
+      break;
   }
   if (node instanceof Decimal) return 'DECIMAL';
   if (isJsonArray(node)) return 'ARRAY';

@@ -158,6 +158,10 @@ export class ColumnCopies implements ColumnarCopies {
       case 'forget':
         this.#copies.delete(copy);
         void (kept.saving ?? Promise.resolve()).then(() => kept.files?.remove()).catch(() => undefined);
+        return;
+      case 'resume':
+        // The caller has handled it.
+        return;
     }
   }
 
