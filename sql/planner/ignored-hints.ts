@@ -2,17 +2,25 @@
 
 import type { Hint, Statement } from '../../parser/index.ts';
 import { leadingSelect } from '../binder/prepare-query.ts';
+import { mayChooseGroup } from '../resource-groups/resource-group.ts';
 import { type Ignored, reportIgnored } from '../statement/compatibility.ts';
 import type { ExecutablePlan } from '../statement/statement-context.ts';
 import { isHarmlessVariable } from '../variables/ignored-variables.ts';
 
+const UNPRIVILEGED_GROUP: Ignored = {
+  what: 'RESOURCE_GROUP hint',
+  instead: 'it needs the RESOURCE_GROUP_ADMIN or RESOURCE_GROUP_USER privilege',
+};
+
 /** Makes each execution of `plan` report such hints of its statement. */
 export function reportIgnoredHints(statement: Statement, plan: ExecutablePlan): void {
   const ignored = hintsOf(statement).flatMap((hint) => ignoredHint(hint) ?? []);
-  if (ignored.length === 0) return;
+  const namesGroup = hintsOf(statement).some(({ name }) => name === 'RESOURCE_GROUP');
+  if (ignored.length === 0 && !namesGroup) return;
   const execute = plan.execute.bind(plan);
   plan.execute = (context) => {
     for (const each of ignored) reportIgnored(context, each);
+    if (namesGroup && !mayChooseGroup(context.access)) reportIgnored(context, UNPRIVILEGED_GROUP);
     return execute(context);
   };
 }

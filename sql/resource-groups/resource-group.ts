@@ -4,6 +4,7 @@ import { parseDuration } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { ResourceGroupOption } from '../../parser/index.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
+import type { StatementAccess } from '../statement/statement-access.ts';
 
 export const DEFAULT_GROUP = 'default';
 /** MySQL's names for the groups that are always there. */
@@ -203,4 +204,9 @@ export function createGroupText(group: ResourceGroup): string {
     ...(isEnabled ? [] : ['DISABLE']),
   ];
   return `CREATE RESOURCE GROUP ${quoteIdentifier(name)} ${settings.join(', ')}`;
+}
+
+/** The RESOURCE_GROUP hint needs the same privilege as SET RESOURCE GROUP. */
+export function mayChooseGroup(access: Pick<StatementAccess, 'holdsGlobally'>): boolean {
+  return access.holdsGlobally('RESOURCE_GROUP_ADMIN', 'RESOURCE_GROUP_USER');
 }

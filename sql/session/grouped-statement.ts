@@ -8,6 +8,7 @@ import { loggedText } from '../monitoring/logs/statement-end.ts';
 import { MAX_THROTTLED_MS, MAX_WAITING_STATEMENTS } from '../resource-groups/limits.ts';
 import { unitsOfCommit, unitsOfRead } from '../resource-groups/request-units.ts';
 import type { LimitedProcess, ResourceControl } from '../resource-groups/resource-control.ts';
+import { mayChooseGroup } from '../resource-groups/resource-group.ts';
 import type { Share } from '../resource-groups/share.ts';
 import { trimmedText } from './binlog-metadata.ts';
 import type { SessionState } from './session-state.ts';
@@ -44,7 +45,8 @@ export class GroupedStatement implements LimitedProcess {
     this.#text = text;
     this.#writtenBefore = session.transaction.writtenBytes;
     const hint = HINT.exec(text.toString('latin1', 0, HINTED_BYTES))?.[1];
-    this.groupName = hint !== undefined && resources.groups.find(hint) !== undefined ? hint : session.process.groupName;
+    const isHinted = hint !== undefined && resources.groups.find(hint) !== undefined && mayChooseGroup(session.access);
+    this.groupName = isHinted ? hint : session.process.groupName;
     this.share = resources.shareOf(this.groupName);
   }
 

@@ -82,6 +82,12 @@ test('statements count for the group of their account, their session or their hi
   await app.query('SET RESOURCE GROUP other');
   await app.query('SELECT * FROM t');
   assert.ok((await unitsOf('other')) > hinted);
+  await root.query('REVOKE RESOURCE_GROUP_USER ON *.* FROM app');
+  const unprivileged = await server.connect({ user: 'app', database: 'd' });
+  const before = await unitsOf('other');
+  await unprivileged.query('SELECT /*+ RESOURCE_GROUP(other) */ * FROM t');
+  assert.match(String((await rowsOf(unprivileged, 'SHOW WARNINGS'))[0]?.['Message']), /RESOURCE_GROUP_USER/);
+  assert.equal(await unitsOf('other'), before, 'an account cannot leave its group without the privilege');
   await root.query('DROP USER app; DROP RESOURCE GROUP app; DROP RESOURCE GROUP other');
 });
 
