@@ -6,9 +6,27 @@ import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../pars
 import { CapturingWriter } from '../session/capture.ts';
 import type { Answer, Session } from '../session/session.ts';
 import { traitsOf } from '../statement/traits.ts';
+import type { Commands } from './command.ts';
 import { describePrepared } from './describe-prepared.ts';
 
-export function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
+export const SESSION_COMMANDS = {
+  use: (session, { database }, answer) => {
+    session.useDatabase(database.name);
+    session.ok(answer);
+  },
+  do: runDo,
+  prepare: runPrepare,
+  execute: runExecute,
+  deallocate: (session, { name }, answer) => {
+    session.prepared.deleteNamed(name.name);
+    session.ok(answer);
+  },
+  help: (session, _, answer) =>
+    session.statements.runText("SELECT '' AS name, '' AS description, '' AS example LIMIT 0", answer),
+  comment: (session, _, answer) => session.ok(answer),
+} satisfies Commands;
+
+function runPrepare(session: Session, statement: PrepareStatement, answer: Answer): ValueOrPromise<void> {
   const { name, source } = statement;
   // The former one is gone even if this one cannot be prepared.
   session.prepared.forgetNamed(name.name);
@@ -27,7 +45,7 @@ function textOf({ value }: TypedValue): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
-export function runExecute(session: Session, statement: ExecuteStatement, answer: Answer): ValueOrPromise<void> {
+function runExecute(session: Session, statement: ExecuteStatement, answer: Answer): ValueOrPromise<void> {
   const prepared = session.prepared.named(statement.name.name, 'EXECUTE');
   const parameters = statement.variables.map(({ name }) => ({
     ...session.functions.userVariable(name),
@@ -47,7 +65,7 @@ export function runExecute(session: Session, statement: ExecuteStatement, answer
 }
 
 /** DO evaluates and forgets. */
-export async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
+async function runDo(session: Session, statement: DoStatement, answer: Answer, source: Buffer): Promise<void> {
   const texts = statement.expressions.map(({ start, end }) => source.toString('utf8', start, end));
   await session.statements.runText(`SELECT ${texts.join(', ')}`, { writer: new CapturingWriter(), more: false });
   session.ok(answer);

@@ -4,14 +4,22 @@ import type { ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { FlushStatement, LockControl, LockTables } from '../../parser/index.ts';
 import type { Answer, Session } from '../session/session.ts';
+import type { Commands } from './command.ts';
 
-export async function runLockTables(session: Session, { tables }: LockTables, answer: Answer): Promise<void> {
+export const LOCK_COMMANDS = {
+  'lock-tables': runLockTables,
+  'unlock-tables': (session, _, answer) => runUnlockTables(session, answer),
+  'lock-instance': runLockInstance,
+  'unlock-instance': runLockInstance,
+} satisfies Commands;
+
+async function runLockTables(session: Session, { tables }: LockTables, answer: Answer): Promise<void> {
   await session.locks.lockTables(tables);
   session.ok(answer);
 }
 
 /** Commits only what LOCK TABLES began: dump tools send it inside their snapshot. */
-export function runUnlockTables(session: Session, answer: Answer): ValueOrPromise<void> {
+function runUnlockTables(session: Session, answer: Answer): ValueOrPromise<void> {
   const { locks } = session;
   return locks.isEmpty ? session.ok(answer) : unlockTables(session, answer);
 }
@@ -26,7 +34,7 @@ async function unlockTables(session: Session, answer: Answer): Promise<void> {
   session.ok(answer);
 }
 
-export async function runLockInstance(session: Session, { kind }: LockControl, answer: Answer): Promise<void> {
+async function runLockInstance(session: Session, { kind }: LockControl, answer: Answer): Promise<void> {
   if (kind === 'lock-instance') await session.locks.lockServer('backup');
   else await session.locks.unlockServer('backup');
   session.ok(answer);

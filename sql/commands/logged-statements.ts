@@ -6,6 +6,8 @@ import { type TextNote, tellText } from '../catalog/binlog-records.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
 import { settingsOf } from '../ddl/statement-job.ts';
 import type { Session } from '../session/session.ts';
+import { traitsOf } from '../statement/traits.ts';
+import type { Handler } from './command.ts';
 
 /** For the transaction that does what the text says; undefined where the binlog does not hear of it. */
 export function tellStatement(
@@ -30,8 +32,15 @@ export function tellStatement(
   });
 }
 
-/** Writes the text of a statement that has run to the binlog, in a transaction of its own. */
-export async function logStatement(session: Session, statement: Statement, source: Buffer): Promise<void> {
+/** Wraps a handler so that the statement's text goes to the binlog after it has run, if its traits say so. */
+export function logged<S extends Statement>(handler: Handler<S>): Handler<S> {
+  return async (session, statement, answer, source) => {
+    await handler(session, statement, answer, source);
+    if (traitsOf(statement).logged === 'text') await logStatement(session, statement, source);
+  };
+}
+
+async function logStatement(session: Session, statement: Statement, source: Buffer): Promise<void> {
   const { sqlMode } = session.state;
   const text = statementSource(source, statement, sqlMode);
   const editor = new DefinitionEditor(text, sqlMode);

@@ -4,23 +4,33 @@ import { type Datum, sqlErrors } from '../../engine/index.ts';
 import type { FlushStatement, KillStatement, ResetStatement, TableMaintenance, TableName } from '../../parser/index.ts';
 import type { Process } from '../monitoring/process-list.ts';
 import { accountName } from '../privilege/account-store.ts';
+import { reloadsTls } from '../privilege/other-statements.ts';
 import { isSystemRole } from '../privilege/roles.ts';
 import type { Answer, Session } from '../session/session.ts';
-import { analyzeTable } from './analyze.ts';
+import { analyzeTable, runAnalyze } from './analyze.ts';
 import { resetBinaryLogs, rotateBinaryLog } from './binary-logs.ts';
+import type { Commands } from './command.ts';
 import { integerOf } from './dynamic-statements.ts';
 import { literalValue } from './literal-value.ts';
 import { flushTables } from './locks.ts';
+import { logged } from './logged-statements.ts';
 import { MAINTENANCE_COLUMNS, qualifiedName, wrongPartitions } from './maintenance-rows.ts';
 import { answerRows } from './rows.ts';
 import { checksumTables, checkTable } from './table-checks.ts';
 
-export async function runKill(
-  session: Session,
-  statement: KillStatement,
-  answer: Answer,
-  source: Buffer,
-): Promise<void> {
+export const MAINTENANCE_COMMANDS = {
+  flush: logged(runFlush),
+  'analyze-table': logged(runAnalyze),
+  'table-maintenance': logged(runMaintenance),
+  reset: runReset,
+  kill: runKill,
+  other: (session, statement, answer) => {
+    if (!reloadsTls(statement)) throw sqlErrors.notSupportedYet(statement.command);
+    runReloadTls(session, answer);
+  },
+} satisfies Commands;
+
+async function runKill(session: Session, statement: KillStatement, answer: Answer, source: Buffer): Promise<void> {
   const { id } = statement;
   const value = literalValue(session, id) ?? (await session.statements.evaluate(source.subarray(id.start, id.end)));
   const connectionId = integerOf(value) ?? 0;
@@ -49,7 +59,7 @@ async function mayKill(session: Session, connectionId: number, target: Process |
   return account === undefined || !isSystemRole(server.accounts, accountName(account.user, account.host));
 }
 
-export async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
+async function runFlush(session: Session, statement: FlushStatement, answer: Answer): Promise<void> {
   if (statement.targets.includes('tables')) {
     session.handlers.rewind();
     await flushTables(session, statement);
@@ -65,13 +75,13 @@ export async function runFlush(session: Session, statement: FlushStatement, answ
 }
 
 /** ALTER INSTANCE RELOAD TLS. tls_version applies as soon as it is set, and certificates are read only at the start. */
-export function runReloadTls(session: Session, answer: Answer): void {
+function runReloadTls(session: Session, answer: Answer): void {
   const { errno, message } = sqlErrors.notSupportedYet('reloading certificates without a restart');
   session.state.warn({ level: 'Warning', errno, message });
   session.ok(answer);
 }
 
-export async function runReset(session: Session, statement: ResetStatement, answer: Answer): Promise<void> {
+async function runReset(session: Session, statement: ResetStatement, answer: Answer): Promise<void> {
   const [what, name] = statement.target.split(/\s+/);
   if (what === 'master' || what === 'binary') {
     await resetBinaryLogs(session, statement.target);
@@ -105,7 +115,7 @@ function maintenanceText(operation: string, ofPartitions: boolean): readonly (re
   return [['status', 'OK']];
 }
 
-export async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
+async function runMaintenance(session: Session, statement: TableMaintenance, answer: Answer): Promise<void> {
   const { operation, tables, options, partitions, keyCache } = statement;
   if (operation === 'checksum') return checksumTables(session, tables, options, answer);
   if (keyCache !== undefined && keyCache.toLowerCase() !== 'default') throw sqlErrors.unknownKeyCache(keyCache);

@@ -20,9 +20,16 @@ import {
   withOptions,
 } from '../resource-groups/resource-group.ts';
 import type { Answer, Session } from '../session/session.ts';
+import type { Commands } from './command.ts';
 import { answerRows, resultColumn, textColumn } from './rows.ts';
 
-export async function runResourceGroup(
+export const RESOURCE_GROUP_COMMANDS = {
+  'resource-group': runResourceGroup,
+  'set-resource-group': setResourceGroup,
+  'query-watch': runQueryWatch,
+} satisfies Commands;
+
+async function runResourceGroup(
   session: Session,
   { action, name, conditional, options }: ResourceGroupStatement,
   answer: Answer,
@@ -59,7 +66,7 @@ export function showCreateGroup(session: Session, name: string, answer: Answer):
   answerRows(session, columns, [[group.name, createGroupText(group)]], answer);
 }
 
-export function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
+function setResourceGroup(session: Session, { name, threads }: SetResourceGroup, answer: Answer): void {
   requireGroup(session, name.name);
   const { processes } = session.server;
   const targets = threads.length === 0 ? [session.process] : threads.map((id) => processes.find(id));
@@ -80,7 +87,7 @@ const WATCHES: ReadonlyMap<string, RunawayWatch['watch']> = new Map([
   ['PLAN DIGEST', 'PLAN'],
 ]);
 
-export async function runQueryWatch(session: Session, statement: QueryWatchStatement, answer: Answer): Promise<void> {
+async function runQueryWatch(session: Session, statement: QueryWatchStatement, answer: Answer): Promise<void> {
   const { resources, env } = session.server;
   if (statement.action === 'remove') {
     if (!(await resources.groups.unwatch(statement.id))) throw sqlErrors.wrongResourceGroupOption('QUERY WATCH REMOVE');

@@ -16,12 +16,23 @@ import type { IsolationLevel, TransactionCharacteristics } from '../session/tran
 import { transactionFailure } from '../session/transaction-errors.ts';
 import { readOnlyServerError } from '../variables/read-only.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
+import type { Commands } from './command.ts';
 import { assignSystemVariable, reportIgnoredSetting } from './set-variable.ts';
+
+export const TRANSACTION_COMMANDS = {
+  'start-transaction': startTransaction,
+  commit: endTransaction,
+  rollback: endTransaction,
+  savepoint: runSavepoint,
+  'rollback-to-savepoint': runSavepoint,
+  'release-savepoint': runSavepoint,
+  'set-transaction': setTransaction,
+} satisfies Commands;
 
 /** What MySQL's storage engine calls something it cannot do. */
 const HA_ERR_UNSUPPORTED = 138;
 
-export function startTransaction(
+function startTransaction(
   session: Session,
   statement: StartTransaction,
   answer: Answer,
@@ -85,7 +96,7 @@ function commitIfAllowed(session: Session): ValueOrPromise<void> {
   });
 }
 
-export function endTransaction(session: Session, statement: EndTransaction, answer: Answer): ValueOrPromise<void> {
+function endTransaction(session: Session, statement: EndTransaction, answer: Answer): ValueOrPromise<void> {
   const { transaction } = session;
   const completion = session.state.variables.getByName('completion_type');
   const isChained = statement.chain ?? completion === 'CHAIN';
@@ -108,7 +119,7 @@ function afterEnd(
   if (release) session.control.disconnect();
 }
 
-export function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): void {
+function runSavepoint(session: Session, statement: SavepointStatement, answer: Answer): void {
   const { transaction } = session;
   const { name } = statement.name;
   if (statement.kind === 'savepoint') {
@@ -128,7 +139,7 @@ export function runSavepoint(session: Session, statement: SavepointStatement, an
 }
 
 /** SET TRANSACTION: without a scope for the next transaction, else through the variables. */
-export async function setTransaction(
+async function setTransaction(
   session: Session,
   statement: SetTransaction,
   answer: Answer,

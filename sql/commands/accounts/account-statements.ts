@@ -23,6 +23,7 @@ import { addGrant, checkGrantable, type GrantLevel, levelOf, removeGrant, routin
 import { grantedRoles, roleListText, withInherited } from '../../privilege/roles.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import { roleSettings } from '../../variables/role-settings.ts';
+import type { Commands } from '../command.ts';
 import { tellStatement } from '../logged-statements.ts';
 import { requireGroup } from '../resource-groups.ts';
 import { accountText } from './account-binlog-text.ts';
@@ -38,10 +39,28 @@ import {
 import { checkDefinerUse } from './definer-accounts.ts';
 import { answerPasswords, withRandomPasswords } from './random-passwords.ts';
 
+export const ACCOUNT_COMMANDS = {
+  'create-user': runAccountStatement,
+  'alter-user': runAccountStatement,
+  'drop-user': runAccountStatement,
+  'rename-user': runAccountStatement,
+  'create-role': runAccountStatement,
+  'drop-role': runAccountStatement,
+  grant: runAccountStatement,
+  revoke: runAccountStatement,
+  'grant-roles': runAccountStatement,
+  'revoke-roles': runAccountStatement,
+  'grant-proxy': runAccountStatement,
+  'revoke-proxy': runAccountStatement,
+  'set-password': runAccountStatement,
+  'set-role': runAccountStatement,
+  'set-default-role': runAccountStatement,
+} satisfies Commands;
+
 type Changes = Map<string, Account | undefined>;
 
 /** Each statement commits the open transaction and changes all its accounts or none. */
-export async function runAccountStatement(
+async function runAccountStatement(
   session: Session,
   statement: AccountStatement,
   answer: Answer,
