@@ -53,6 +53,7 @@ const impure = [
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
 const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;
+const MAX_README_WORDS = 1500;
 const problems = [];
 
 const SKIPPED_FOLDERS = new Set(['generated', 'node_modules', 'dist', '.git']);
@@ -136,6 +137,10 @@ for (const layer of [...Object.keys(TOP_LEVEL_IMPORTS), 'test', 'bench']) {
 problems.push(...layerProblems(imports));
 
 for (const page of sourceFiles(root, '.md')) {
+  const words = readFileSync(page, 'utf8').trim().split(/\s+/).length;
+  if (page.endsWith('README.md') && dirname(page) !== root && words > MAX_README_WORDS) {
+    problems.push(`${repositoryPath(page)}: ${words} words; a folder's README has at most ${MAX_README_WORDS}`);
+  }
   for (const [, target] of readFileSync(page, 'utf8').matchAll(/\]\((?!\w+:|#)([^)#\s]+)/g)) {
     if (!existsSync(resolve(dirname(page), target)))
       problems.push(`${relative(root, page)}: the link to ${target} is broken`);
