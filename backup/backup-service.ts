@@ -1,4 +1,6 @@
-/** `Backups`: one piece of work at a time, and what became of those before. */
+/**
+ * Runs BACKUP and RESTORE for the SQL layer, one job at a time on each server, and keeps a history of the recent jobs.
+ */
 
 import { type Env, type Logger, physicalMsOf, type Ts } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
@@ -33,27 +35,29 @@ export interface BackupServiceOptions {
   readonly cluster: ClusterView;
   readonly binlog: BinaryLog | undefined;
   readonly garbage: GarbageHold;
-  /** Tells the gateways of a cluster apart. */
+  /** Identifies this gateway within the cluster. */
   readonly owner: string;
   readonly version: string;
 }
 
 const CONCURRENCY = 4;
 const MAX_RECORDS = 100;
-/** Locks belong to connections, and the server's own ones share a number. No client has this one. */
+/**
+ * The connection id of the session that holds the restore lock. User locks belong to connection ids, and internal
+ * sessions normally share one, so this is an id that no client has.
+ */
 const LOCK_CONNECTION = 0xffff_ffff;
 
 type Writable<T> = { -readonly [K in keyof T]: T[K] };
 
-/** What of a failure a person should read. */
 function messageOf(error: unknown): string {
   return error instanceof Error ? error.message : String(error);
 }
 
-/** What the cluster refuses is no fault of the program. */
+/** Converts PD and transaction errors to BackupError, because they are expected failures and not bugs. */
 function explained(error: unknown): unknown {
   const isExpected = error instanceof PdError || error instanceof TransactionError;
-  return isExpected ? new BackupError(`the cluster does not go along: ${error.message}`) : error;
+  return isExpected ? new BackupError(`a request to the cluster failed: ${error.message}`) : error;
 }
 
 export class BackupService implements Backups {
@@ -77,7 +81,7 @@ export class BackupService implements Backups {
     return (this.#sql as SqlLayer).context.clockHistory;
   }
 
-  /** Statements reach it before that, but none runs. */
+  /** Connects the service to the SQL layer, which is created after it. No statement runs before this call. */
   attach(sql: SqlLayer): void {
     this.#sql = sql;
     this.#shipper?.start();
@@ -111,10 +115,11 @@ export class BackupService implements Backups {
     return this.#work('restore', options, async (target, record) => {
       const session = (this.#sql as SqlLayer).sessions.openInternal(LOCK_CONNECTION, NO_CLIENT);
       try {
-        // Of all gateways: another one would take away what this one has written.
+        // The lock is cluster-wide, because a concurrent restore on another gateway would delete the rows that this one
+        // writes.
         const [row] = await resultOf(session, "SELECT GET_LOCK('shoal restore', 0) AS isOurs");
         if (Number(row?.['isOurs']) !== 1)
-          throw new BackupError('another server of the cluster restores: wait until it ends');
+          throw new BackupError('a restore is running on another server of the cluster: wait until it ends');
         return await this.#restore(options, target, record);
       } finally {
         await session.close();
@@ -141,23 +146,23 @@ export class BackupService implements Backups {
     const adopted = manifest.log?.gtids ?? '';
     if (this.#options.binlog !== undefined && adopted !== '') await adoptGtids(sql, adopted);
     if (log !== undefined && until !== undefined) {
-      record.message = 'the log is replayed';
+      record.message = 'replaying the binary log';
       await replayLog(sql, { target, ...log, until }, () => options.checkInterrupted());
       record.message = '';
     }
     return manifest;
   }
 
-  /** What comes back is older than all that is written from now on. */
+  /** Advances the timestamp oracle, so that all future commits are newer than the restored data. */
   async #raiseTimestamps(toMs: number): Promise<void> {
     const { cluster, storage } = this.#options;
     try {
       await cluster.ask({ kind: 'raise-timestamps', toMs });
     } catch (error) {
       if (!(error instanceof PdError) || error.kind !== 'unsupported') throw error;
-      // PD goes by its clock alone.
+      // A PD without this request derives timestamps from its clock alone.
       if (physicalMsOf(await storage.currentTs()) < toMs)
-        throw new BackupError('the copy is from the future of the placement driver: its clock is behind');
+        throw new BackupError('the backup is newer than the current timestamp of PD: check the clock of PD');
     }
   }
 
@@ -171,7 +176,9 @@ export class BackupService implements Backups {
     const target = await openTarget(env, url);
     const other = this.#records.find(({ state }) => state === 'Running');
     if (other !== undefined)
-      throw new BackupError(`a ${other.kind} with ${other.target} is under way on this server: wait until it ends`);
+      throw new BackupError(
+        `a ${other.kind} with ${other.target} is already running on this server: wait until it ends`,
+      );
     const record: Writable<BackupRecord> = {
       kind,
       target: target.url,
@@ -214,14 +221,14 @@ export class BackupService implements Backups {
     return this.#shipper?.status();
   }
 
-  /** Of the log that this server ships; undefined where it does not. */
+  /** The status of the binlog backup if this server uploads the binlog, and otherwise undefined. */
   get shipped(): LogBackupStatus | undefined {
     return this.#shipper?.own;
   }
 
   #requireShipper(): LogShipper {
     if (this.#shipper === undefined)
-      throw new BackupError('this server writes no binary log: start it with --binlog on');
+      throw new BackupError('the binary log is disabled: start the server with --binlog on');
     return this.#shipper;
   }
 

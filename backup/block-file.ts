@@ -1,7 +1,9 @@
 /**
- * Pairs of keys and values in checksummed blocks. `SHOALKV1`, then blocks of kind (1 byte), length (4), CRC32 (4) of kind and
- * contents, and contents; a pair is the lengths of its key and its value (4 each) and both. The last block counts them all, so that a
- * file that ends early is known for it. Numbers are big-endian.
+ * The backup data file format: key-value pairs in checksummed blocks.
+ *
+ * A file begins with `SHOALKV1`. Each block has a kind (1 byte), a length (4), a CRC32 of kind and contents (4), and
+ * the contents. A pair is the length of its key and of its value (4 bytes each), followed by both. The last block holds
+ * the total counts, so that truncation is detected. Numbers are big-endian.
  */
 
 import { createHash } from 'node:crypto';
@@ -16,11 +18,13 @@ const KIND = { pairs: 1, end: 2 } as const;
 const HEADER_BYTES = 9;
 const PAIR_HEADER_BYTES = 8;
 const END_BYTES = 16;
-/** In a block of pairs. */
+/** The offset of the first key in a block of pairs. */
 const FIRST_KEY_AT = HEADER_BYTES + PAIR_HEADER_BYTES;
 const DIGEST_DIGITS = 32;
 const BLOCK_BYTES = 1 << 20;
-/** Of a single large value, and more than anything writes. */
+/**
+ * A sanity limit for reading. Only a single large value makes a block exceed BLOCK_BYTES, and no value is this large.
+ */
 const MAX_BLOCK_BYTES = 1 << 30;
 
 export interface FileSummary {
@@ -30,13 +34,16 @@ export interface FileSummary {
 }
 
 export interface BlockWriterOptions {
-  /** The name that the file has in its target. */
+  /** The name of the file in the backup target. */
   readonly name: string;
-  /** Blocks that are there already, and need not be written. */
+  /** The blocks of the base backup. An unchanged block is referenced instead of being written again. */
   readonly base?: BaseBlocks | undefined;
 }
 
-/** Of a block while it fills: those of a whole one at once would keep others waiting for a millisecond. */
+/**
+ * Computes the CRC32 and SHA-256 of a block as it fills. Hashing a whole block at once would block the event loop for a
+ * millisecond.
+ */
 class BlockSums {
   checksum: number;
   readonly #hash = createHash('sha256');
@@ -79,7 +86,7 @@ export class BlockWriter {
     this.#base = base;
   }
 
-  /** What was added since the last call. */
+  /** Returns the number of bytes added since the last call. */
   takeBytes(): number {
     const added = this.#added;
     this.#added = 0;
@@ -90,7 +97,7 @@ export class BlockWriter {
     const base = this.#base;
     for (let from = 0; from < rows.count; ) {
       if (base !== undefined && passesCutAt(rows, from, base)) await this.#flush(KIND.pairs);
-      const to = base?.cut === undefined ? rows.count : firstBehind(rows, from, base.cut.bytes);
+      const to = base?.cut === undefined ? rows.count : firstAtOrAfter(rows, from, base.cut.bytes);
       await this.#addRows(rows, from, to);
       from = to;
     }
@@ -123,7 +130,7 @@ export class BlockWriter {
     }
   }
 
-  /** Answers where the key goes. */
+  /** Writes the header of a pair and returns the offset for its key. */
   #beginPair(keyLength: number, valueLength: number): number {
     const at = this.#used;
     this.#view.setUint32(at, keyLength);
@@ -171,7 +178,7 @@ export class BlockWriter {
     this.#bytes += bytes.length;
   }
 
-  /** The file is there once it resolves. */
+  /** Writes the end block and commits the file, which is then durable and visible. */
   async finish(): Promise<FileIndex> {
     await this.#flush(KIND.pairs);
     this.#block.writeBigUInt64BE(BigInt(this.#pairs), HEADER_BYTES);
@@ -183,20 +190,23 @@ export class BlockWriter {
   }
 }
 
-function isBehind({ bytes, places }: PackedRows, row: number, cut: Buffer): boolean {
+function isAtOrAfter({ bytes, places }: PackedRows, row: number, cut: Buffer): boolean {
   return bytes.compare(cut, 0, cut.length, places[4 * row], places[4 * row + 1]) >= 0;
 }
 
-/** The first row, behind `from`, that stands behind the cut; their count where none does. */
-function firstBehind(rows: PackedRows, from: number, cut: Buffer): number {
-  if (!isBehind(rows, rows.count - 1, cut)) return rows.count;
-  return partitionPoint(from + 1, rows.count - 1, (row) => !isBehind(rows, row, cut));
+/** Returns the first row after `from` whose key is at or after `cut`, or the row count if there is none. */
+function firstAtOrAfter(rows: PackedRows, from: number, cut: Buffer): number {
+  if (!isAtOrAfter(rows, rows.count - 1, cut)) return rows.count;
+  return partitionPoint(from + 1, rows.count - 1, (row) => !isAtOrAfter(rows, row, cut));
 }
 
-/** Where whole blocks were deleted, several cuts are passed at once. */
+/**
+ * Advances past every block boundary at or before the row, and returns whether there was one. There are several if
+ * whole blocks were deleted.
+ */
 function passesCutAt(rows: PackedRows, row: number, base: BaseBlocks): boolean {
   let isPassed = false;
-  for (; base.cut !== undefined && isBehind(rows, row, base.cut.bytes); base.pass()) isPassed = true;
+  for (; base.cut !== undefined && isAtOrAfter(rows, row, base.cut.bytes); base.pass()) isPassed = true;
   return isPassed;
 }
 
@@ -210,7 +220,7 @@ function hex(checksum: number): string {
   return checksum.toString(16).padStart(8, '0');
 }
 
-/** Reads blocks one behind the other, each held against its checksum first. `name` is for messages. */
+/** Reads the blocks of a data file and verifies their checksums. `name` is used in error messages. */
 export class BlockReader {
   readonly #reader: TargetReader;
   readonly #name: string;
@@ -218,7 +228,7 @@ export class BlockReader {
   #pairs = 0;
   #checksum = 0;
   #buffer = Buffer.allocUnsafeSlow(BLOCK_BYTES);
-  /** Of the block that was read last. */
+  /** The offset and checksum of the last block read. */
   last = { at: 0, checksum: 0 };
 
   constructor(reader: TargetReader, name: string) {
@@ -230,11 +240,14 @@ export class BlockReader {
     return new BackupError(`${this.#name} is damaged (${what} at byte ${this.#at}): use another backup`);
   }
 
-  /** Contents of the next block, valid until the next call; undefined behind the last one. Throws BackupError. */
+  /**
+   * Returns the contents of the next block, valid until the next call, or undefined after the last one. Throws
+   * BackupError if the file is corrupt.
+   */
   async next(): Promise<Buffer | undefined> {
     if (this.#at === 0) {
       const magic = await this.#reader.read(0, MAGIC.length);
-      if (!magic.equals(MAGIC)) throw this.#damaged('no data file');
+      if (!magic.equals(MAGIC)) throw this.#damaged('invalid file header');
       this.#at = MAGIC.length;
     }
     const { header, contents } = await this.#read();
@@ -245,23 +258,23 @@ export class BlockReader {
     return contents;
   }
 
-  /** One of another place in the file. Throws BackupError where it is not the one with that checksum. */
+  /** Returns the block at an offset. Throws BackupError if it does not have the given checksum. */
   async blockAt(at: number, checksum: number): Promise<Buffer> {
     this.#at = at;
     const { header, contents } = await this.#read();
-    if (header.readUInt32BE(5) !== checksum) throw this.#damaged('another block is expected');
+    if (header.readUInt32BE(5) !== checksum) throw this.#damaged('a block does not match the index');
     return contents;
   }
 
   async #read(): Promise<{ readonly header: Buffer; readonly contents: Buffer }> {
     const header = await this.#reader.read(this.#at, HEADER_BYTES);
-    if (header.length < HEADER_BYTES) throw this.#damaged('it ends early');
+    if (header.length < HEADER_BYTES) throw this.#damaged('unexpected end of file');
     const length = header.readUInt32BE(1);
     if (length > MAX_BLOCK_BYTES || this.#at + HEADER_BYTES + length > this.#reader.bytes)
-      throw this.#damaged('it ends early');
+      throw this.#damaged('unexpected end of file');
     if (length > this.#buffer.length) this.#buffer = Buffer.allocUnsafeSlow(length);
     const contents = await this.#reader.read(this.#at + HEADER_BYTES, length, this.#buffer);
-    if (contents.length < length) throw this.#damaged('it ends early');
+    if (contents.length < length) throw this.#damaged('unexpected end of file');
     if (header.readUInt32BE(5) !== crc32(contents, crc32(header.subarray(0, 1))))
       throw this.#damaged('a block does not match its checksum');
     return { header, contents };
@@ -277,13 +290,13 @@ export class BlockReader {
     return undefined;
   }
 
-  /** Once `next` has answered undefined. */
+  /** Valid after `next` has returned undefined. */
   get summary(): FileSummary {
     return { bytes: this.#reader.bytes, pairs: this.#pairs, checksum: hex(this.#checksum) };
   }
 }
 
-/** The pairs of a block, with values of their own. */
+/** Decodes the pairs of a block. The values are copied. */
 export function pairsOf(contents: Buffer): KvPair[] {
   const pairs: KvPair[] = [];
   for (let at = 0; at < contents.length; ) {

@@ -1,6 +1,9 @@
 /**
- * Which blocks a data file consists of, and where each of them lies. Those that have not changed since the copy before stay in its files:
- * a block is cut where one of them was, and compared by its digest.
+ * The block index of a data file, which makes incremental backups possible. It lists each block with the file and
+ * offset where it is stored.
+ *
+ * An incremental backup starts its blocks at the same keys as its base backup and compares their digests. Unchanged
+ * blocks stay in the files of the base.
  */
 
 import { type Key, keyFromBytes } from '../base/index.ts';
@@ -9,15 +12,15 @@ import { encodeRecord, FORMAT, folderOf, type Manifest, readRecord } from './lay
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface IndexedBlock {
-  /** Its first key, in hexadecimal. */
+  /** The first key of the block, in hexadecimal. */
   readonly key: string;
   readonly digest: string;
-  /** The data file, by its name in the target. */
+  /** The name of the data file that stores the block. */
   readonly file: string;
   readonly at: number;
-  /** With its header. */
+  /** The size of the block, including its header. */
   readonly bytes: number;
-  /** The one in its header. */
+  /** The CRC32 in the block's header. */
   readonly checksum: number;
 }
 
@@ -33,7 +36,7 @@ interface StoredIndex extends FileSummary {
   readonly blocks: readonly StoredBlock[];
 }
 
-/** `file`: the data file's name in the target. */
+/** Returns the name of the index for a data file. */
 const indexName = (file: string): string => file.replace(/\.data$/, '.index');
 
 export async function writeIndex(target: BackupTarget, file: string, { blocks, ...summary }: FileIndex): Promise<void> {
@@ -47,7 +50,7 @@ export async function writeIndex(target: BackupTarget, file: string, { blocks, .
   await target.put(indexName(file), encodeRecord(index, 0));
 }
 
-/** Undefined where there is none: copies of earlier versions have no index. */
+/** Returns undefined if the file has no index, as in backups made by earlier versions. */
 export async function readIndex(target: BackupTarget, file: string): Promise<FileIndex | undefined> {
   const stored = await readRecord<StoredIndex>(target, indexName(file));
   if (stored === undefined) return undefined;
@@ -61,7 +64,7 @@ export async function readIndex(target: BackupTarget, file: string): Promise<Fil
   };
 }
 
-/** Blocks of an earlier copy from a key on, in their order. */
+/** A cursor over the blocks of the base backup in a key range, in key order. */
 export class BaseBlocks {
   readonly #blocks: ReadonlyMap<string, IndexedBlock>;
   readonly #cuts: readonly { readonly key: Key; readonly bytes: Buffer }[];
@@ -75,24 +78,24 @@ export class BaseBlocks {
     });
   }
 
-  /** The next key at which a block began. */
+  /** The next block boundary: the first key of the next block of the base. */
   get cut(): { readonly key: Key; readonly bytes: Buffer } | undefined {
     return this.#cuts[this.#next];
   }
 
-  /** The cut is behind the writer. */
+  /** Advances to the following boundary. */
   pass(): void {
     this.#next++;
   }
 
-  /** The block that holds the same. */
+  /** Returns the block of the base with the same contents, if there is one. */
   same(key: string, digest: string, bytes: number): IndexedBlock | undefined {
     const found = this.#blocks.get(key);
     return found?.digest === digest && found.bytes === bytes ? found : undefined;
   }
 }
 
-/** What `base` has of a range of keys (hexadecimal, '' for the end). */
+/** Returns the blocks of `base` that begin in a key range. Keys are hexadecimal, and '' is the end of the key space. */
 export async function baseBlocksIn(
   target: BackupTarget,
   base: Manifest,
@@ -102,7 +105,7 @@ export async function baseBlocksIn(
   for (const file of base.files) {
     if ((file.end !== '' && file.end <= start) || (end !== '' && file.start >= end)) continue;
     const index = await readIndex(target, `${folderOf(base)}/${file.file}`).catch((error: unknown) => {
-      // Then all of it is written once more.
+      // If the index is unreadable, all of its blocks are written again.
       if (error instanceof BackupError) return undefined;
       throw error;
     });

@@ -1,11 +1,17 @@
-/** What a copy has of a range, block by block: in its own data file, or in those of the copies that it rests on. */
+/**
+ * Reads the blocks of one key range of a backup. Those of an incremental backup may be stored in the data files of
+ * earlier backups.
+ */
 
 import { BlockReader } from './block-file.ts';
 import { readIndex } from './block-index.ts';
 import { type CopiedFile, folderOf, type Manifest } from './layout.ts';
 import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
-/** Contents of blocks, each valid until the next. Throws BackupError for what is missing or damaged, perhaps at the end only. */
+/**
+ * Yields the contents of each block, valid until the next one. Throws BackupError for missing or corrupt data, possibly
+ * only after the last block.
+ */
 export function blocksOf(target: BackupTarget, manifest: Manifest, file: CopiedFile): AsyncGenerator<Buffer> {
   const name = `${folderOf(manifest)}/${file.file}`;
   return manifest.base === undefined ? ownBlocks(target, name, file) : indexedBlocks(target, name);
@@ -13,7 +19,7 @@ export function blocksOf(target: BackupTarget, manifest: Manifest, file: CopiedF
 
 export type PlaceTaker = (place: { readonly at: number; readonly checksum: number }) => void;
 
-/** Of the data file `name` alone; `take` hears where each of them lies. */
+/** Yields only the blocks stored in the data file `name`, and calls `take` with the offset and checksum of each. */
 export async function* ownBlocks(
   target: BackupTarget,
   name: string,
@@ -24,7 +30,7 @@ export async function* ownBlocks(
   const reader = await requireFile(target, name);
   try {
     if (reader.bytes !== bytes)
-      throw new BackupError(`${shown} has ${reader.bytes} bytes in place of ${bytes}: use another backup`);
+      throw new BackupError(`${shown} has ${reader.bytes} bytes instead of ${bytes}: use another backup`);
     const blocks = new BlockReader(reader, shown);
     for (let block = await blocks.next(); block !== undefined; block = await blocks.next()) {
       take?.(blocks.last);
@@ -32,7 +38,7 @@ export async function* ownBlocks(
     }
     const { summary } = blocks;
     if (summary.pairs !== pairs || summary.checksum !== checksum)
-      throw new BackupError(`${shown} is not the file that its backup was made with: use another backup`);
+      throw new BackupError(`${shown} does not match the manifest of its backup: use another backup`);
   } finally {
     await reader.close();
   }

@@ -1,4 +1,4 @@
-/** A directory of the machine, or one that several of them have mounted. */
+/** A backup target in a directory, on a local disk or on a network file system that several machines share. */
 
 import { isAbsolute, join } from 'node:path';
 import { type Disk, DiskError, type DiskFile, type Env, realEnv } from '../base/index.ts';
@@ -6,35 +6,36 @@ import { LeaseLock, type LeaseSurroundings, lockedError } from './lease-lock.ts'
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
 const PARTIAL = '.part';
-/** Space that a backup leaves to whatever else is on the disk. */
+/** A backup fails rather than leave less free space than this. */
 const RESERVED_BYTES = 64 << 20;
-/** How often the space is looked at. */
-const BYTES_PER_LOOK = 64 << 20;
-/** What is not on the disk yet: whoever syncs a commit beside it may have to wait for all of that. */
+/** The free space is checked each time this many bytes have been written. */
+const BYTES_PER_SPACE_CHECK = 64 << 20;
+/** The limit on unsynced bytes. The fsync of a commit on the same disk may have to wait for all of them. */
 const UNSYNCED_BYTES = 4 << 20;
 
 const LOCAL = /^(?:local|file):\/\//i;
 
-/** The directory that a URL or a plain path names. Throws BackupError. */
+/** Returns the directory that a URL or a plain path names. Throws BackupError if it is invalid. */
 export function directoryOf(url: string): string {
   const scheme = /^([a-z][a-z0-9+.-]*):\/\//i.exec(url)?.[1];
   if (scheme !== undefined && !LOCAL.test(url))
     throw new BackupError(
-      `${scheme}:// is not supported: use s3://BUCKET/FOLDER or local:///DIRECTORY, which may be a mounted one`,
+      `${scheme}:// is not supported: use s3://BUCKET/FOLDER or local:///DIRECTORY (which may be a network mount)`,
     );
   const path = url.replace(LOCAL, '');
   if (!isAbsolute(path))
     throw new BackupError(
-      `'${url}' names no directory: write local:/// and its whole path, as in local:///backup/shop`,
+      `'${url}' is not an absolute path: use local:/// followed by the full path, as in local:///backup/shop`,
     );
   return path;
 }
 
 function explained(error: unknown, url: string): unknown {
   if (!(error instanceof DiskError)) return error;
-  if (error.code === 'ENOSPC') return new BackupError(`there is no space left in ${url}: make room and try again`);
+  if (error.code === 'ENOSPC')
+    return new BackupError(`there is no space left in ${url}: free some space and try again`);
   if (error.code === 'EACCES') return new BackupError(`${url} may not be accessed by this process (${error.message})`);
-  return new BackupError(`${url} does not work: ${error.message}`);
+  return new BackupError(`failed to access ${url}: ${error.message}`);
 }
 
 export class DirectoryTarget implements BackupTarget {
@@ -43,7 +44,7 @@ export class DirectoryTarget implements BackupTarget {
   readonly #env: LeaseSurroundings & Pick<Env, 'host'>;
   readonly #directory: string;
 
-  /** Throws BackupError for a URL of another kind. */
+  /** Throws BackupError if the URL does not name a directory. */
   constructor(disk: Disk, url: string, env: LeaseSurroundings & Pick<Env, 'host'> = realEnv) {
     this.#disk = disk;
     this.#env = env;
@@ -127,7 +128,7 @@ export class DirectoryTarget implements BackupTarget {
         append: (bytes) =>
           this.#try(async () => {
             if (at >= lookAt) {
-              lookAt = at + BYTES_PER_LOOK;
+              lookAt = at + BYTES_PER_SPACE_CHECK;
               if ((await this.#disk.freeBytes(this.#directory)) < RESERVED_BYTES)
                 throw new DiskError('ENOSPC', `${partial}: the disk is nearly full`);
             }

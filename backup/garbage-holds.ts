@@ -1,14 +1,17 @@
-/** How a copy keeps its timestamp readable: in one process, and by the placement driver of a cluster. */
+/**
+ * Holds back MVCC garbage collection so that the snapshot of a backup stays readable: in memory for a single process,
+ * and with a GC barrier in PD for a cluster.
+ */
 
 import type { Ts } from '../base/index.ts';
 import type { PdClient } from '../pd/index.ts';
 import type { GarbageHold } from './take-backup.ts';
 
-/** A copy that was cut off may be gone on with for so long. */
+/** The lifetime of the GC barrier, and therefore the time within which an interrupted backup can be resumed. */
 const BARRIER_SECONDS = 3600;
 const NAME = 'shoal-backup';
 
-/** Garbage collection asks it. */
+/** The hold of a single process. The garbage collector consults it through `neededAfter`. */
 export class LocalHold implements GarbageHold {
   #ts: Ts | undefined;
 
@@ -20,19 +23,19 @@ export class LocalHold implements GarbageHold {
     this.#ts = undefined;
   }
 
-  /** Versions live for ten minutes anyway; nobody would end a longer hold. */
+  /** Releases the hold, because it would never expire. Old versions are kept for ten minutes in any case. */
   leave(): void {
     this.#ts = undefined;
   }
 
-  /** What is still needed, where somebody else needs what was committed after `other`. */
+  /** Returns the older of the held timestamp and `other`, the timestamp that another reader needs. */
   neededAfter(other: Ts | undefined): Ts | undefined {
     if (this.#ts === undefined || other === undefined) return this.#ts ?? other;
     return other < this.#ts ? other : this.#ts;
   }
 }
 
-/** `who` tells the gateways of a cluster apart. */
+/** Returns a hold that uses a GC barrier in PD. `who` identifies the gateway. */
 export function barrierHold(pd: PdClient, who: string): GarbageHold {
   const name = `${NAME} ${who}`;
   let ts: Ts | undefined;

@@ -1,20 +1,24 @@
-/** What a target holds and under which names; small files are JSON with a checksum behind it. */
+/**
+ * The directory layout of a backup target and its metadata files, which are JSON followed by a checksum line.
+ *
+ * In this folder a "copy" is one snapshot backup, full or incremental, as opposed to the binlog backup.
+ */
 
 import { crc32 } from 'node:zlib';
 import type { Random } from '../base/index.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-/** Of everything in a target; another one gets another number. */
+/** The format version of all files in a target. */
 export const FORMAT = 1;
 const MARK = 'shoal-backup.json';
 const COPIES = 'copies';
-/** Copies that hold only what others do not have. */
+/** The folder of incremental backups. */
 const INCREMENTS = 'increments';
 const CHECKSUM = /\n([0-9a-f]{8})\n$/;
 
 export interface TargetMark {
   readonly format: number;
-  /** Tells targets apart that have the same path on different machines. */
+  /** A random id that distinguishes targets with the same path on different machines. */
   readonly id: string;
 }
 
@@ -25,9 +29,9 @@ export interface PlannedRange {
   readonly end: string;
 }
 
-/** Where the log stood at the copy's timestamp. */
+/** The binlog position at the timestamp of the backup. */
 export interface LogPlace {
-  /** Names the log among those that the cluster had: `BinlogStart.after`. */
+  /** Identifies the binlog, since a cluster may have had several: `BinlogStart.after`. */
   readonly start: string;
   readonly file: string;
   readonly position: number;
@@ -42,28 +46,28 @@ export interface CopyPlan {
   readonly timeMs: number;
   /** How far `timeMs` was ahead of the wall clock; absent where that was within the normal range. */
   readonly clockSkewMs?: number | undefined;
-  /** Absent where the cluster writes no log. */
+  /** Absent if the binlog is disabled. */
   readonly log?: LogPlace | undefined;
-  /** Timestamp of the copy before: what has not changed since stays where that one has it. Absent: the copy is whole by itself. */
+  /** The timestamp of the base backup, which stores the unchanged blocks. Absent for a full backup. */
   readonly base?: string | undefined;
   readonly ranges: readonly PlannedRange[];
 }
 
 export interface CopiedFile extends PlannedRange {
-  /** What was written; pairs and checksum are of all that the range has. */
+  /** The size of the data file. In an incremental backup it excludes unchanged blocks, which `pairs` still counts. */
   readonly bytes: number;
   readonly pairs: number;
-  /** Of its blocks' checksums, in hexadecimal. */
+  /** The CRC32 of the headers of the blocks in the file, in hexadecimal. */
   readonly checksum: string;
 }
 
 export interface Manifest extends Omit<CopyPlan, 'ranges'> {
-  /** Of the program that made it. */
+  /** The version of Shoal that made the backup. */
   readonly version: string;
   readonly bytes: number;
   readonly pairs: number;
   readonly files: readonly CopiedFile[];
-  /** Folders of the copies in which unchanged blocks lie. */
+  /** The folders of the earlier backups that store unchanged blocks of this one. */
   readonly needs?: readonly string[] | undefined;
 }
 
@@ -75,13 +79,13 @@ export const isIncrement = (folder: string): boolean => folder.startsWith(INCREM
 export const planName = (folder: string): string => `${folder}/plan.json`;
 export const manifestName = (folder: string): string => `${folder}/manifest.json`;
 
-/** `indent`: for those that people may want to read. */
+/** Encodes a metadata file. Indentation is for files that people may read. */
 export function encodeRecord(record: object, indent = 1): Buffer {
   const text = JSON.stringify(record, undefined, indent);
   return Buffer.from(`${text}\n${crc32(text).toString(16).padStart(8, '0')}\n`);
 }
 
-/** Throws BackupError for one that is damaged, or of a later version. */
+/** Throws BackupError if the file is corrupt or has another format version. */
 export function decodeRecord<T extends { readonly format: number }>(bytes: Buffer, name: string): T {
   const text = bytes.toString();
   const [end = '', checksum] = CHECKSUM.exec(text) ?? [];
@@ -104,7 +108,10 @@ export async function readRecord<T extends { readonly format: number }>(
   return bytes && decodeRecord<T>(bytes, `${target.url}/${name}`);
 }
 
-/** Undefined where nothing is, not even something else. Throws BackupError for a place that holds something else. */
+/**
+ * Returns the marker file of a target, or undefined if the target is empty. Throws BackupError if it holds unrelated
+ * files.
+ */
 export async function readMark(target: BackupTarget): Promise<TargetMark | undefined> {
   const mark = await readRecord<TargetMark>(target, MARK);
   if (mark !== undefined) return mark;
@@ -119,7 +126,7 @@ export async function requireMark(target: BackupTarget): Promise<TargetMark> {
   return mark;
 }
 
-/** Makes an empty place a target. */
+/** Returns the marker file of a target, and creates it if the target is empty. */
 export async function makeMark(target: BackupTarget, random: Random): Promise<TargetMark> {
   const found = await readMark(target);
   if (found !== undefined) return found;
@@ -128,7 +135,7 @@ export async function makeMark(target: BackupTarget, random: Random): Promise<Ta
   return mark;
 }
 
-/** Folders of the copies that are there, complete or not; the oldest first. */
+/** Returns the folders of all backups, complete or not, oldest first. */
 export async function copiesIn(target: BackupTarget): Promise<readonly string[]> {
   const found: { readonly ts: bigint; readonly folder: string }[] = [];
   for (const parent of [COPIES, INCREMENTS])
@@ -137,7 +144,7 @@ export async function copiesIn(target: BackupTarget): Promise<readonly string[]>
   return found.sort((left, right) => Number(left.ts - right.ts)).map(({ folder }) => folder);
 }
 
-/** The complete ones; the oldest first. */
+/** Returns the manifests of the complete backups, oldest first. */
 export async function manifestsIn(target: BackupTarget): Promise<readonly Manifest[]> {
   const manifests: Manifest[] = [];
   for (const folder of await copiesIn(target)) {

@@ -20,7 +20,7 @@ const LEASE_NAME = /^LOCK(\.[0-9a-f]+)?$/;
 const WAITING = 'waiting';
 
 export function lockedError(url: string, holder: string): BackupError {
-  return new BackupError(`another process is writing a copy to ${url} (${holder}): wait until it ends`);
+  return new BackupError(`another process is writing a backup to ${url} (${holder}): wait until it ends`);
 }
 
 export class LeaseLock {
@@ -110,7 +110,7 @@ export class LeaseLock {
       if (await this.#exists()) await this.#write();
       else this.#isLost = true;
     } catch (error) {
-      // The target is unreachable, which the backup notices by itself.
+      // The target is unreachable. The backup's own writes will report that.
       if (!(error instanceof BackupError)) throw error;
     }
     if (this.#timer !== undefined && !this.#isLost) this.#renewLater();

@@ -1,4 +1,4 @@
-/** The log's files as a target has them: their names, and their events in pieces. */
+/** Helpers for reading the binlog files in a backup target. */
 
 import { DamagedLog, EVENT, MAGIC, readEvents } from '../binlog/index.ts';
 import { GtidSet } from '../engine/index.ts';
@@ -6,10 +6,10 @@ import { BackupError, type BackupTarget, type TargetReader } from './target.ts';
 
 const PIECE_BYTES = 1 << 20;
 const HEADER_BYTES = 19;
-/** In an event. */
+/** The offset of the length field in an event header. */
 const LENGTH_AT = 9;
 
-/** Whole events of a file, piece by piece. */
+/** Yields the events of a binlog file in chunks that contain only complete events. */
 export async function* eventsOf(reader: TargetReader, from: number, end: number, name: string): AsyncGenerator<Buffer> {
   for (let at = from; at < end; ) {
     let piece = await reader.read(at, Math.min(PIECE_BYTES, end - at));
@@ -27,7 +27,7 @@ export async function* eventsOf(reader: TargetReader, from: number, end: number,
   }
 }
 
-/** All that the files in front of this one hold, as it says at its beginning; undefined where it does not. */
+/** Returns the GTID set in the file's Previous_gtids event, or undefined if it cannot be read. */
 export async function gtidsBefore(target: BackupTarget, name: string): Promise<string | undefined> {
   const reader = await target.open(name);
   if (reader === undefined) return undefined;
@@ -43,7 +43,7 @@ export async function gtidsBefore(target: BackupTarget, name: string): Promise<s
   }
 }
 
-/** The names of the files from one to the other. */
+/** Returns the names of the binlog files from `first` to `last`, inclusive. */
 export function filesBetween(first: string, last: string): readonly string[] {
   const [log = '', digits = ''] = first.split('.');
   const to = Number(last.split('.')[1]);

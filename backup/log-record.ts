@@ -1,4 +1,7 @@
-/** Where the log of the cluster is to go, and which gateway takes it there: records that all of them see. */
+/**
+ * The cluster-wide state of the binlog backup, stored in the KV store: its target, and the lease of the gateway that
+ * uploads.
+ */
 
 import { type Key, type KeyRange, keyOf, nextKey } from '../base/index.ts';
 import { inTransaction, type LogBackupStatus } from '../sql/index.ts';
@@ -6,22 +9,24 @@ import type { Storage } from '../tikv-lite/index.ts';
 
 const TARGET: Key = keyOf('mshoal:backup:log');
 const SHIPPER: Key = keyOf('mshoal:backup:shipper');
-/** The URL of a target that has parameters, credentials among them. */
+/** The target's URL with its parameters, which may include credentials. */
 const ACCESS: Key = keyOf('mshoal:backup:access');
-/** What no copy may hold: whoever can read a backup could write it, too. */
+/**
+ * The key range that backups exclude. Otherwise, read access to a backup would reveal the credentials to write to it.
+ */
 export const secretRange: KeyRange & { readonly end: Key } = { start: ACCESS, end: nextKey(ACCESS) };
 
 export interface ShippingOrder {
   readonly target: string;
-  /** Of the target's mark: another machine may have something else below the same path. */
+  /** The id in the target's marker file. On another machine the same path may be a different directory. */
   readonly targetId: string;
-  /** What is older need not be there. */
+  /** The time of the BACKUP LOGS statement. Older transactions need not be uploaded. */
   readonly sinceMs: number;
 }
 
 export interface ShipperRecord {
   readonly owner: string;
-  /** By the placement driver's clock; afterwards another gateway may take over. */
+  /** The expiry of the lease, in TSO time. After it, another gateway may take over. */
   readonly untilMs: number;
   readonly status?: LogBackupStatus | undefined;
 }
@@ -58,7 +63,7 @@ export async function readShipper(storage: Storage): Promise<ShipperRecord | und
   return decode(await storage.getLatest(SHIPPER));
 }
 
-/** False where another gateway has the log and is still there. */
+/** Acquires or renews the uploader's lease. Returns false if another gateway holds an unexpired one. */
 export async function takeLog(storage: Storage, record: ShipperRecord, nowMs: number): Promise<boolean> {
   let isOurs = false;
   await inTransaction(storage, async (transaction) => {

@@ -1,6 +1,8 @@
 /**
- * Takes the binary log to a backup's target as it is written, whichever gateway of the cluster reaches that: one at a time, and
- * another one where it ends. Files keep their names and bytes, so that writing a piece of them twice does no harm.
+ * Continuous binlog backup for point-in-time recovery: uploads the binlog to a backup target as it is written.
+ *
+ * One gateway that can reach the target holds a lease and uploads; another takes over when the lease expires. Files
+ * keep their names and byte offsets, so uploading a chunk twice is harmless.
  */
 
 import { composeTs, type Env, type KvPair, type Logger, physicalMsOf, Rounds } from '../base/index.ts';
@@ -31,26 +33,29 @@ export interface LogShipperOptions {
   readonly logger: Logger;
   readonly storage: Storage;
   readonly binlog: BinaryLog;
-  /** Tells the gateways of a cluster apart; the same after a restart where there is only one. */
+  /** Identifies this gateway. For a single server it stays the same across restarts. */
   readonly owner: string;
 }
 
-const LOOK_MS = 1000;
-/** How long the log waits for a gateway that is gone. */
+const POLL_MS = 1000;
+/** The duration of the uploader's lease, after which another gateway takes over from a dead one. */
 const LEASE_MS = 15_000;
-/** How often the others hear how far it is, and the target where nothing happens. */
-const TELL_MS = 5000;
-/** Changes of settings further back count as made then: what is older may be gone. */
+/** The interval for renewing the lease, and for updating the progress file in the target while the binlog is idle. */
+const RENEW_MS = 5000;
+/**
+ * Settings changed longer ago than this are recorded as changed at this age, because older versions may have been
+ * garbage collected.
+ */
 const MAX_BACK_MS = 300_000;
-/** So many in a row are worth a line in the process's log. */
-const TOLD_FAILURES = 3;
+/** A warning is logged after this many consecutive failures. */
+const FAILURES_BEFORE_WARNING = 3;
 const PAGE = 256;
 
-/** The log on its way to one target. */
+/** The upload of one binlog to one target. */
 class Shipping {
   readonly order: ShippingOrder;
   readonly target: BackupTarget;
-  /** Names the log: RESET BINARY LOGS begins another one. */
+  /** Identifies the binlog. RESET BINARY LOGS starts a new one. */
   readonly start: string;
   readonly copy: LogCopy;
   #place: LogPosition;
@@ -62,7 +67,7 @@ class Shipping {
   #settingsEnd: number;
   #settings: string;
   #settingsMs: number;
-  /** Why the log does not come any more. */
+  /** The error that ended the binlog stream. */
   failure: unknown;
   readonly #ended: Promise<void>;
 
@@ -85,7 +90,7 @@ class Shipping {
     const request = { ...place, gtids: undefined, waits: true, checksum: 'CRC32', heartbeatMs: 0 } as const;
     this.#ended = options.binlog.dump(request, this.copy).then(
       () => {
-        this.failure ??= new BackupError('the log has ended');
+        this.failure ??= new BackupError('the binary log stream ended unexpectedly');
       },
       (error: unknown) => {
         this.failure ??= error;
@@ -93,13 +98,14 @@ class Shipping {
     );
   }
 
-  /** Throws BackupError, and SqlError where the log does not answer. */
+  /** Throws BackupError, or SqlError if the binlog is unavailable. */
   static async begin(options: LogShipperOptions, order: ShippingOrder, target: BackupTarget): Promise<Shipping> {
     const { storage, binlog } = options;
-    // A copy may be on its way that was begun right behind the order: what it needs is not there yet to be asked for.
+    // Start at the time of the BACKUP LOGS statement: a backup begun just after it may still be running, and has no
+    // manifest with its position yet.
     const { file } = await binlog.status(composeTs(order.sinceMs, 0));
     const record = await storage.getLatest(binlogStartKey);
-    if (file === '' || record === undefined) throw new BackupError('the binary log has not begun yet');
+    if (file === '' || record === undefined) throw new BackupError('the binary log has not started yet');
     const start = decodeBinlogStart(record).after;
     const names = new Set((await binlog.files()).map(({ name }) => name));
     const shipped = await readShipped(target, start);
@@ -114,7 +120,7 @@ class Shipping {
       settingsMs: all.at(-1)?.atMs ?? order.sinceMs,
     };
     if (shipped !== undefined && names.has(shipped.file)) return new Shipping(options, { ...parts, place: shipped });
-    // Files from their beginning, the one among them in which the newest copy has its place.
+    // Upload whole files, starting early enough to include the position of the newest backup.
     const copies = (await manifestsIn(target)).filter(({ log }) => log?.start === start && names.has(log.file));
     const [first = file] = [copies.at(-1)?.log?.file ?? file, file].sort();
     const place = { file: first, position: MAGIC.length };
@@ -125,7 +131,7 @@ class Shipping {
     return this.copy.written.file === '' ? this.#place : this.copy.written;
   }
 
-  /** Writes down what came, and how far it reaches. */
+  /** Uploads the events received so far and records the progress in the target. */
   async round(): Promise<void> {
     if (this.failure !== undefined) throw this.failure;
     const { storage, binlog, env } = this.#options;
@@ -135,7 +141,7 @@ class Shipping {
     if (end.file === '') return;
     const record = await storage.getLatest(binlogStartKey);
     if (record === undefined || decodeBinlogStart(record).after !== this.start)
-      throw new BackupError('another log has begun: run BACKUP DATABASE for it');
+      throw new BackupError('the binary log was reset: take a new backup with BACKUP DATABASE');
     await this.copy.flush();
     await this.#keepSettings(physicalMsOf(ts));
     const { place } = this;
@@ -144,7 +150,7 @@ class Shipping {
     this.behindBytes = isAtEnd ? 0 : await this.#bytesBehind(place);
     const nowMs = env.clock.monotonicMs();
     const text = `${place.file}:${place.position} ${JSON.stringify(skewedPeriods)}`;
-    if (text !== this.#saved || nowMs - this.#savedMs >= TELL_MS) {
+    if (text !== this.#saved || nowMs - this.#savedMs >= RENEW_MS) {
       await writeShipped(this.target, this.start, {
         ...place,
         reachedMs,
@@ -152,7 +158,7 @@ class Shipping {
       });
       [this.#saved, this.#savedMs] = [text, nowMs];
     }
-    // Who is told that a commit is in the target may delete the cluster.
+    // Report progress only after it is durable, because an operator may rely on it to delete the cluster.
     this.reachedMs = reachedMs;
   }
 
@@ -162,17 +168,20 @@ class Shipping {
     return Math.max(0, bytes - position);
   }
 
-  /** What was set, and when: the log knows nothing of it. */
+  /** Records the changes of persisted global variables with their times, because the binlog does not contain them. */
   async #keepSettings(ms: number): Promise<void> {
     const sinceMs = Math.max(this.#settingsMs, ms - MAX_BACK_MS);
-    // What was so at the beginning is no change.
+    // The first entry records the initial values.
     if (this.#settingsEnd === 0)
       await this.#addChanges(sinceMs - 1, { atMs: sinceMs, pairs: await this.#settingsAt(sinceMs) });
     await this.#addChanges(sinceMs, { atMs: ms, pairs: await this.#settingsAt(ms) });
     this.#settingsMs = ms;
   }
 
-  /** Between two moments with other settings: each change at the millisecond from which on it holds. */
+  /**
+   * Finds the millisecond of each change between `sinceMs` and `to` by binary search, and appends it to the settings
+   * file.
+   */
   async #addChanges(sinceMs: number, to: SettingsAt): Promise<void> {
     if (textOf(to.pairs) === this.#settings) return;
     if (to.atMs - sinceMs > 1) {
@@ -222,17 +231,17 @@ export class LogShipper {
   readonly #rounds: Rounds;
   #shipping: Shipping | undefined;
   #message = '';
-  /** As it was when it did not go on. */
+  /** The last status before the upload failed. */
   #failed: LogBackupStatus | undefined;
-  /** In a row. */
+  /** The number of consecutive failures. */
   #failures = 0;
-  #toldMs = Number.NEGATIVE_INFINITY;
+  #renewedMs = Number.NEGATIVE_INFINITY;
   /** A URL with temporary credentials is never stored. The gateway that received it uses it for that order, until they expire. */
   #temporaryAccess: { readonly sinceMs: number; readonly url: string } | undefined;
 
   constructor(options: LogShipperOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({ timers: options.env.timers, intervalMs: LOOK_MS, round: () => this.#round() });
+    this.#rounds = new Rounds({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#round() });
   }
 
   start(): void {
@@ -246,7 +255,7 @@ export class LogShipper {
     await this.#leave();
   }
 
-  /** Throws BackupError for a place that is no target. */
+  /** Starts the binlog backup. Throws BackupError if the URL is not a usable target. */
   async begin(url: string): Promise<void> {
     const { env, storage } = this.#options;
     const target = await openTarget(env, url);
@@ -261,7 +270,7 @@ export class LogShipper {
     await writeOrder(this.#options.storage, undefined);
   }
 
-  /** Of this gateway; undefined where another one has the log, or nobody. */
+  /** The status of this gateway's upload, or undefined if it is not the uploader. */
   get own(): LogBackupStatus | undefined {
     if (this.#shipping === undefined) return this.#failed && this.#asOfNow(this.#failed);
     const { order, place, reachedMs, behindBytes } = this.#shipping;
@@ -285,7 +294,7 @@ export class LogShipper {
     return { ...status, lagSeconds: Math.max(0, Math.round(lagMs / 1000)) };
   }
 
-  /** Whoever has the log. */
+  /** Returns the status of the binlog backup, whichever gateway uploads. */
   async status(): Promise<LogBackupStatus | undefined> {
     const { storage } = this.#options;
     const order = await readOrder(storage);
@@ -304,7 +313,7 @@ export class LogShipper {
     const { storage, logger } = this.#options;
     try {
       const order = await readOrder(storage);
-      // A repeated order for the same target may bring other credentials.
+      // A repeated BACKUP LOGS for the same target may carry new credentials.
       const current = this.#shipping?.order;
       if (current !== undefined && (current.targetId !== order?.targetId || current.sinceMs !== order.sinceMs))
         await this.#leave();
@@ -319,10 +328,12 @@ export class LogShipper {
       this.#failures = 0;
     } catch (error) {
       const message = error instanceof Error ? error.message : String(error);
-      // The cluster cannot be asked: whoever has the log keeps it.
+      // The cluster is unreachable, so the current uploader keeps its role.
       if (error instanceof TransactionError) return;
-      // A log that begins anew, or another node that serves it, is there with the next round.
-      if (++this.#failures === TOLD_FAILURES) logger.warn({ err: error }, 'the binary log does not get to its backup');
+      // A reset of the binlog or a failover of the binlog server resolves by the next round, so a single failure is not
+      // logged.
+      if (++this.#failures === FAILURES_BEFORE_WARNING)
+        logger.warn({ err: error }, 'binlog backup upload keeps failing; will retry');
       this.#message = message;
       const last = this.own;
       this.#failed = last && { ...last, state: 'failing', message };
@@ -330,22 +341,22 @@ export class LogShipper {
     }
   }
 
-  /** One gateway has the log; which one is seldom written down anew. */
+  /** Returns whether this gateway holds the uploader's lease, and acquires or renews it when that is due. */
   async #mayShip(order: ShippingOrder): Promise<boolean> {
     const { storage, env, owner } = this.#options;
     const nowMs = env.clock.monotonicMs();
-    if (this.#shipping !== undefined && nowMs - this.#toldMs < TELL_MS) return true;
+    if (this.#shipping !== undefined && nowMs - this.#renewedMs < RENEW_MS) return true;
     if (this.#shipping === undefined && !(await this.#reaches(order))) return false;
     const ms = physicalMsOf(await storage.currentTs());
     if (!(await takeLog(storage, { owner, untilMs: ms + LEASE_MS, status: this.own }, ms))) return false;
-    this.#toldMs = nowMs;
+    this.#renewedMs = nowMs;
     return true;
   }
 
   async #reaches(order: ShippingOrder): Promise<boolean> {
     const mark = await readMark(await this.#open(order));
     if (mark?.id === order.targetId) return true;
-    this.#message = `${order.target} is not the target here`;
+    this.#message = `${order.target} on this server is not the target that BACKUP LOGS was started with`;
     return false;
   }
 

@@ -1,11 +1,11 @@
-/** From what users name to where it is. */
+/** Opens the backup target that a URL names: a directory or an S3 bucket. */
 
 import type { Env } from '../base/index.ts';
 import { DirectoryTarget } from './directory-target.ts';
 import { isS3, s3LocationOf, withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-/** Throws BackupError for an URL that names no target. Nothing is asked of the place yet. */
+/** Throws BackupError for an invalid URL. The target itself is not accessed yet. */
 export async function openTarget(env: Env, url: string): Promise<BackupTarget> {
   if (!isS3(url)) return new DirectoryTarget(env.disk, url, env);
   const location = s3LocationOf(url, env.host.variables);
@@ -15,7 +15,7 @@ export async function openTarget(env: Env, url: string): Promise<BackupTarget> {
 
 /**
  * Throws BackupError if the server would sign requests to an endpoint of the client's choice with its own credentials.
- * `isStored`: the URL is kept for later, without credentials that are temporary.
+ * With `isStored`, the URL is checked as it will be stored, without temporary credentials.
  */
 export function refuseForeignEndpoint(env: Env, url: string, isStored: boolean): void {
   if (!isS3(url)) return;
@@ -24,6 +24,6 @@ export function refuseForeignEndpoint(env: Env, url: string, isStored: boolean):
     env.host.variables,
   );
   if (credentials !== undefined || endpoint === s3LocationOf(shown, env.host.variables).endpoint) return;
-  const remedy = 'add a lasting access-key and secret-access-key to the URL, or use an account with SUPER';
+  const remedy = 'add a permanent access-key and secret-access-key to the URL, or use an account with SUPER';
   throw new BackupError(`${shown}: the server uses its own credentials only with its own endpoint: ${remedy}`);
 }

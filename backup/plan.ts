@@ -1,10 +1,10 @@
-/** Cuts the key space into ranges of about the same size, one for each data file, where regions begin. */
+/** Plans a backup: divides the key space at region boundaries into ranges of similar size, one for each data file. */
 
 import { type Key, type KeyRange, keyFromBytes, keyToBytes } from '../base/index.ts';
 import type { RegionStatus } from '../tikv-lite/index.ts';
 import type { PlannedRange } from './layout.ts';
 
-/** Small regions share a file. */
+/** The target size of a data file. Small regions share a file. */
 const FILE_BYTES = 128 << 20;
 
 export function hexOf(key: Key | undefined): string {
@@ -16,7 +16,7 @@ export function rangeOf({ start, end }: PlannedRange): KeyRange {
   return end === '' ? { start: from as Key } : { start: from as Key, end: to };
 }
 
-/** What of a range is left without another one. */
+/** Returns the parts of `range` that are outside `other`. */
 export function rangesWithout(range: KeyRange, other: KeyRange & { readonly end: Key }): readonly KeyRange[] {
   const { start, end } = range;
   if (other.end <= start || (end !== undefined && other.start >= end)) return [range];
@@ -26,7 +26,10 @@ export function rangesWithout(range: KeyRange, other: KeyRange & { readonly end:
   return parts;
 }
 
-/** `regions` in key order; together they are the key space, whatever has split or merged while they were listed. */
+/**
+ * `regions` must be in key order. The ranges cover the whole key space, even if regions split or merged while they were
+ * listed.
+ */
 export function planRanges(regions: readonly Pick<RegionStatus, 'keys' | 'statistics'>[]): readonly PlannedRange[] {
   const starts: Key[] = ['' as Key];
   let bytes = 0;

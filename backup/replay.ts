@@ -1,4 +1,7 @@
-/** The log of a target, from a copy's place on, done again on a server that has the copy. */
+/**
+ * Point-in-time recovery: replays the backed-up binlog as SQL statements on a restored cluster, starting at the
+ * position of the snapshot backup.
+ */
 
 import { gtidText, LogStatements, MAGIC, type ReadGtid } from '../binlog/index.ts';
 import { GtidSet, SqlError } from '../engine/index.ts';
@@ -21,23 +24,25 @@ import { BackupError, type BackupTarget } from './target.ts';
 
 export type Moment = NonNullable<RestoreOptions['until']>;
 
-/** In an event. */
+/** The offset of the length field in an event header. */
 const LENGTH_AT = 9;
 
 function timeText(ms: number): string {
   return new Date(ms).toISOString().replace('T', ' ').replace('Z', ' UTC');
 }
 
-/** The newest copy from which the moment can be reached. Throws BackupError. */
+/** Returns the newest backup that is not later than the recovery point. Throws BackupError if there is none. */
 export async function copyFor(target: BackupTarget, until: Moment | undefined): Promise<Manifest> {
   const all = await manifestsIn(target);
   if (all.length === 0) {
-    const remedy = 'run BACKUP on the cluster that it is of again';
+    const remedy = 'run BACKUP on the source cluster again';
     throw new BackupError(`no backup in ${target.url} was completed: ${remedy}`);
   }
   const manifest = all.findLast((copy) => isBefore(copy, until));
   if (manifest !== undefined) return manifest;
-  throw new BackupError(`the oldest copy in ${target.url} is of ${timeText(all[0]?.timeMs ?? 0)}, which is later`);
+  throw new BackupError(
+    `the oldest backup in ${target.url} was taken at ${timeText(all[0]?.timeMs ?? 0)}, after the requested point`,
+  );
 }
 
 function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean {
@@ -47,7 +52,7 @@ function isBefore({ timeMs, log }: Manifest, until: Moment | undefined): boolean
   return GtidSet.parse(log?.gtids ?? '')?.has(source, BigInt(number)) !== true;
 }
 
-/** What the copy holds counts as done, here and for those who read the log of the new server. */
+/** Adds the GTIDs of the backup to gtid_purged, so that this server and its replicas treat them as executed. */
 export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise<void> {
   const session = openOwnSession(sessions);
   try {
@@ -57,7 +62,7 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
   }
 }
 
-/** What of the log there is to replay. Throws BackupError where it does not reach the moment. */
+/** Returns the part of the binlog to replay. Throws BackupError if the binlog does not reach the recovery point. */
 export async function logBehind(
   target: BackupTarget,
   { log, timeMs }: Manifest,
@@ -66,20 +71,24 @@ export async function logBehind(
   const to = log && (await readShipped(target, log.start));
   if (log === undefined || to === undefined || isBehind(to, log)) {
     const remedy = 'BACKUP LOGS TO has to run before the backup';
-    throw new BackupError(`${target.url} has no log that goes on behind the copy of ${timeText(timeMs)}: ${remedy}`);
+    throw new BackupError(
+      `${target.url} has no binary log that continues from the backup taken at ${timeText(timeMs)}: ${remedy}`,
+    );
   }
   if (typeof until === 'object' && 'timeMs' in until && until.isTso !== true) {
     const reason = whyTimeIsUnreliable(to.skewedPeriods ?? [], until.timeMs);
     if (reason !== undefined) throw new BackupError(`${reason}: restore to a TSO, to a GTID, or to 'end'`);
   }
   if (typeof until === 'object' && 'timeMs' in until && until.timeMs > to.reachedMs)
-    throw new BackupError(`the log in ${target.url} reaches until ${timeText(to.reachedMs)}: choose that, or 'end'`);
+    throw new BackupError(
+      `the binary log in ${target.url} ends at ${timeText(to.reachedMs)}: choose an earlier time, or 'end'`,
+    );
   return { from: await shippedPlace(target, log, to), to };
 }
 
 /**
- * Where files ended with nothing committed behind a place, the beginning of the next one is the same place, and the shipping may have
- * begun there. Throws BackupError where something is lacking.
+ * Returns the position from which to replay. If no transaction follows `place` in its file, the start of a later file
+ * is equivalent, and the upload may have begun there. Throws BackupError if transactions are missing.
  */
 async function shippedPlace(target: BackupTarget, place: LogPlace, to: ShippedTo): Promise<LogPlace> {
   const folder = logFolder(place.start);
@@ -102,7 +111,7 @@ export interface LogToReplay {
   readonly until: Moment;
 }
 
-/** Throws BackupError, with everything up to there restored. */
+/** Throws BackupError on failure. The transactions before the failure remain applied. */
 export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupted: () => void): Promise<void> {
   const session = openOwnSession(sql.sessions);
   const run = (statement: string): Promise<readonly ResultRow[]> => resultOf(session, statement);
@@ -124,7 +133,7 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
   }
 }
 
-/** Runs statements until the moment has come. */
+/** Executes binlog events as statements up to the recovery point. */
 class Replay {
   readonly #session: ClientSession;
   readonly #log: LogToReplay;
@@ -139,7 +148,7 @@ class Replay {
     this.#checkInterrupted = checkInterrupted;
   }
 
-  /** The moment at which the cluster is then. */
+  /** The point in time to which the cluster has been restored. */
   get reachedMs(): number {
     const { until, to } = this.#log;
     if (until === 'end') return to.reachedMs;
@@ -155,7 +164,7 @@ class Replay {
       const reader = await target.open(name);
       if (reader === undefined) throw new BackupError(`${shown} is missing: use another backup`);
       try {
-        // Each file begins with the description of its format, which the events rest on.
+        // Each file begins with a format description event, which is needed to decode the others.
         for await (const start of eventsOf(reader, MAGIC.length, reader.bytes, shown)) {
           await this.#play(start.subarray(0, start.readUInt32LE(LENGTH_AT)), shown);
           break;
@@ -172,7 +181,9 @@ class Replay {
     }
     await resultOf(this.#session, "SET @@SESSION.GTID_NEXT = 'AUTOMATIC'");
     if (typeof until === 'object' && 'gtid' in until && !this.#isWanted(this.#current))
-      throw new BackupError(`the log in ${target.url} does not have ${until.gtid}: everything that it has is restored`);
+      throw new BackupError(
+        `the binary log in ${target.url} does not contain ${until.gtid}; the whole log was restored`,
+      );
   }
 
   async #play(events: Buffer, name: string): Promise<void> {
@@ -184,7 +195,7 @@ class Replay {
         if (!(error instanceof SqlError)) throw error;
         const at = this.#current === undefined ? '' : ` in transaction ${gtidText(this.#current)}`;
         const text = statement.replace(/\s+/g, ' ').slice(0, 200);
-        throw new BackupError(`${name}${at}: ${error.message} (${text}). What came before it is restored`);
+        throw new BackupError(`${name}${at}: ${error.message} (${text}). All earlier transactions were restored`);
       }
     }
   }
@@ -196,7 +207,7 @@ class Replay {
     );
   }
 
-  /** False for the first transaction that is too late. */
+  /** Returns false for the first transaction after the recovery point. */
   #goesOn(gtid: ReadGtid): boolean {
     const { until } = this.#log;
     const isLate = typeof until === 'object' && 'timeMs' in until && gtid.committedMicros > until.timeMs * 1000;

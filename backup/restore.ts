@@ -1,4 +1,7 @@
-/** A copy on its way back into a cluster without tables. Nobody sees any of it before all of it is there. */
+/**
+ * Restores a snapshot backup into an empty cluster. The rows are written first and the schema last, in one transaction,
+ * so the data becomes visible atomically.
+ */
 
 import { assert, type KeyRange, type KvPair, type TableId, type Timers, yieldNow } from '../base/index.ts';
 import { tablePrefix } from '../engine/index.ts';
@@ -21,15 +24,15 @@ export interface RestorePlace {
 export interface RestoreProgress {
   readonly concurrency: number;
   checkInterrupted(): void;
-  /** `share` of the whole. */
+  /** `share` is the completed fraction, from 0 to 1. */
   progress(bytes: number, share: number): void;
 }
 
-/** What one transaction writes: in a cluster it has to fit the messages between stores. */
+/** The size of one transaction, which must fit into the messages between stores. */
 const TRANSACTION_BYTES = 1 << 20;
 const TRANSACTION_PAIRS = 4096;
 
-/** Throws BackupError for a cluster that has something already. */
+/** Throws BackupError if the cluster is not empty. */
 export async function requireEmpty({ sql }: RestorePlace): Promise<void> {
   await sql.context.accounts.refresh();
   const reason = await whyNotEmpty(sql.catalog, sql.context.accounts.all());
@@ -37,7 +40,7 @@ export async function requireEmpty({ sql }: RestorePlace): Promise<void> {
 }
 
 function notEmpty(reason: string): BackupError {
-  return new BackupError(`the cluster is not empty, ${reason}: restore into one with new directories`);
+  return new BackupError(`the cluster is not empty, ${reason}: restore into a new cluster with empty data directories`);
 }
 
 export async function restoreCopy(
@@ -48,8 +51,8 @@ export async function restoreCopy(
 ): Promise<void> {
   const { storage, sql } = place;
   const last = await lastIdOf(target, manifest);
-  if (!(await reserveTables(sql.catalog, last))) throw notEmpty('somebody has created a database');
-  // Nobody else has tables there: only an attempt that was cut off may have left something.
+  if (!(await reserveTables(sql.catalog, last))) throw notEmpty('a database was created during the restore');
+  // These table ids are reserved, so any rows in their range were left by an interrupted restore.
   const rows: KeyRange = { start: tablePrefix(0 as TableId), end: tablePrefix((Number(last) + 1) as TableId) };
   await storage.destroyRange(rows);
   const schema: KvPair[] = [];
@@ -57,16 +60,16 @@ export async function restoreCopy(
     await spread(place, manifest);
     await new Filling(place, target, manifest, options, schema).run();
     schema.sort((left, right) => (left.key < right.key ? -1 : 1));
-    if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('somebody has created a database');
+    if (!(await restoreSchema(sql.catalog, schema))) throw notEmpty('a database was created during the restore');
   } catch (error) {
-    // Whether the schema came is not known where its commit has no answer.
+    // After a transaction error the schema may have been committed, so the rows must stay.
     if (!(error instanceof TransactionError)) await storage.destroyRange(rows).catch(() => undefined);
     throw error;
   }
   await sql.reload();
 }
 
-/** The schema lies in front of all rows, so this reads little. */
+/** Returns the last id that the backed-up cluster allocated. Schema keys sort before all rows, so this reads little. */
 async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigint> {
   for (const file of manifest.files) {
     for await (const block of blocksOf(target, manifest, file)) {
@@ -77,14 +80,14 @@ async function lastIdOf(target: BackupTarget, manifest: Manifest): Promise<bigin
   return 0n;
 }
 
-/** All stores take part from the beginning. */
+/** Pre-splits and scatters regions, so that all stores share the writes from the start. */
 async function spread({ cluster }: RestorePlace, { files }: Manifest): Promise<void> {
   if (files.length < 2 || (await cluster.stores()).length < 2) return;
   const { regionIds } = await cluster.split(files.slice(1).map((file) => rangeOf(file).start));
   await cluster.scatter(regionIds);
 }
 
-/** Reads the files of a copy, several at a time, and writes their rows; the schema goes into `schema`. */
+/** Reads the data files concurrently and writes their rows. Schema keys are collected in `schema` instead. */
 class Filling {
   readonly #place: RestorePlace;
   readonly #target: BackupTarget;

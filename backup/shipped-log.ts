@@ -1,4 +1,7 @@
-/** The log as a target has it: how far it is whole, and the settings that no binlog holds. */
+/**
+ * The metadata of a binlog backup: how far the upload is complete, and the history of persisted global variables, which
+ * the binlog does not contain.
+ */
 
 import { crc32 } from 'node:zlib';
 import { type Key, type KvPair, keyFromBytes, keyToBytes } from '../base/index.ts';
@@ -6,7 +9,7 @@ import type { SkewedPeriod } from '../sql/index.ts';
 import { encodeRecord, FORMAT, readRecord } from './layout.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-/** Everything in front of this place is in the target, and with it everything that was committed until then. */
+/** The binlog is in the target up to this position, which includes every transaction committed until `reachedMs`. */
 export interface ShippedTo {
   readonly format: number;
   readonly file: string;
@@ -16,7 +19,7 @@ export interface ShippedTo {
   readonly skewedPeriods?: readonly SkewedPeriod[] | undefined;
 }
 
-/** Values that were set to last. */
+/** The values of the persisted global variables from a point in time on. */
 export interface SettingsAt {
   readonly atMs: number;
   readonly pairs: readonly KvPair[];
@@ -24,7 +27,7 @@ export interface SettingsAt {
 
 const LOGS = 'log';
 
-/** `start` names the log among those that the cluster had. */
+/** `start` identifies the binlog, since a cluster may have had several. */
 export function logFolder(start: string): string {
   return `${LOGS}/${start}`;
 }
@@ -44,7 +47,7 @@ export function writeShipped(target: BackupTarget, start: string, to: Omit<Shipp
   return target.put(placeName(start), encodeRecord({ format: FORMAT, ...to }));
 }
 
-/** A line: CRC32 of what follows, the time, and pairs of keys in hexadecimal and values in base64. */
+/** Encodes one line: a CRC32, then JSON with the time and the pairs (keys in hexadecimal, values in base64). */
 function encodeSettings({ atMs, pairs }: SettingsAt): Buffer {
   const text = JSON.stringify([
     atMs,
@@ -68,11 +71,11 @@ function decodeSettings(line: string): SettingsAt | undefined {
 
 export interface SettingsFile {
   readonly all: readonly SettingsAt[];
-  /** Where the next line goes: a last one that is torn is written over. */
+  /** The offset for the next line. A torn last line is overwritten. */
   readonly end: number;
 }
 
-/** Throws BackupError where a line in the middle is damaged. */
+/** Throws BackupError if a complete line is corrupt. */
 export async function readSettings(target: BackupTarget, start: string): Promise<SettingsFile> {
   const bytes = (await target.get(settingsName(start))) ?? Buffer.alloc(0);
   const all: SettingsAt[] = [];
@@ -87,7 +90,7 @@ export async function readSettings(target: BackupTarget, start: string): Promise
   return { all, end };
 }
 
-/** Answers where the next one goes. */
+/** Appends a line at offset `at` and returns the offset for the next one. */
 export async function addSettings(
   target: BackupTarget,
   start: string,

@@ -1,8 +1,8 @@
-/** Works through a list, several at a time. */
+/** A worker pool that processes a list with bounded concurrency and stops at the first failure. */
 export class SideBySide {
   #failure: { readonly error: unknown } | undefined;
 
-  /** Throws what another one has failed with: nobody needs the rest any more. */
+  /** Throws the error of a worker that has failed, so that the others stop early. */
   checkOthers(): void {
     if (this.#failure !== undefined) throw this.#failure.error;
   }

@@ -1,6 +1,8 @@
 /**
- * A copy of the whole key space at one timestamp. What of it stands when it is cut off is not read again: the next one goes on with
- * the same timestamp, as long as that can still be read.
+ * Takes a snapshot backup: a consistent copy of the whole key space at one timestamp.
+ *
+ * An interrupted backup is resumed by the next one, with the same timestamp and without rewriting finished files, as
+ * long as that snapshot has not been garbage collected.
  */
 
 import { type Clock, type KeyRange, MIN_KEY, pause, physicalMsOf, Task, type Timers, type Ts } from '../base/index.ts';
@@ -30,13 +32,16 @@ import { planRanges, rangeOf, rangesWithout } from './plan.ts';
 import { SideBySide } from './side-by-side.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-/** Keeps what a timestamp reads from garbage collection. */
+/** Prevents garbage collection of the versions that a snapshot reads. */
 export interface GarbageHold {
-  /** Rejects where it may be gone already. Called again, it goes on; whoever does not call for an hour is forgotten. */
+  /**
+   * Starts or renews the hold. Rejects if the snapshot may already be collected. In a cluster the hold expires after an
+   * hour without renewal.
+   */
   hold(ts: Ts): Promise<void>;
-  /** The copy is done. */
+  /** Ends the hold after the backup has completed. */
   release(): Promise<void>;
-  /** It was cut off, and may be gone on with soon. */
+  /** Called when the backup was interrupted and may be resumed soon. */
   leave(): void;
 }
 
@@ -53,17 +58,17 @@ export interface CopySource {
 }
 
 export interface CopyOptions {
-  /** Whether only what the newest copy up to then does not have is to be written. */
+  /** Requests an incremental backup, based on the newest backup taken at or before this time. */
   readonly sinceMs?: number | undefined;
   readonly concurrency: number;
   readonly maxBytesPerSecond: number;
   checkInterrupted(): void;
-  /** `share` of the whole, as far as its size is known. */
+  /** `share` is the completed fraction, from 0 to 1. */
   progress(bytes: number, share: number): void;
 }
 
 const HOLD_AGAIN_MS = 60_000;
-/** Pairs read at a time, while nobody else has a turn. */
+/** The number of pairs to read between yields to the event loop. */
 const PAGE_PAIRS = 256;
 
 export async function takeBackup(source: CopySource, target: BackupTarget, options: CopyOptions): Promise<Manifest> {
@@ -91,7 +96,7 @@ export async function takeBackup(source: CopySource, target: BackupTarget, optio
   }
 }
 
-/** Without any copy that is old enough the new one is whole. */
+/** Returns the base for an incremental backup. If no backup is old enough, the new one is a full backup. */
 async function baseFor(target: BackupTarget, { sinceMs }: CopyOptions): Promise<Manifest | undefined> {
   return sinceMs === undefined ? undefined : (await manifestsIn(target)).findLast(({ timeMs }) => timeMs <= sinceMs);
 }
@@ -122,7 +127,7 @@ async function logPlaceAt(storage: Storage, binlog: BinaryLog, ts: Ts): Promise<
   return { start: decodeBinlogStart(start).after, file, position, gtids: executed.toString() };
 }
 
-/** Of the newest copy that was cut off; those that cannot be completed any more go. */
+/** Returns the plan of the newest interrupted backup that can be resumed, and deletes the other incomplete backups. */
 async function planToGoOnWith(
   source: CopySource,
   target: BackupTarget,
@@ -140,7 +145,7 @@ async function planToGoOnWith(
   return found;
 }
 
-/** Whether everything is still there that could be read at `ts`; it stays then. */
+/** Returns whether the snapshot at `ts` is still readable, and protects it from garbage collection if so. */
 async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boolean> {
   try {
     await garbage.hold(ts);
@@ -153,7 +158,7 @@ async function isReadable({ storage, garbage }: CopySource, ts: Ts): Promise<boo
   }
 }
 
-/** Writes the files of a plan, several at a time. */
+/** Writes the data files of a plan concurrently. */
 class Copying {
   readonly #source: CopySource;
   readonly #target: BackupTarget;
@@ -205,7 +210,7 @@ class Copying {
     return files;
   }
 
-  /** Folders of other copies with blocks of this one. */
+  /** The folders of earlier backups that store blocks of this one. */
   get needs(): readonly string[] {
     return [...this.#needs].filter((folder) => folder !== folderOf(this.#plan)).sort();
   }
@@ -214,7 +219,10 @@ class Copying {
     return `${folderOf(this.#plan)}/${file}`;
   }
 
-  /** By an attempt that was cut off. It is read: what lies there longer may have been damaged meanwhile. */
+  /**
+   * Returns the index of the file if an interrupted attempt has already written it. The file is verified, because it
+   * may have been corrupted since.
+   */
   async #written(range: PlannedRange): Promise<FileIndex | undefined> {
     const name = this.#nameOf(range);
     const reader = await this.#target.open(name);
@@ -252,7 +260,8 @@ class Copying {
     const scanner = this.#snapshot.scan(range, {});
     try {
       for (;;) {
-        // What no cache knows comes as bytes in large pages only; small ones would fill the cache, at three times the cost.
+        // Uncached data is returned in packed form only for large pages. Small pages would fill the cache and cost
+        // three times as much.
         const packed = (await scanner.nextPacked?.(PAGE_PAIRS)) ?? (await scanner.nextPacked?.(PACKED_PAIRS));
         if (packed !== undefined && packed.count > 0) {
           await file.addPacked(packed);
@@ -269,7 +278,9 @@ class Copying {
     }
   }
 
-  /** Others have their turn after every page, and more of them where a limit is set. */
+  /**
+   * Reports progress, renews the GC hold and yields after each page. Sleeps if the backup is ahead of its rate limit.
+   */
   async #pace(bytes: number): Promise<void> {
     const { clock, timers, garbage } = this.#source;
     const { maxBytesPerSecond, checkInterrupted, progress } = this.#options;

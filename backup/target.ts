@@ -1,46 +1,52 @@
-/** Where backups lie: names and bytes, so that a directory and an object store can both be one. */
+/**
+ * The storage interface for backups. It deals only in named files of bytes, so that both a directory and an object
+ * store can implement it.
+ */
 
 import { ExpectedError } from '../base/index.ts';
 
-/** What a person can do something about; the message says what. */
+/** A failure that the operator can fix. The message says how. */
 export class BackupError extends ExpectedError {
   override readonly name = 'BackupError';
 }
 
 export interface TargetReader {
   readonly bytes: number;
-  /** Shorter only at the end. Given a buffer, the answer is a part of it. */
+  /** Returns fewer bytes only at the end of the file. With `into`, the result is a view of that buffer. */
   read(at: number, length: number, into?: Buffer): Promise<Buffer>;
   close(): Promise<void>;
 }
 
-/** A file that is not there until it is whole. */
+/** Writes a file that becomes visible only when it is committed. */
 export interface TargetWriter {
-  /** The bytes are the caller's again when it resolves. */
+  /** The caller may reuse `bytes` once the promise resolves. */
   append(bytes: Uint8Array): Promise<void>;
-  /** From now on it has its name, and outlives a power cut. */
+  /** Makes the file visible under its name and durable. */
   commit(): Promise<void>;
-  /** Leaves nothing behind. */
+  /** Discards the file. */
   abandon(): Promise<void>;
 }
 
-/** Names are relative, with `/` between their parts. Every call may reject with BackupError. */
+/** Names are relative paths separated by `/`. Every method may reject with BackupError. */
 export interface BackupTarget {
-  /** As users name it: local:///backup. */
+  /** The URL to show to users, such as local:///backup. */
   readonly url: string;
-  /** Parts of names directly below a folder, in their order; none where there is no such folder. */
+  /** Returns the sorted names directly inside a folder, or none if the folder does not exist. */
   list(folder: string): Promise<readonly string[]>;
-  /** A small file as a whole; undefined where there is none. */
+  /** Reads a whole small file. Returns undefined if it does not exist. */
   get(name: string): Promise<Buffer | undefined>;
-  /** Replaces a small file as a whole, durably. */
+  /** Replaces a small file atomically and durably. */
   put(name: string, contents: Uint8Array): Promise<void>;
-  /** Undefined where there is none. */
+  /** Returns undefined if the file does not exist. */
   open(name: string): Promise<TargetReader | undefined>;
   create(name: string): Promise<TargetWriter>;
-  /** Makes `bytes` those of a growing file from `at` on, durably. What lies before is there already. */
+  /** Durably writes `bytes` at offset `at` of an appendable file. All bytes before `at` must have been written. */
   extend(name: string, at: number, bytes: readonly Uint8Array[]): Promise<void>;
-  /** A file, or a folder with all that is in it. */
+  /** Removes a file, or a folder with its contents. */
   remove(name: string): Promise<void>;
-  /** Only one process writes copies at a time; BackupError names the other one. */
+  /**
+   * Locks the target, so that only one process writes backups at a time. Throws BackupError if another process holds
+   * the lock.
+   */
   lock(): Promise<{ release(): Promise<void> }>;
 }

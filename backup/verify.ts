@@ -1,4 +1,4 @@
-/** Every byte of a target held against its checksum, without a server. */
+/** Verifies all checksums in a backup target, for `shoal verify`. It needs no server. */
 
 import { DamagedLog, MAGIC, readEvents } from '../binlog/index.ts';
 import { readIndex } from './block-index.ts';
@@ -9,17 +9,17 @@ import { logFolder, logsIn, readSettings, readShipped, type ShippedTo } from './
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface Verified {
-  /** Copies that are whole. */
+  /** The backups that are complete and intact. */
   readonly copies: readonly Manifest[];
-  /** What is wrong, a sentence each. */
+  /** One message for each problem found. */
   readonly faults: readonly string[];
-  /** Copies that were cut off, or are being made. */
+  /** The folders of backups that were interrupted or are still running. */
   readonly unfinished: readonly string[];
-  /** Logs that are whole as far as they were shipped. */
+  /** The binlogs that are intact as far as they were uploaded. */
   readonly logs: readonly { readonly first: string; readonly to: ShippedTo }[];
 }
 
-/** Throws BackupError where there is no backup at all. */
+/** Throws BackupError if the target contains no backups. */
 export async function verifyTarget(target: BackupTarget): Promise<Verified> {
   await requireMark(target);
   const [copies, faults, unfinished]: [Manifest[], string[], string[]] = [[], [], []];
@@ -32,7 +32,8 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
         continue;
       }
       const before = faults.length;
-      for (const file of manifest.files) faults.push(...(await told(() => verifyFile(target, manifest, file, sound))));
+      for (const file of manifest.files)
+        faults.push(...(await faultsOf(() => verifyFile(target, manifest, file, sound))));
       if (faults.length === before) copies.push(manifest);
     } catch (error) {
       if (!(error instanceof BackupError)) throw error;
@@ -42,7 +43,7 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
   const logs: Verified['logs'][number][] = [];
   for (const start of await logsIn(target)) {
     faults.push(
-      ...(await told(async () => {
+      ...(await faultsOf(async () => {
         const log = await verifyLog(target, start);
         if (log !== undefined) logs.push(log);
       })),
@@ -51,7 +52,7 @@ export async function verifyTarget(target: BackupTarget): Promise<Verified> {
   return { copies, faults, unfinished, logs };
 }
 
-/** Every event of the log up to where it was shipped. */
+/** Verifies every binlog event up to the uploaded position. */
 async function verifyLog(target: BackupTarget, start: string): Promise<Verified['logs'][number] | undefined> {
   const to = await readShipped(target, start);
   if (to === undefined) return undefined;
@@ -64,7 +65,8 @@ async function verifyLog(target: BackupTarget, start: string): Promise<Verified[
     const shown = `${target.url}/${name}`;
     const end = file === to.file ? to.position : reader.bytes;
     try {
-      if (reader.bytes < end) throw new BackupError(`${shown} ends early, at byte ${reader.bytes}: use another backup`);
+      if (reader.bytes < end)
+        throw new BackupError(`${shown} is truncated at byte ${reader.bytes}: use another backup`);
       for await (const events of eventsOf(reader, MAGIC.length, end, shown)) for (const _ of readEvents(events, 0));
     } catch (error) {
       if (!(error instanceof DamagedLog)) throw error;
@@ -79,7 +81,7 @@ async function verifyLog(target: BackupTarget, start: string): Promise<Verified[
   return { first, to };
 }
 
-async function told(check: () => Promise<void>): Promise<readonly string[]> {
+async function faultsOf(check: () => Promise<void>): Promise<readonly string[]> {
   try {
     await check();
     return [];
@@ -89,10 +91,12 @@ async function told(check: () => Promise<void>): Promise<readonly string[]> {
   }
 }
 
-/** By data file: where sound blocks lie, and their checksums. */
+/** The offsets and checksums of the verified blocks, by data file. */
 type SoundBlocks = Map<string, Map<number, number>>;
 
-/** Older copies come first, so that what a file rests on has been read. */
+/**
+ * Verifies one data file. Older backups must be verified first, because an incremental backup refers to their blocks.
+ */
 async function verifyFile(
   target: BackupTarget,
   manifest: Manifest,
@@ -109,5 +113,5 @@ async function verifyFile(
   const lost = index.blocks.find((block) => sound.get(block.file)?.get(block.at) !== block.checksum);
   if (lost === undefined) return;
   const what = sound.has(lost.file) ? 'damaged' : 'missing';
-  throw new BackupError(`${target.url}/${name} rests on ${lost.file}, which is ${what}: use another backup`);
+  throw new BackupError(`${target.url}/${name} depends on ${lost.file}, which is ${what}: use another backup`);
 }

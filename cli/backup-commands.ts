@@ -1,4 +1,7 @@
-/** `shoal backup` and `restore` are statements to a server, which does the work; `verify` reads a target by itself. */
+/**
+ * The `shoal backup`, `restore` and `verify` commands. The first two send SQL statements to a server, which does the
+ * work. `verify` reads the backup directly.
+ */
 
 import { type Command, InvalidArgumentError } from 'commander';
 import { type LoginFlags, withLoginFlags } from './shell/login-flags.ts';
@@ -14,12 +17,12 @@ interface RestoreFlags extends LoginFlags {
 }
 
 const TEMPORARY_CREDENTIALS =
-  'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the log needs credentials of the server\n';
+  'shoal: warning: temporary credentials are not stored; when they expire or the server restarts, the binlog backup needs the server to have its own credentials\n';
 const GTID = /^[0-9a-f]{8}(-[0-9a-f]{4}){3}-[0-9a-f]{12}:\d+$/i;
 
 function positive(text: string): number {
   if (/^[1-9]\d{0,5}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('it is a positive number.');
+  throw new InvalidArgumentError('Expected a positive integer.');
 }
 
 function quote(text: string): string {

@@ -1,4 +1,7 @@
-/** The targets of `shoal backup`, `restore` and `verify`. Loaded only when one of these commands runs. */
+/**
+ * Resolves the target URL for `shoal backup`, `restore` and `verify`, and prints the result of `verify`. Loaded only
+ * when one of these commands runs.
+ */
 
 import { resolve } from 'node:path';
 import type { Manifest } from '../backup/index.ts';
@@ -21,21 +24,27 @@ function timeOf({ timeMs }: Pick<Manifest, 'timeMs'>): string {
   return new Date(timeMs).toISOString().replace('T', ' ').replace(/\..*/, ' UTC');
 }
 
-/** Answers the exit code: 1 where something is wrong, or nothing there to restore. */
+/**
+ * Verifies a target and prints the result. Returns the exit code: 1 if anything is corrupt or there is no complete
+ * backup.
+ */
 export async function printVerified(path: string): Promise<number> {
   try {
     const target = await openTarget(realEnv, urlOf(path));
     const { copies, faults, unfinished, logs } = await verifyTarget(target);
     for (const copy of copies) {
-      process.stdout.write(`${timeOf(copy)}: ${copy.pairs} keys in ${copy.bytes} bytes are as they were written\n`);
+      process.stdout.write(`${timeOf(copy)}: backup verified, ${copy.pairs} keys in ${copy.bytes} bytes\n`);
     }
     for (const { first, to } of logs) {
       const time = timeOf({ timeMs: to.reachedMs });
-      process.stdout.write(`${time}: the log from ${first} to ${to.file}, ${to.position}, reaches until then\n`);
+      process.stdout.write(
+        `${time}: binlog verified up to this time, from ${first} to ${to.file} position ${to.position}\n`,
+      );
     }
-    for (const ts of unfinished) process.stdout.write(`copy ${ts} was never completed\n`);
+    for (const ts of unfinished) process.stdout.write(`backup ${ts} is incomplete\n`);
     for (const fault of faults) process.stderr.write(`shoal: ${fault}\n`);
-    if (copies.length === 0 && faults.length === 0) process.stderr.write(`shoal: ${target.url} has no complete copy\n`);
+    if (copies.length === 0 && faults.length === 0)
+      process.stderr.write(`shoal: ${target.url} has no complete backup\n`);
     return copies.length > 0 && faults.length === 0 ? 0 : 1;
   } catch (error) {
     if (!(error instanceof BackupError)) throw error;

@@ -1,4 +1,4 @@
-/** The binlog beside the store of one server. */
+/** Opens the binlog of a single-process server, and registers the binlog metrics. */
 
 import {
   type Clock,
@@ -15,7 +15,10 @@ import type { ChangeFeed, Storage } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 
-/** What storage and log know of each other: garbage collection waits for what is not written yet. */
+/**
+ * Lets the storage layer, which is opened first, ask the binlog which versions garbage collection must keep because
+ * they are not logged yet.
+ */
 export class BinlogPlace {
   node: BinlogNode | undefined;
   readonly #isOn: boolean;

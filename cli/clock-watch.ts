@@ -28,7 +28,7 @@ export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatch
     } else if (wasSkewed && !isSkewed) logger.info('timestamps agree with the clock of this machine again');
     wasSkewed = isSkewed;
   };
-  // While PD does not answer there is nothing to measure; the health check reports that.
+  // While PD is unreachable there is nothing to measure. The health check reports that condition.
   const rounds = new Rounds({
     timers,
     intervalMs: INTERVAL_MS,

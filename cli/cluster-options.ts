@@ -1,11 +1,11 @@
-/** Settings that all processes of a cluster read alike: addresses and mutual TLS. */
+/** Helpers shared by all processes of a cluster: address parsing, data directory locks and mutual TLS. */
 
 import { type Address, ConfigError, type Disk, DiskError, type Env } from '../base/index.ts';
 import type { RpcSecurity } from '../base/rpc/index.ts';
 import { openLevelEngine } from '../tikv-lite/index.ts';
 import type { Config } from './config.ts';
 
-/** HOST:PORT, as the configuration has checked it; an IPv6 host stands in brackets. */
+/** Parses HOST:PORT, which the configuration has already validated. An IPv6 host is written in brackets. */
 export function parseAddress(text: string): Address {
   const at = text.lastIndexOf(':');
   return { host: text.slice(0, at).replace(/^\[(.*)\]$/, '$1'), port: Number(text.slice(at + 1)) };
@@ -15,22 +15,25 @@ export function addressText({ host, port }: Address): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }
 
-/** host:port of a status port, '' for one that is found later. */
+/** Returns host:port of a status port, or '' if the port is chosen at startup. */
 export function statusAddressOf({ host }: Address, port: number): string {
   return port === 0 ? '' : addressText({ host, port });
 }
 
-/** How others reach what was bound to `bound`. */
+/** Returns the address that other processes connect to: the configured one, or else the bound one. */
 export function advertised(configured: string, bound: Address): string {
   return configured === '' ? addressText(bound) : configured;
 }
 
-/** Where stores, gateways and log writers look for the placement drivers. */
+/** Returns the addresses at which other processes connect to PD. */
 export function pdEndpoints({ pd }: Config): readonly string[] {
   return pd.endpoints.length > 0 ? pd.endpoints : [pd.addr];
 }
 
-/** Two processes on one directory would hand out the same timestamps. Throws ConfigError naming the other one. */
+/**
+ * Locks a data directory: two PD processes on one directory would issue the same timestamps. Throws a ConfigError that
+ * names the current holder.
+ */
 export async function lockDirectory(disk: Disk, directory: string): Promise<{ release(): Promise<void> }> {
   await disk.makeDirectory(directory);
   try {
@@ -42,9 +45,11 @@ export async function lockDirectory(disk: Disk, directory: string): Promise<{ re
 }
 
 /**
- * A lock that the kernel keeps, for a directory without a store: a lock file says nothing of processes in other containers.
- * It is LevelDB's, of a database that stays empty. Throws DiskError ELOCKED; on a disk too full to open that database the
- * lock file has to do.
+ * Takes a kernel file lock for a directory without a store, because a PID lock file cannot detect processes in other
+ * containers. It uses the lock of an empty LevelDB database.
+ *
+ * Throws DiskError ELOCKED if the directory is in use. If the disk is too full to open the database, only the PID lock
+ * file protects the directory.
  */
 export async function lockInKernel({ disk, timers }: Env, directory: string): Promise<{ release(): Promise<void> }> {
   try {
@@ -56,7 +61,9 @@ export async function lockInKernel({ disk, timers }: Env, directory: string): Pr
   }
 }
 
-/** Undefined without TLS. Throws ConfigError for a file that cannot be read. */
+/**
+ * Reads the certificates for mutual TLS, or returns undefined if TLS is off. Throws ConfigError for an unreadable file.
+ */
 export async function readSecurity(disk: Disk, config: Config): Promise<RpcSecurity | undefined> {
   const { 'ca-path': ca, 'cert-path': cert, 'key-path': key } = config.security;
   if (ca === '') return undefined;

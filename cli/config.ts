@@ -33,14 +33,14 @@ const CLUSTER = ['pd', ...PD_CLIENTS] as const;
 const port = z.number().int().min(0).max(65_535);
 const megabytes = z.number().int().min(1).max(1_048_576);
 const optionalMegabytes = z.number().int().min(0).max(1_048_576);
-const address = z.string().regex(/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/, 'an address is written HOST:PORT');
+const address = z.string().regex(/^(\[[0-9a-fA-F:]+\]|[^:\s]+):\d{1,5}$/, 'expected an address of the form HOST:PORT');
 const optionalAddress = z.union([z.literal(''), address]);
 const path = z.string();
 const seconds = z.number().int().min(1).max(86_400);
 
 /** TiKV's rules for the keys and values of labels. */
-const labelKey = z.string().regex(/^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'not the key of a label');
-const labelValue = z.string().regex(/^([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'not the value of a label');
+const labelKey = z.string().regex(/^\$?[A-Za-z0-9]([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'invalid label key');
+const labelValue = z.string().regex(/^([-A-Za-z0-9_./]*[A-Za-z0-9])?$/, 'invalid label value');
 
 /** Parses `zone=z1,host=h1`, the form that flags and environment variables use. */
 function parseLabels(text: unknown): unknown {
@@ -49,7 +49,7 @@ function parseLabels(text: unknown): unknown {
   return pairs.every((pair) => pair.length === 2) ? Object.fromEntries(pairs) : text;
 }
 
-const labels = z.preprocess(parseLabels, z.record(labelKey, labelValue, 'labels are written KEY=VALUE,KEY=VALUE'));
+const labels = z.preprocess(parseLabels, z.record(labelKey, labelValue, 'expected labels as KEY=VALUE,KEY=VALUE'));
 
 function parseList(text: unknown): unknown {
   if (typeof text !== 'string') return text;
@@ -153,7 +153,7 @@ const pd = z.strictObject({
   name: key(
     z
       .string()
-      .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/, 'a name has letters, digits, dots, dashes and underscores')
+      .regex(/^[A-Za-z0-9][-A-Za-z0-9_.]*$/, 'a name may contain only letters, digits, dots, dashes and underscores')
       .default('pd'),
     ['pd'],
     'The name of this PD member, unique in the cluster.',
@@ -249,7 +249,7 @@ const security = z
     'key-path': key(path.default(''), CLUSTER, 'The private key (PEM) of this process for mutual TLS.'),
   })
   .refine((files) => new Set(Object.values(files).map((file) => file === '')).size === 1, {
-    message: 'ca-path, cert-path and key-path go together',
+    message: 'ca-path, cert-path and key-path must be set together',
   });
 
 const limits = z.strictObject({

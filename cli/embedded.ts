@@ -1,4 +1,4 @@
-/** The embedded cluster: every role in this process, over one durable store and its placement driver. */
+/** The single-process server of `shoal start`: one store, PD, the binlog and the SQL layer. */
 
 import { join } from 'node:path';
 import { LocalHold } from '../backup/index.ts';
@@ -81,7 +81,7 @@ async function openStorageRoles(
   return { store: node.store, storage, cluster: clusterViewOf(pd), feed };
 }
 
-/** The data directory only holds what statements put aside, and goes with the process. */
+/** Replaces the data directory with a temporary one, which holds spill files and is removed at shutdown. */
 function inMemory({ disk, host, random }: Env, config: Config, opened: Opened): Config {
   const name = `shoal-${Buffer.from(random.bytes(8)).toString('hex')}`;
   const directory = opened.add(join(host.temporaryDirectory, name), (it) => disk.remove(it));
@@ -89,8 +89,8 @@ function inMemory({ disk, host, random }: Env, config: Config, opened: Opened): 
 }
 
 /**
- * Opens the store, the placement driver, the SQL layer and both listeners. Rejects with the first thing that fails
- * (StoreError, DiskError, Node's listen errors); whatever was opened before is closed again.
+ * Opens the store, PD, the SQL layer and its listeners. On failure (StoreError, DiskError or a listen error), closes
+ * whatever was already opened and rejects.
  */
 export async function openEmbeddedCluster(env: Env, given: Config, log: Logger): Promise<RunningRole> {
   const opened = new Opened();

@@ -1,4 +1,4 @@
-/** The endpoint for Arrow, as the configuration wants it. */
+/** Opens the Arrow Flight SQL endpoint according to the configuration. */
 
 import type { Address, Env, Opened } from '../base/index.ts';
 import { version } from '../base/index.ts';
@@ -13,7 +13,7 @@ export interface FlightFrontEnd {
   certificate(): Promise<TlsCredentials>;
 }
 
-/** Undefined where it is switched off. */
+/** Returns the address of the endpoint, or undefined if it is disabled. */
 export async function openFlight(
   env: Env,
   { flight }: Config,

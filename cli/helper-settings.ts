@@ -1,4 +1,7 @@
-/** The helper process of a server, as its configuration wants it. */
+/**
+ * Derives the settings of the helper processes, which run expensive queries and hold columnar replicas, from the
+ * configuration.
+ */
 
 import { totalmem } from 'node:os';
 import { fileURLToPath } from 'node:url';
@@ -12,7 +15,7 @@ const SCRIPT = fileURLToPath(new URL('./helper.js', import.meta.url));
 const MIN_HEAP_MEGABYTES = 256;
 const MAX_HEAP_MEGABYTES = 4096;
 
-/** A container may have less than its machine. */
+/** Returns the available memory: that of the machine, or the container's limit if it is lower. */
 function memoryMegabytes(): number {
   const constrained = process.constrainedMemory();
   return Math.min(totalmem(), constrained > 0 ? constrained : Number.POSITIVE_INFINITY) / MEGABYTE;
@@ -23,7 +26,7 @@ function heapMegabytes(helper: Config['helper']): number {
   return helper['memory-mb'] || Math.min(MAX_HEAP_MEGABYTES, Math.max(MIN_HEAP_MEGABYTES, share));
 }
 
-/** The process with the columnar copies; undefined where it is switched off. */
+/** Returns the settings of the process that holds columnar replicas, or undefined if they are disabled. */
 export function columnarSettings(
   { columnar, helper }: Config,
   temporaryDirectory: string,
@@ -46,14 +49,17 @@ export function columnarSettings(
         }
       : undefined,
     onAutomatic: (table, hasCopy, reason) =>
-      log.info({ table, reason }, hasCopy ? 'a table gets a columnar copy by itself' : 'a columnar copy ends'),
+      log.info(
+        { table, reason },
+        hasCopy ? 'added an automatic columnar replica' : 'dropped an automatic columnar replica',
+      ),
     temporaryDirectory,
     directory: copiesDirectory,
-    onFailure: (table, reason) => log.warn({ table, reason }, 'a columnar copy failed and is made anew'),
+    onFailure: (table, reason) => log.warn({ table, reason }, 'a columnar replica failed; rebuilding it'),
   };
 }
 
-/** Undefined where it is switched off. */
+/** Returns undefined if helper processes are disabled. */
 export function helperSettings(
   { helper }: Config,
   temporaryDirectory: string,

@@ -1,4 +1,4 @@
-/** The program of the processes beside a server. */
+/** The entry point of a helper process, which runs expensive queries or holds columnar replicas for a server. */
 
 import { runHelper } from '../sql/columnar/worker/index.ts';
 

@@ -1,11 +1,11 @@
-/** `--init FILE`: what a new server begins with. */
+/** `--init FILE`: runs a SQL script at the first start of a server. */
 
 import { readFileSync } from 'node:fs';
 import { ExpectedError } from '../base/index.ts';
 import { splitScript } from '../parser/index.ts';
 import { CapturingWriter, type SqlLayer } from '../sql/index.ts';
 
-/** Runs the script where there is no database yet; later starts pass it over. Rejects with what to do about it. */
+/** Runs the script if the server has no databases yet. Rejects with ExpectedError if a statement fails. */
 export async function runInitScript({ catalog, sessions }: SqlLayer, path: string): Promise<void> {
   const script = readScript(path);
   if (catalog.snapshot().databases.size > 0) return;
@@ -13,7 +13,7 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
     disconnect: () => undefined,
     tlsDetails: () => undefined,
     requestLocalFile: () => {
-      throw new ExpectedError(`${path}: LOAD DATA LOCAL has no client to read from`);
+      throw new ExpectedError(`${path}: LOAD DATA LOCAL is not supported in an init script`);
     },
   });
   try {
@@ -24,7 +24,7 @@ export async function runInitScript({ catalog, sessions }: SqlLayer, path: strin
         const line = script.subarray(0, offset).toString('latin1').split('\n').length;
         const reason = error instanceof Error ? error.message : String(error);
         throw new ExpectedError(
-          `${path}, the statement from line ${line} on: ${reason}. What came before is done: drop it, or remove the data ` +
+          `${path}: the statement at line ${line} failed: ${reason}. Earlier statements took effect: undo them, or remove the data ` +
             'directory, before the next start',
         );
       }

@@ -1,4 +1,6 @@
-/** Runs one role until a signal, and tells when and where it is ready. */
+/**
+ * The life cycle of a server process: starts a role, announces its listeners, and shuts it down gracefully on a signal.
+ */
 
 import { isatty } from 'node:tty';
 import { type Address, createLogger, type Env, type Logger, realEnv } from '../base/index.ts';
@@ -7,7 +9,7 @@ import { whenNpmIsGone } from './started-by-npm.ts';
 import type { OpenTracer } from './tracing/open-tracer.ts';
 import { traceSettingsOf } from './tracing/trace-settings.ts';
 
-/** Something that listens, as `--json` names it. */
+/** A listener, as `--json` prints it. */
 export interface ListeningRole {
   readonly role: string;
   readonly address: Address;
@@ -15,22 +17,25 @@ export interface ListeningRole {
 
 export interface RunningRole {
   readonly listeners: readonly ListeningRole[];
-  /** The sentence for people. */
+  /** The message that announces readiness when `--json` is not given. */
   readonly greeting: string;
-  /** Does what nobody waited for so far, once others know that this process is ready. */
+  /** Finishes the initialization that was deferred until after the process announced that it is ready. */
   settle(): Promise<void>;
-  /** Clean shutdown. */
+  /** Shuts the role down gracefully. */
   close(): Promise<void>;
-  /** Of who keeps no data: what a shutdown may take. It says good-bye to a cluster that may not answer. */
+  /**
+   * The shutdown timeout, for roles that can safely exit at any time. Their shutdown contacts the cluster, which may be
+   * unreachable.
+   */
   readonly closesWithinMs?: number | undefined;
-  /** Resolves with the reason when it must not go on; never otherwise. */
+  /** Resolves with a reason if the process is removed from the cluster, and otherwise stays pending. */
   readonly expelled?: Promise<string>;
 }
 
 export interface RunOptions {
-  /** One JSON line per listening role and a last one, for scripts, instead of the sentence for people. */
+  /** Print one JSON line for each listener and a final `ready` line, instead of the greeting. */
   readonly json: boolean;
-  /** For one that is part of something larger: it ends when its standard input does, as when that has died. */
+  /** Shut down when standard input closes. Child processes use this to exit when their parent dies. */
   readonly endsWithInput?: boolean;
 }
 
@@ -46,14 +51,15 @@ function announce({ listeners, greeting }: RunningRole, { json }: RunOptions): v
   process.stdout.write(lines.map((line) => `${JSON.stringify(line)}\n`).join(''));
 }
 
-const INPUT_ENDED = 'the end of its input';
-/** What it was part of is gone, and with it perhaps what it would have to ask to end in order. */
+const INPUT_ENDED = 'standard input closed';
+/** The shutdown timeout after the parent has died. The processes that a graceful shutdown needs may be gone too. */
 const LAST_MS = 5000;
 
 /**
- * Resolves when the process is to end: with the first SIGINT or SIGTERM (a second one ends it at once), when its terminal
- * is closed, or when the npx that runs it has ended. What was started with nohup has no terminal and stays; Node forgets
- * that the signal was to be ignored.
+ * Resolves when the process should shut down: on the first SIGINT or SIGTERM (a second one exits immediately), when its
+ * terminal closes, or when the npx that started it exits.
+ *
+ * A process without a terminal ignores SIGHUP. This keeps nohup working, because Node resets the ignored signal.
  */
 export function untilStopped(endsWithInput = false): Promise<string> {
   const hasTerminal = [0, 1, 2].some((descriptor) => isatty(descriptor));
@@ -66,12 +72,12 @@ export function untilStopped(endsWithInput = false): Promise<string> {
     };
     process.on('SIGINT', stop);
     process.on('SIGTERM', stop);
-    const lookAway = whenNpmIsGone(() => resolve('the end of npm'));
+    const stopWatchingNpm = whenNpmIsGone(() => resolve('npm exited'));
     process.on('SIGHUP', () => {
       if (hasTerminal) resolve('SIGHUP');
-      else lookAway();
+      else stopWatchingNpm();
     });
-    // Listening to it must not keep the process alive.
+    // Watching standard input must not keep the process alive.
     if (endsWithInput)
       process.stdin
         .on('close', () => resolve(INPUT_ENDED))
@@ -80,12 +86,12 @@ export function untilStopped(endsWithInput = false): Promise<string> {
   });
 }
 
-/** Undefined where no collector is named; then nothing of it is loaded. */
+/** Returns undefined if no collector is configured. The OpenTelemetry code is then never loaded. */
 async function tracerOf({ trace }: Config, log: Logger): Promise<OpenTracer | undefined> {
   const settings = traceSettingsOf({
     config: trace,
     variables: process.env,
-    // shoal-sql, shoal-store …
+    // For example, shoal-sql or shoal-store.
     defaultServiceName: `shoal-${process.argv[2] ?? 'start'}`,
     warn: (message) => log.warn(message),
   });
@@ -96,24 +102,29 @@ async function tracerOf({ trace }: Config, log: Logger): Promise<OpenTracer | un
 
 async function expulsionOf({ expelled }: RunningRole, log: Logger): Promise<string> {
   const reason = await (expelled ?? new Promise<never>(() => undefined));
-  log.fatal({ reason }, 'this process must not go on');
+  log.fatal({ reason }, 'this process was removed from the cluster; shutting down');
   process.exitCode = 1;
   return reason;
 }
 
-/** Runs until stopped. Rejects when the role cannot start; everything opened so far is closed then. */
+/**
+ * Runs a role until it is stopped. If the role cannot start, everything opened so far is closed and the promise
+ * rejects.
+ */
 export async function runRole(open: OpenRole, config: Config, options: RunOptions): Promise<void> {
   const log = createLogger({ level: config.log.level });
-  // Whoever read the first lines may be gone, or the disk behind them full.
+  // Ignore write errors: the reader of standard output may have exited, or its disk may be full.
   process.stdout.on('error', () => undefined);
   const stopped = untilStopped(options.endsWithInput);
   const tracer = await tracerOf(config, log);
   const env = tracer === undefined ? realEnv : { ...realEnv, tracer };
   const running = await Promise.race([open(env, config, log), stopped]);
-  // Asked to stop while it still starts, e.g. waits for the placement driver: nothing was served, so nothing is to be ended.
+  // A signal arrived during startup, for example while waiting for PD. Nothing has been served, so exit immediately.
   if (typeof running === 'string') process.exit(0);
   announce(running, options);
-  const settled = running.settle().catch((error: unknown) => log.warn({ err: error }, 'a part is not ready yet'));
+  const settled = running
+    .settle()
+    .catch((error: unknown) => log.warn({ err: error }, 'deferred initialization failed; the server keeps running'));
   const reason = await Promise.race([stopped, expulsionOf(running, log)]);
   log.info({ reason }, 'stopping');
   const last = reason === INPUT_ENDED ? realEnv.timers.after(LAST_MS, () => process.exit(1)) : undefined;
@@ -121,12 +132,12 @@ export async function runRole(open: OpenRole, config: Config, options: RunOption
     running.closesWithinMs === undefined
       ? undefined
       : realEnv.timers.after(running.closesWithinMs, () => {
-          log.warn('the cluster does not answer; leaving without good-bye');
+          log.warn('graceful shutdown timed out, the cluster may be unreachable; exiting');
           process.exit();
         });
   await settled;
   await running.close();
   late?.cancel();
-  await tracer?.close().catch((error: unknown) => log.warn({ err: error }, 'the last spans were not sent'));
+  await tracer?.close().catch((error: unknown) => log.warn({ err: error }, 'failed to flush trace spans'));
   last?.cancel();
 }

@@ -1,4 +1,4 @@
-/** What the configuration says of splitting and merging, for processes of a cluster and the embedded one alike. */
+/** Converts the configuration into region split and merge settings, for both a cluster and a single-process server. */
 
 import type { ScheduleConfig } from '../pd/index.ts';
 import type { SplitLimits } from '../tikv-lite/index.ts';

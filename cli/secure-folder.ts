@@ -1,9 +1,12 @@
-/** The value of secure_file_priv, as MySQL makes it of its option. */
+/** Normalizes the `--secure-file-priv` option into the value of the secure_file_priv variable, as MySQL does. */
 
 import { sep } from 'node:path';
 import { ExpectedError, OutsideFileError, type OutsideFiles } from '../base/index.ts';
 
-/** Null: no files; empty: any; else a folder without links in its path, and a separator at its end. Throws ExpectedError. */
+/**
+ * Returns null if file access is disabled, '' if it is unrestricted, and otherwise the real path with a trailing
+ * separator. Throws ExpectedError if the path cannot be resolved.
+ */
 export async function secureFolder(files: OutsideFiles, given: string): Promise<string | null> {
   if (given.toUpperCase() === 'NULL') return null;
   if (given === '') return '';

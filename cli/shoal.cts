@@ -1,12 +1,14 @@
 #!/usr/bin/env node
 /**
- * The `shoal` executable. CommonJS, because libuv reads UV_THREADPOOL_SIZE at the first use of its thread pool and the
- * loader of ES modules uses it before their code runs: log syncs and the engine's writes and scans must not queue behind
- * each other in the default four threads.
+ * The `shoal` executable. It enlarges libuv's thread pool, so that Raft log syncs and storage engine I/O do not queue
+ * for the default four threads.
+ *
+ * The file is CommonJS because libuv reads UV_THREADPOOL_SIZE on first use of the pool, and the ES module loader uses
+ * the pool before any module runs.
  */
 
 process.env['UV_THREADPOOL_SIZE'] ??= '8';
-// What goes wrong is told by whoever asked, not by the library in passing.
+// Callers report gRPC errors, so the library's own logging is turned off.
 process.env['GRPC_VERBOSITY'] ??= 'NONE';
 
 // The build bundles cli/main.ts into this file.

@@ -1,4 +1,7 @@
-/** The SQL layer over a storage with its two listeners, the same in the embedded cluster and in a gateway. */
+/**
+ * Opens the SQL layer with its MySQL, status and Flight listeners and its metrics. A single-process server and a
+ * gateway share this code.
+ */
 
 import { join } from 'node:path';
 import type { GarbageHold } from '../backup/index.ts';
@@ -50,7 +53,7 @@ import { registerCertificates, registerDisk } from './status/process-metrics.ts'
 import { startStatusServer } from './status/status-server.ts';
 import { certificateIn, passwordKeyIn } from './tls-files.ts';
 
-/** No schema can be read where this key cannot. */
+/** The health check reads this key, which is at the start of the schema metadata. */
 const CATALOG_KEY = keyOf('m');
 const CONNECT_TIMEOUT_MS = 10_000;
 const SECOND_MS = 1000;
@@ -59,44 +62,44 @@ export type ColumnarNodesLink = NonNullable<SqlOptions['columnarNodes']>;
 
 export interface SqlFrontEndOptions {
   readonly storage: Storage;
-  /** Other gateways work on the same storage. */
+  /** Whether other gateways use the same storage. */
   readonly isShared: boolean;
-  /** The regions and stores below. */
+  /** Access to the regions and stores of the cluster. */
   readonly cluster: ClusterView;
-  /** How backups keep what they read. */
+  /** Protects the snapshot of a running backup from garbage collection. */
   readonly garbage: GarbageHold;
-  /** What columnar copies follow; absent: there are none. */
+  /** The CDC feed that updates columnar replicas. Without it there are no replicas. */
   readonly feed?: ChangeFeed | undefined;
-  /** How the columnar nodes of the cluster are reached; absent where there can be none. */
+  /** The connections to the columnar nodes. Absent in a single-process server. */
   readonly columnarNodes?: ColumnarNodesLink | undefined;
-  /** Where those outlive a restart, of this process alone. */
+  /** The directory in which this process persists its columnar replicas. */
   readonly copiesDirectory?: string | undefined;
-  /** How the other processes are asked; absent where there are none. */
+  /** Collects reports from the other processes of the cluster. Absent in a single-process server. */
   readonly members?: ((own: () => OwnMember) => ClusterMembers) | undefined;
-  /** Absent: log_bin is OFF. */
+  /** Absent if log_bin is OFF. */
   readonly binlog?: BinaryLog | undefined;
-  /** Of this process among the others, PEM. */
+  /** This process's certificate for mutual TLS within the cluster, in PEM. */
   readonly clusterCertificate?: Uint8Array | undefined;
-  /** Where the certificate is kept; default: on the disk of the process. */
+  /** The disk that stores the server certificate. The default is `env.disk`. */
   readonly certificateDisk?: Disk | undefined;
-  /** Adds the gauges of what lies below the SQL layer. */
+  /** Registers the metrics of the layers below SQL. */
   registerMetrics(metrics: Metrics, timestamps: ClockSkew): void;
-  /** Throws what keeps this process from serving until it is started anew. */
+  /** Throws if the process has failed and cannot serve until it is restarted. */
   checkHealth(): void;
-  /** More lines for `/status`. */
+  /** Returns additional fields for `/status`. */
   status(): Readonly<Record<string, unknown>>;
 }
 
-/** What a transaction takes to hold and commit a byte: its locks, versions and log entries stand beside it. */
+/** The heap bytes that a transaction needs for each byte it writes, including locks, versions and Raft entries. */
 const HEAP_PER_WRITTEN_BYTE = 12;
 
-/** MySQL's default; less where the heap is small. */
+/** MySQL's default. A small heap lowers it. */
 const MAX_ALLOWED_PACKET = 64 * MEGABYTE;
 
-/** Space on the disk that temporary files leave to data. */
+/** Temporary files must leave this much disk space free for data. */
 const RESERVED_DISK_BYTES = 128 * MEGABYTE;
 
-/** The settings that a gateway heeds, and a server that does everything itself. */
+/** The configuration sections that a gateway and a single-process server use. */
 const GATEWAY_TABLES = ['server', 'limits', 'helper', 'security', 'log'] as const;
 const SERVER_TABLES = ['server', 'limits', 'helper', 'pd', 'store', 'binlog', 'log'] as const;
 
@@ -262,7 +265,7 @@ function registerReaderMetrics(
   );
 }
 
-/** Rejects with the first thing that fails; the caller closes `opened` then, and at the end. */
+/** Rejects if a step fails. The caller must then close `opened`. */
 export async function openSqlFrontEnd(
   env: Env,
   config: Config,
@@ -338,7 +341,7 @@ export async function openSqlFrontEnd(
     certificate,
   });
   const { host, port } = sqlAddress;
-  /** Nobody else serves the clients of a server that is alone: it goes at once, and is back sooner. */
+  /** A single server does not drain: clients have no other gateway to go to, so a fast restart serves them best. */
   const drain = async (): Promise<void> => {
     isStopping = true;
     if (!options.isShared) return;

@@ -1,4 +1,4 @@
-/** What to tell a person whose start failed: the cause and the way out, in one line. */
+/** Turns a startup error into a one-line message with its cause and, where possible, a remedy. */
 
 import { ConfigError, DiskError, ExpectedError } from '../base/index.ts';
 import { PdError } from '../pd/index.ts';
@@ -14,11 +14,11 @@ export function explainStartError(error: unknown): string {
   if (error instanceof ConfigError || error instanceof StoreError || error instanceof PdError) return error.message;
   if (error instanceof ExpectedError) return error.message;
   if (error instanceof TransactionError && error.kind === 'unavailable')
-    return `the cluster does not answer: ${error.message}`;
+    return `the cluster is unavailable: ${error.message}`;
   const { code, address, port, message, stack } = error as ListenError;
   if (code === 'EADDRINUSE')
     return `port ${port} on ${address} is already in use; choose another with --sql-port or --status-port`;
-  // What gRPC could not bind it tells in words only.
+  // gRPC reports a failure to bind only in the message text.
   const taken = /EADDRINUSE: address already in use ([^\s\]]+)/.exec(message);
   if (taken !== null) return `${taken[1]} is already in use; choose another with --addr`;
   if (code === 'EACCES' && port !== undefined) return `not allowed to listen on port ${port} of ${address}`;

@@ -1,26 +1,26 @@
 /**
- * The npx or npm that runs this server as a command. Told to end, it passes the signal on to its shell only, which dies of
- * it, and the server would stay behind with its port and its lock. So the server looks after the one that started it.
+ * Detects when the npm or npx process that started this server exits. npm forwards signals only to its shell, so the
+ * server would otherwise be orphaned, still holding its port and its directory lock.
  *
- * Nobody is looked after who put the server into the background, started it through something else, or runs it where
- * there is no /proc: there the shell gives way to its command, and signals arrive.
+ * Nothing is watched if the server was started in the background or through another program. Nor is it on systems
+ * without /proc, where the shell execs the command and signals reach it directly.
  */
 
 import { readFileSync } from 'node:fs';
 
-const LOOK_EVERY_MS = 250;
-/** `a & b`, but not `a && b`: the shell does not wait for what it starts so. */
+const POLL_MS = 250;
+/** Matches `a & b` but not `a && b`: a command that the shell runs in the background. */
 const BACKGROUND = /(^|[^&])&($|[^&])/;
 
-interface ProcessFigures {
+interface ProcessInfo {
   readonly pid: number;
   readonly parent: number;
-  /** Ticks since the machine started; tells a process from a later one with its number. */
+  /** The start time in ticks since boot, which distinguishes a process from a later one with the same PID. */
   readonly startedAt: string;
 }
 
-/** Undefined when it is gone, also while nobody has asked for its exit code yet. */
-function figuresOf(pid: number): ProcessFigures | undefined {
+/** Returns undefined if the process has exited, even if it is still a zombie. */
+function processInfo(pid: number): ProcessInfo | undefined {
   try {
     const stat = readFileSync(`/proc/${pid}/stat`, 'latin1');
     const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
@@ -39,30 +39,30 @@ function argumentsOf(pid: number): readonly string[] {
   }
 }
 
-/** Undefined unless this process is the command in the foreground of a shell of npm. */
-function findNpm(environment: Readonly<Record<string, string | undefined>>): ProcessFigures | undefined {
+/** Returns the npm process, provided that this process is the foreground command of its shell. */
+function findNpm(environment: Readonly<Record<string, string | undefined>>): ProcessInfo | undefined {
   if (environment['npm_command'] === undefined) return undefined;
-  const shell = figuresOf(process.ppid);
+  const shell = processInfo(process.ppid);
   const [, flag, command = ''] = argumentsOf(process.ppid);
   if (shell === undefined || flag !== '-c' || BACKGROUND.test(command)) return undefined;
   const [title = ''] = argumentsOf(shell.parent);
-  return /^npm\b/.test(title) ? figuresOf(shell.parent) : undefined;
+  return /^npm\b/.test(title) ? processInfo(shell.parent) : undefined;
 }
 
-/** Calls `gone` once when the npm that runs this process has ended. Answers how to stop looking. */
+/** Calls `gone` once when the npm that runs this process exits. Returns a function that stops watching. */
 export function whenNpmIsGone(gone: () => void): () => void {
   const npm = findNpm(process.env);
   if (npm === undefined) return () => undefined;
   let wasThere = true;
   const timer = setInterval(() => {
-    const isThere = figuresOf(npm.pid)?.startedAt === npm.startedAt;
-    // Twice, so that a signal to the whole terminal, which ends npm as well, is heard first.
+    const isThere = processInfo(npm.pid)?.startedAt === npm.startedAt;
+    // Wait for a second check, so that a signal sent to the whole process group, which also ends npm, is handled first.
     if (!isThere && !wasThere) {
       clearInterval(timer);
       gone();
     }
     wasThere = isThere;
-  }, LOOK_EVERY_MS);
+  }, POLL_MS);
   timer.unref();
   return () => clearInterval(timer);
 }

@@ -1,4 +1,7 @@
-/** The server's keys in the data directory, under MySQL's names: made once and kept. */
+/**
+ * Generates and loads the server's TLS certificate and RSA password key. They are kept in the data directory under
+ * MySQL's file names.
+ */
 
 import { createPrivateKey, createPublicKey, X509Certificate } from 'node:crypto';
 import { join } from 'node:path';
@@ -7,7 +10,7 @@ import { makePasswordKey, makeServerCertificate, type TlsCredentials } from '../
 
 const KEY_FILE = 'server-key.pem';
 const CERTIFICATE_FILE = 'server-cert.pem';
-/** Put there by whoever wants clients to show certificates. */
+/** If the operator provides this file, clients are asked for certificates. */
 const AUTHORITY_FILE = 'ca.pem';
 const PASSWORD_KEY_FILE = 'private_key.pem';
 const PUBLIC_PASSWORD_KEY_FILE = 'public_key.pem';
@@ -31,7 +34,9 @@ async function authorityIn(disk: Disk, path: string): Promise<string | undefined
     if (authority !== undefined) new X509Certificate(authority);
     return authority;
   } catch {
-    throw new ConfigError(`${path} is no certificate in PEM; without it clients are not asked for theirs`);
+    throw new ConfigError(
+      `${path} is not a PEM certificate; replace it, or remove it to stop asking clients for certificates`,
+    );
   }
 }
 
@@ -44,8 +49,8 @@ function isPasswordKey(key: string): boolean {
 }
 
 /**
- * Answers the pair below `directory`. Where there is none it is made when it is first asked for, which takes a tenth of a
- * second. Rejects with ConfigError when it is damaged.
+ * Returns a function that yields the key and certificate in `directory`. If there are none, they are generated on first
+ * use, which takes about 100 ms. Rejects with ConfigError if they are invalid.
  */
 export async function certificateIn(
   disk: Disk,
@@ -58,10 +63,12 @@ export async function certificateIn(
   const authority = await authorityIn(disk, join(directory, AUTHORITY_FILE));
   if (key !== undefined && certificate !== undefined) {
     if (belongTogether(key, certificate)) return async () => ({ key, certificate, authority });
-    throw new ConfigError(`${keyPath} and ${certificatePath} are damaged; without them a start makes new ones`);
+    throw new ConfigError(
+      `${keyPath} and ${certificatePath} are damaged or do not match; remove both to generate new ones at the next start`,
+    );
   }
   let making: Promise<TlsCredentials> | undefined;
-  /** The key is written first: a certificate without key would be stuck. */
+  /** The key is written first, so that a crash cannot leave a certificate without its key. */
   const make = async (): Promise<TlsCredentials> => {
     try {
       const made = await makeServerCertificate(clock.nowMs());
@@ -80,8 +87,8 @@ export async function certificateIn(
 }
 
 /**
- * What passwords are encrypted for without TLS. Clients may have the public key in a file of their own, so it stays the same:
- * earlier versions had one key for both.
+ * Returns the RSA key with which clients encrypt passwords on connections without TLS. Clients may have saved the
+ * public key, so it must not change: the RSA TLS key of an earlier version, which served both purposes, is still used.
  */
 export async function passwordKeyIn(disk: Disk, directory: string): Promise<string> {
   const shared = await readText(disk, join(directory, KEY_FILE));
@@ -90,7 +97,7 @@ export async function passwordKeyIn(disk: Disk, directory: string): Promise<stri
   const known = await readText(disk, path);
   if (known !== undefined) {
     if (isPasswordKey(known)) return known;
-    throw new ConfigError(`${path} is damaged; without it a new one is made`);
+    throw new ConfigError(`${path} is damaged; remove it to generate a new key`);
   }
   const key = await makePasswordKey();
   const publicKey = createPublicKey(key).export({ type: 'spki', format: 'pem' });

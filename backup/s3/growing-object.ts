@@ -1,6 +1,9 @@
 /**
- * A file that grows, where objects can only be replaced: it is a folder of pieces, each named by where it begins. A new piece takes in
- * the smaller ones in front of it, so that there are few, and no byte is sent more than a few times.
+ * Emulates an appendable file on S3, where objects can only be replaced. The file is a folder of pieces, each an object
+ * named by its start offset.
+ *
+ * A new piece absorbs the smaller pieces before it, which keeps the number of objects low while no byte is uploaded
+ * more than a few times.
  */
 
 import { BackupError } from '../target.ts';
@@ -8,22 +11,22 @@ import type { S3Client } from './s3-client.ts';
 import { deleteObject, listObjects } from './s3-objects.ts';
 import { type Piece, readPiece } from './s3-reader.ts';
 
-/** Pieces of that size stay as they are. */
+/** Pieces of this size are not merged any further. */
 const FULL_BYTES = 4 << 20;
 const PLACE_DIGITS = 16;
 
 interface HeldPiece extends Piece {
-  /** Of those that may still be taken in. */
+  /** The cached contents, for pieces that may still be merged. */
   readonly contents?: Buffer | undefined;
 }
 
 interface Found {
   readonly pieces: readonly Piece[];
-  /** What an attempt that was cut off has left: others hold the same bytes. */
+  /** Objects left by an interrupted merge, whose bytes are also in other pieces. */
   readonly superfluous: readonly string[];
 }
 
-/** The pieces of a file one behind the other, up to the first gap; none where there is no such file. */
+/** Returns the pieces of a file in order, up to the first gap. There are none if the file does not exist. */
 export async function piecesOf(client: S3Client, folder: string): Promise<Found> {
   const [pieces, superfluous]: [Piece[], string[]] = [[], []];
   let reached = 0;
@@ -55,12 +58,12 @@ export class GrowingObject {
   /** Calls must not overlap. */
   async write(at: number, parts: readonly Uint8Array[]): Promise<void> {
     const pieces = this.#pieces ?? (await this.#find());
-    // After a failure nobody knows what is there.
+    // If this write fails, the state of the folder is unknown and must be listed again.
     this.#pieces = undefined;
     const bytes = Buffer.concat(parts);
     const to = at + bytes.length;
     if (at > (pieces.at(-1)?.end ?? 0))
-      throw new BackupError(`${this.#client.location.shown}: a part of ${this.#folder} is missing: back up anew`);
+      throw new BackupError(`${this.#client.location.shown}: a part of ${this.#folder} is missing: start a new backup`);
     let first = pieces.findIndex(({ end }) => end > at);
     if (first < 0) first = pieces.length;
     let last = first;
@@ -87,7 +90,7 @@ export class GrowingObject {
     return [...pieces];
   }
 
-  /** Where the new piece, which ends at `to`, is to begin. */
+  /** Returns the index of the first piece to merge into the new one, which ends at offset `to`. */
   #smallerInFront(pieces: readonly HeldPiece[], first: number, to: number): number {
     let from = first;
     for (; from > 0; from--) {

@@ -24,7 +24,7 @@ export class RenewedCredentials {
     this.#renewAtMs = Number.POSITIVE_INFINITY;
   }
 
-  /** Rejects with BackupError where there are none. */
+  /** Returns valid credentials. Rejects with BackupError if there are none. */
   async current(): Promise<S3Credentials> {
     const { clock } = this.#env;
     const known = this.#found;

@@ -1,4 +1,7 @@
-/** The few elements that are wanted of a store's answers: flat lists, without attributes, in a form that is fixed. */
+/**
+ * Minimal XML parsing for S3 responses. It handles only what is needed: flat lists of elements with a fixed structure,
+ * ignoring attributes.
+ */
 
 const ENTITIES: Readonly<Record<string, string>> = { amp: '&', lt: '<', gt: '>', quot: '"', apos: "'" };
 
@@ -10,13 +13,13 @@ function unescaped(text: string): string {
   });
 }
 
-/** What stands in each element of that name, as XML. */
+/** Returns the inner XML of each element with that name. */
 export function elementsIn(xml: string, name: string): readonly string[] {
   const pattern = new RegExp(`<${name}(?:\\s[^>]*)?>([\\s\\S]*?)</${name}>`, 'g');
   return [...xml.matchAll(pattern)].map(([, inner = '']) => inner);
 }
 
-/** The text of the first element of that name; '' where there is none. */
+/** Returns the text of the first element with that name, or '' if there is none. */
 export function textIn(xml: string, name: string): string {
   return unescaped(elementsIn(xml, name)[0] ?? '');
 }

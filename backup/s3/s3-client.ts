@@ -1,6 +1,6 @@
 /**
- * Signed requests to an S3-compatible store. What fails by chance is asked again, with longer and longer pauses and not for ever; what
- * somebody has to mend is told as BackupError.
+ * A client for S3-compatible stores that signs requests with AWS Signature Version 4. Transient failures are retried a
+ * limited number of times with exponential backoff. Other failures are thrown as BackupError.
  */
 
 import { createHash } from 'node:crypto';
@@ -14,12 +14,12 @@ import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
-  /** Below the bucket; default: the bucket itself. */
+  /** The object key. Without it the request addresses the bucket. */
   readonly key?: string;
   readonly query?: Readonly<Record<string, string>>;
   readonly headers?: Readonly<Record<string, string>>;
   readonly body?: Uint8Array;
-  /** Those of `body`, where the caller has computed them already. */
+  /** The digests of `body`, if the caller has already computed them. */
   readonly digests?: Digests;
   /** An XML element that a successful response must have. S3 may send status 200 and then break off; the request is repeated then. */
   readonly result?: string;
@@ -27,7 +27,7 @@ export interface S3Request {
   readonly responseBytes?: number;
   /** Replaces the default of 30 seconds. */
   readonly timeoutMs?: number;
-  /** Statuses that the caller understands, beside those of success. */
+  /** Error statuses that are returned to the caller instead of being thrown. */
   readonly expected?: readonly number[];
 }
 
@@ -52,11 +52,11 @@ export type S3Surroundings = Pick<Env, 'clock' | 'timers' | 'random' | 'disk' | 
 const MAX_ATTEMPTS = 10;
 const FIRST_PAUSE_MS = 100;
 const MAX_PAUSE_MS = 10_000;
-/** For a request and its answer, and besides for each megabyte of them. */
+/** The timeout of a request is this base plus an allowance for each megabyte transferred. */
 const TIMEOUT_MS = 30_000;
 const TIMEOUT_MS_PER_MEGABYTE = 5_000;
 const MAX_SKEW_MS = 60_000;
-const PASSING_CODES = [
+const TRANSIENT_CODES = [
   'SlowDown',
   'InternalError',
   'RequestTimeout',
@@ -74,13 +74,13 @@ const CREDENTIAL_CODES = [
   '',
 ];
 const REMEDIES: Readonly<Record<string, string>> = {
-  NoSuchBucket: 'make the bucket first',
-  AccessDenied: 'its access key needs the rights to list, read, write and delete objects there',
+  NoSuchBucket: 'create the bucket first',
+  AccessDenied: 'the access key needs permission to list, read, write and delete objects there',
   InvalidAccessKeyId: 'the store does not know the access key',
-  SignatureDoesNotMatch: 'the secret access key is not the one of the access key',
+  SignatureDoesNotMatch: 'the secret access key does not match the access key',
   ExpiredToken: 'the credentials have expired',
-  QuotaExceeded: 'make room and try again',
-  XMinioStorageFull: 'make room and try again',
+  QuotaExceeded: 'free some space and try again',
+  XMinioStorageFull: 'free some space and try again',
 };
 
 function encodedPath(key: string): string {
@@ -106,9 +106,9 @@ export class S3Client {
   readonly #env: S3Surroundings;
   readonly #credentials: RenewedCredentials;
   #region: string;
-  /** What the store's clock is ahead of ours: signatures have a time. */
+  /** How far the store's clock is ahead of ours. Signatures include the time. */
   #skewMs = 0;
-  /** Keys made of the secret for a day. */
+  /** A cache of signing keys, which are derived from the secret for each day. */
   readonly #signingKeys = new Map<string, ArrayBuffer>();
 
   constructor(env: S3Surroundings, location: S3Location) {
@@ -118,7 +118,7 @@ export class S3Client {
     this.#credentials = new RenewedCredentials(env, location);
   }
 
-  /** Rejects with BackupError for every other status. */
+  /** Sends a request. Rejects with BackupError unless the status is a success or listed in `expected`. */
   async ask(request: S3Request): Promise<S3Answer> {
     const digests = request.digests ?? digestsOf(request.body);
     for (let attempt = 1; ; attempt++) {
@@ -144,7 +144,7 @@ export class S3Client {
     const text = isObject ? '' : answer.body.toString();
     if (status < 300 && !text.includes('<Error>')) {
       if (request.result === undefined || isWholeWith(text, request.result)) return answer;
-      const message = `${this.location.shown} does not work: its response ends without ${request.result}`;
+      const message = `failed to access ${this.location.shown}: the response ends without ${request.result}`;
       return { error: new BackupError(message), retry: 'later' };
     }
     const code = textIn(text, 'Code');
@@ -152,8 +152,8 @@ export class S3Client {
     if (this.#learns(answer, code, text)) return { error, retry: 'now' };
     const isRejected = (status === 400 || status === 403) && CREDENTIAL_CODES.includes(code);
     if (isRejected && (await this.#credentials.replace(credentials))) return { error, retry: 'now' };
-    const isPassing = (status >= 500 && status !== 501) || status === 429 || PASSING_CODES.includes(code);
-    return { error, retry: isPassing ? 'later' : 'never' };
+    const isTransient = (status >= 500 && status !== 501) || status === 429 || TRANSIENT_CODES.includes(code);
+    return { error, retry: isTransient ? 'later' : 'never' };
   }
 
   async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Answer> {
@@ -194,7 +194,7 @@ export class S3Client {
     return isPathStyle ? `${base}/${bucket}` : base.replace('://', `://${bucket}.`);
   }
 
-  /** Whether the store has said what was wrong, so that the next attempt may succeed: the region, or the time. */
+  /** Adopts the region or the time that an error response reports, and returns whether a retry may now succeed. */
   #learns({ headers }: S3Answer, code: string, text: string): boolean {
     const region = headers.get('x-amz-bucket-region') ?? textIn(text, 'Region');
     const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
@@ -212,8 +212,8 @@ export class S3Client {
   #brokenOff(error: unknown): BackupError {
     if (!(error instanceof Error)) throw error;
     const { cause } = error as { readonly cause?: { readonly code?: string; readonly message?: string } };
-    const reason = error.name === 'TimeoutError' ? 'no answer in time' : (cause?.code ?? cause?.message);
-    // Only what fetch fails with: the rest is a fault of ours.
+    const reason = error.name === 'TimeoutError' ? 'the request timed out' : (cause?.code ?? cause?.message);
+    // Only network errors are converted. Any other error is a bug.
     if (reason === undefined && !(error instanceof TypeError)) throw error;
     const { origin } = new URL(this.#bucketUrl());
     return new BackupError(`${this.location.shown} cannot be reached at ${origin}: ${reason ?? error.message}`);
@@ -224,7 +224,7 @@ export class S3Client {
     const said = [code, textIn(text, 'Message')].filter((part) => part !== '').join(', ') || `status ${status}`;
     const remedy = REMEDIES[code] ?? (status === 403 ? REMEDIES['AccessDenied'] : undefined);
     return new BackupError(
-      `${shown} does not work: ${said.slice(0, 300)}${remedy === undefined ? '' : ` (${remedy})`}`,
+      `failed to access ${shown}: ${said.slice(0, 300)}${remedy === undefined ? '' : ` (${remedy})`}`,
     );
   }
 }

@@ -1,6 +1,6 @@
 /**
- * What an URL names: s3://BUCKET/PREFIX?endpoint=…&access-key=…, with the parameters of TiDB's BR. What it leaves open is taken from
- * the variables that AWS's tools read.
+ * Parses S3 URLs of the form s3://BUCKET/PREFIX?endpoint=…&access-key=…, with the parameters of TiDB's BR. Missing
+ * parameters are taken from the standard AWS environment variables.
  */
 
 import { BackupError } from '../target.ts';
@@ -12,20 +12,20 @@ export interface S3Credentials {
 }
 
 export interface S3Location {
-  /** Without parameters, which may be secret. */
+  /** The URL without its parameters, which may be secret. */
   readonly shown: string;
   readonly bucket: string;
-  /** '' or one that ends with a slash. */
+  /** Empty, or ending with a slash. */
   readonly prefix: string;
-  /** Undefined: AWS itself, whose address depends on the region. */
+  /** Undefined for AWS itself, whose address depends on the region. */
   readonly endpoint: string | undefined;
   readonly region: string;
-  /** The bucket stands in the path, not in the host's name. */
+  /** Whether the bucket is part of the path instead of the host name. */
   readonly isPathStyle: boolean;
-  /** Those in the URL. Without them the process uses its own, which `variables` lead to. */
+  /** The credentials in the URL. Without them the process finds its own through `variables`. */
   readonly credentials: S3Credentials | undefined;
   readonly variables: Variables;
-  /** What every new object is to have. */
+  /** The headers to set on every new object. */
   readonly objectHeaders: Readonly<Record<string, string>>;
 }
 
@@ -44,11 +44,11 @@ const PARAMETERS: ReadonlySet<string> = new Set([
   'region',
   'force-path-style',
   ...CREDENTIAL_PARAMETERS,
-  /** BR's word for who serves it; only the path style follows from it. */
+  /** BR's parameter for the storage vendor. It only determines the addressing style. */
   'provider',
   ...Object.keys(OBJECT_HEADERS),
 ]);
-/** They want the bucket in the host's name. */
+/** These providers require virtual-hosted-style addressing. */
 const VIRTUAL_HOST_PROVIDERS = ['alibaba', 'netease', 'aliyun'];
 
 export type Variables = Readonly<Record<string, string | undefined>>;
@@ -57,19 +57,19 @@ export function isS3(url: string): boolean {
   return /^s3:\/\//i.test(url);
 }
 
-/** Throws BackupError, which never has a parameter's value in it. */
+/** Parses a URL. Throws BackupError, whose message never includes the value of a parameter. */
 export function s3LocationOf(url: string, variables: Variables): S3Location {
   const [, bucket = '', path = '', query = ''] = URL_FORM.exec(url) ?? [];
   if (!BUCKET.test(bucket))
-    throw new BackupError("the URL names no bucket: write s3:// , its name and a folder, as in 's3://backups/shop'");
+    throw new BackupError("the URL has no valid bucket name: use s3://BUCKET/FOLDER, as in 's3://backups/shop'");
   const prefix = path.replace(/^\/+|\/+$/g, '');
   const shown = `s3://${bucket}${prefix === '' ? '' : `/${prefix}`}`;
   const given = parametersIn(query, shown);
   const endpoint = given.get('endpoint') ?? variables['AWS_ENDPOINT_URL_S3'] ?? variables['AWS_ENDPOINT_URL'];
   const region = given.get('region') ?? variables['AWS_REGION'] ?? variables['AWS_DEFAULT_REGION'];
-  // It becomes part of a host name.
+  // The region becomes part of a host name.
   if (region && !/^[\w-]+$/.test(region))
-    throw new BackupError(`${shown}: a region has only letters, digits and hyphens`);
+    throw new BackupError(`${shown}: a region may contain only letters, digits and hyphens`);
   return {
     shown,
     bucket,
@@ -94,9 +94,9 @@ function parametersIn(query: string, shown: string): ReadonlyMap<string, string>
     const known = normalized(name);
     if (!PARAMETERS.has(known)) {
       const names = [...PARAMETERS].join(', ');
-      throw new BackupError(`${shown}: there is no parameter '${name.slice(0, 40)}', but ${names}`);
+      throw new BackupError(`${shown}: unknown parameter '${name.slice(0, 40)}'; the parameters are ${names}`);
     }
-    // A plus of a key that was not written as %2B has become a blank, which no value has.
+    // An unescaped '+' in a key was decoded as a space. No valid value contains a space.
     if (value !== '') given.set(known, value.replaceAll(' ', '+'));
   }
   return given;
@@ -114,7 +114,7 @@ function isPathStyle(given: ReadonlyMap<string, string>, shown: string): boolean
   const text = given.get('force-path-style')?.toLowerCase();
   if (text === undefined) return !VIRTUAL_HOST_PROVIDERS.includes(given.get('provider')?.toLowerCase() ?? '');
   if (!['true', 'false', '1', '0'].includes(text))
-    throw new BackupError(`${shown}: force-path-style is 'true' or 'false'`);
+    throw new BackupError(`${shown}: force-path-style must be 'true' or 'false'`);
   return text === 'true' || text === '1';
 }
 
@@ -152,7 +152,10 @@ const FROM_VARIABLES = {
   'session-token': ['AWS_SESSION_TOKEN'],
 } as const;
 
-/** The URL with the variables of this process in it, for another process that has others. Credentials stay together. */
+/**
+ * Returns the URL with this process's AWS variables added as parameters, for a server with a different environment.
+ * Credentials from the URL and from the variables are never mixed.
+ */
 export function withVariables(url: string, variables: Variables): string {
   const [plain = '', query = ''] = url.split(/\?(.*)/s);
   const added = new URLSearchParams(query);

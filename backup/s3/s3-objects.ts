@@ -1,4 +1,7 @@
-/** What a bucket holds below a prefix, by the store's own words. Keys are whole ones. */
+/**
+ * Wrappers for the S3 operations that list and delete objects and multipart uploads. Keys are full object keys,
+ * including the prefix.
+ */
 
 import { BackupError } from '../target.ts';
 import { elementsIn, textIn } from './s3-answers.ts';
@@ -11,11 +14,13 @@ export interface ListedObject {
 
 export interface Listed {
   readonly objects: readonly ListedObject[];
-  /** Up to the delimiter, and with it. */
+  /** The common prefixes, including the delimiter. */
   readonly prefixes: readonly string[];
 }
 
-/** In their order; `delimiter` gathers what has it behind the prefix. */
+/**
+ * Lists objects in key order. With `delimiter`, keys that contain it after the prefix are grouped into common prefixes.
+ */
 export async function listObjects(client: S3Client, prefix: string, delimiter?: '/'): Promise<Listed> {
   const [objects, prefixes]: [ListedObject[], string[]] = [[], []];
   const query: Record<string, string> = { 'list-type': '2', 'encoding-type': 'url', prefix };
@@ -30,7 +35,9 @@ export async function listObjects(client: S3Client, prefix: string, delimiter?: 
     const next = textIn(xml, 'NextContinuationToken');
     if (textIn(xml, 'IsTruncated') !== 'true') return { objects, prefixes };
     if (next === '' || next === query['continuation-token'])
-      throw new BackupError(`${client.location.shown}: the store does not list all that it has`);
+      throw new BackupError(
+        `${client.location.shown}: the store truncated an object listing without a new continuation token`,
+      );
     query['continuation-token'] = next;
   }
 }
@@ -48,7 +55,7 @@ export interface Upload {
   readonly id: string;
 }
 
-/** Uploads in parts that were begun below a prefix and have not ended; the newest last. */
+/** Returns the unfinished multipart uploads under a prefix, oldest first. */
 export async function listUploads(client: S3Client, prefix: string): Promise<readonly Upload[]> {
   const found: { readonly key: string; readonly id: string; readonly begun: string }[] = [];
   const query: Record<string, string> = { uploads: '', prefix };
@@ -68,7 +75,7 @@ export async function listUploads(client: S3Client, prefix: string): Promise<rea
   return found.sort((left, right) => (left.begun < right.begun ? -1 : 1));
 }
 
-/** Does nothing without the permission for it. */
+/** Aborts a multipart upload. A missing permission is ignored. */
 export async function abortUpload(client: S3Client, { key, id }: Upload): Promise<void> {
   await client.ask({ method: 'DELETE', key, query: { uploadId: id }, expected: [403, 404, 501] });
 }
@@ -78,7 +85,7 @@ export interface UploadedPart {
   readonly etag: string;
 }
 
-/** By number. */
+/** Returns the uploaded parts by part number. */
 export async function listParts(client: S3Client, { key, id }: Upload): Promise<ReadonlyMap<number, UploadedPart>> {
   const parts = new Map<number, UploadedPart>();
   const query: Record<string, string> = { uploadId: id };

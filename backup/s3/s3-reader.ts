@@ -1,9 +1,9 @@
-/** Reads objects that make up one file, ahead of whoever asks for its bytes one behind the other. */
+/** Reads a file that is stored as one or more S3 objects, with range requests and read-ahead for sequential access. */
 
 import { BackupError, type TargetReader } from '../target.ts';
 import type { S3Client } from './s3-client.ts';
 
-/** The bytes of a file from `at` up to `end`, which stand in an object behind its first `skip` ones. */
+/** The bytes of a file from `at` to `end`, which are stored in the object `key` starting at offset `skip`. */
 export interface Piece {
   readonly key: string;
   readonly at: number;
@@ -23,7 +23,7 @@ export async function readPiece(client: S3Client, { key, at, end, skip }: Piece,
     responseBytes: to - from,
     expected: [404, 416],
   });
-  // A store that does not know ranges gives all of it.
+  // A store without support for range requests returns the whole object.
   const bytes = status === 200 ? body.subarray(skip + from - at, skip + to - at) : body;
   if (status >= 300 || bytes.length !== to - from)
     throw new BackupError(`${client.location.shown}: ${key} was changed or deleted while it was read`);
@@ -34,7 +34,7 @@ export class S3Reader implements TargetReader {
   readonly bytes: number;
   readonly #client: S3Client;
   readonly #pieces: readonly Piece[];
-  /** By number: the one that is read, and the next one. */
+  /** The window being read and the prefetched next one, by window number. */
   readonly #windows = new Map<number, Promise<Buffer>>();
 
   constructor(client: S3Client, pieces: readonly Piece[]) {

@@ -1,4 +1,4 @@
-/** A folder of a bucket, in AWS's S3 or any store that speaks like it. */
+/** A backup target under a prefix of an S3-compatible bucket. */
 
 import type { Env } from '../../base/index.ts';
 import { LruCache } from '../../base/index.ts';
@@ -12,7 +12,7 @@ import { S3Reader } from './s3-reader.ts';
 import { S3Writer } from './s3-writer.ts';
 
 const DELETED_AT_A_TIME = 16;
-/** Growing files whose ends are kept at hand; only the newest ones grow. */
+/** The number of appendable files whose tails are cached. Only the newest files are appended to. */
 const MAX_GROWING = 4;
 
 export class S3Target implements BackupTarget {
@@ -33,7 +33,7 @@ export class S3Target implements BackupTarget {
     return `${this.#prefix}${name}`;
   }
 
-  /** Files that grow are folders here, and look like files. */
+  /** Appendable files are stored as folders, but are listed like files. */
   async list(folder: string): Promise<readonly string[]> {
     const prefix = folder === '' ? this.#prefix : `${this.#key(folder)}/`;
     const { objects, prefixes } = await listObjects(this.#client, prefix, '/');
@@ -46,7 +46,7 @@ export class S3Target implements BackupTarget {
 
   async get(name: string): Promise<Buffer | undefined> {
     const { status, body } = await this.#client.ask({ method: 'GET', key: this.#key(name), expected: [404] });
-    // No file is empty, and some stores take a folder for an empty object.
+    // No backup file is empty, and some stores return an empty object for a folder.
     if (status !== 404 && body.length > 0) return body;
     const { pieces } = await piecesOf(this.#client, this.#key(name));
     if (pieces.length === 0) return undefined;

@@ -1,6 +1,6 @@
 /**
- * A file on its way to a store, in parts where it is large. The parts of an attempt that was cut off stay there, and whoever writes the
- * same file again sends only what differs.
+ * Uploads a file to S3, as a multipart upload if it is large. An interrupted upload is resumed: parts that are already
+ * stored with the same contents are not sent again.
  */
 
 import { createHash } from 'node:crypto';
@@ -88,12 +88,12 @@ export class S3Writer implements TargetWriter {
     return new Part(spare?.length === sizeBytes ? spare : Buffer.allocUnsafeSlow(sizeBytes));
   }
 
-  /** Waits for the part before, not for this one. */
+  /** Waits for the previous part, then starts to send this one in the background. */
   async #sendPart(part: Part): Promise<void> {
     await this.#sending;
     this.#part = undefined;
     this.#sending = this.#send(part);
-    // Whoever waits next hears of it.
+    // The next await of `#sending` reports a failure.
     this.#sending.catch(() => undefined);
   }
 
@@ -161,7 +161,7 @@ export class S3Writer implements TargetWriter {
       throw new BackupError(`${this.#client.location.shown} has lost parts of ${key}: try again`);
   }
 
-  /** What is there is nobody's file, and goes with its folder. */
+  /** Keeps the uploaded parts for a later attempt. They are removed together with their folder. */
   async abandon(): Promise<void> {
     await this.#sending.catch(() => undefined);
   }

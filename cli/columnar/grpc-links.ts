@@ -1,4 +1,4 @@
-/** Columnar nodes over gRPC, for gateways and for each other. */
+/** The gRPC client and service through which gateways and columnar nodes send query fragments to columnar nodes. */
 
 import { build, type Clock, type Ts } from '../../base/index.ts';
 import {
@@ -13,19 +13,22 @@ import {
 import type { ColumnarNode, NodeLinks, NodeStatus, PartRequest, PartStream } from '../../sql/index.ts';
 import { ColumnsUnavailable, packFailure, unpackFailure } from '../../sql/index.ts';
 
-const ANSWER_MS = 2000;
-/** Messages of a part that nobody has taken yet; then its node waits. */
+const TIMEOUT_MS = 2000;
+/** The stream of a query fragment is paused when this many messages are unread (backpressure). */
 const MAX_WAITING = 4;
 
 type Definition = typeof columnar.ColumnarDefinition;
 type RunResponse = ResponseOf<Definition['methods']['run']>;
 
-/** Plans travel as V8 writes them: another major version of Node may not read them. */
+/**
+ * Identifies the build and the major version of Node. Plans are sent in V8's serialization format, which another major
+ * version may be unable to read.
+ */
 export function programText(): string {
   return `${build} ${process.version.replace(/\..*/, '')}`;
 }
 
-/** One channel per node, made when it is first asked. */
+/** Keeps one gRPC channel for each node, created on first use. */
 export class GrpcNodeLinks implements NodeLinks {
   readonly #clock: Clock;
   readonly #security: RpcSecurity | undefined;
@@ -46,7 +49,7 @@ export class GrpcNodeLinks implements NodeLinks {
   }
 
   async status(address: string): Promise<NodeStatus> {
-    const { status } = await this.#client(address).status({}, { timeoutMs: ANSWER_MS });
+    const { status } = await this.#client(address).status({}, { timeoutMs: TIMEOUT_MS });
     return JSON.parse(status) as NodeStatus;
   }
 
@@ -86,8 +89,8 @@ class GrpcPart implements PartStream {
       this.#wake?.();
     });
     stream.onClose((error) => {
-      const reason = error?.message ?? 'it ended early';
-      this.#failure ??= new ColumnsUnavailable(`columnar node ${address} has not answered: ${reason}`);
+      const reason = error?.message ?? 'the stream ended early';
+      this.#failure ??= new ColumnsUnavailable(`columnar node ${address} did not respond: ${reason}`);
       this.#wake?.();
     });
   }
@@ -115,7 +118,7 @@ function bufferOf(bytes: Uint8Array): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length);
 }
 
-/** Before the server listens; `node` is undefined until the copies are there. */
+/** Must be called before the server listens. `node` returns undefined while the node is starting. */
 export function addColumnarService(server: GrpcServer, node: () => ColumnarNode | undefined): void {
   server.add(columnar.ColumnarDefinition, {
     status: () => {

@@ -1,4 +1,4 @@
-/** Asks the placement driver one question and prints the answer: a table for people, JSON for programs. */
+/** Sends one `shoal ctl` request to PD and prints the response as a table or as JSON. */
 
 import { ConfigError, createLogger, realEnv, within } from '../../base/index.ts';
 import { GrpcChannel, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
@@ -18,7 +18,7 @@ interface Place {
   readonly security: RpcSecurity | undefined;
 }
 
-/** Rejects with ConfigError when nobody answers, and with PdError. */
+/** Rejects with ConfigError if PD is unreachable, or with PdError. */
 export async function askDriver(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
   const endpoints = pdEndpoints(config);
   const security = await readSecurity(realEnv.disk, config);
@@ -28,22 +28,22 @@ export async function askDriver(config: Config, question: CtlQuestion, isJson: b
   else process.stdout.write(textOf(question.kind === 'rules' ? ruleRows(answer as readonly RuleGroupJson[]) : answer));
 }
 
-/** Rejects as `recover` does, and with ConfigError when nobody answers. */
+/** Rejects as `recover` does, or with ConfigError if PD is unreachable. */
 export async function recoverRegions(config: Config, options: RecoverOptions): Promise<void> {
   const place = { endpoints: pdEndpoints(config), security: await readSecurity(realEnv.disk, config) };
-  await withDriver(place, (driver) => recover(driver, options));
+  await withPd(place, (driver) => recover(driver, options));
 }
 
 function ask(place: Place, question: Exclude<CtlQuestion, { kind: 'members' }>): Promise<unknown> {
-  return withDriver(place, (driver) => driver.ask(question));
+  return withPd(place, (driver) => driver.ask(question));
 }
 
-async function withDriver<T>({ endpoints, security }: Place, use: (driver: PdAdmin) => Promise<T>): Promise<T> {
+async function withPd<T>({ endpoints, security }: Place, use: (driver: PdAdmin) => Promise<T>): Promise<T> {
   const { clock, timers } = realEnv;
   const logger = createLogger({ level: 'silent' });
   const connecting = GrpcPdClient.connect({ endpoints, clock, timers, security, logger });
   const client = await within(timers, CONNECT_LIMIT_MS, connecting);
-  if (client === undefined) throw nobodyAt(endpoints);
+  if (client === undefined) throw unreachableError(endpoints);
   try {
     return await use(client);
   } finally {
@@ -51,7 +51,7 @@ async function withDriver<T>({ endpoints, security }: Place, use: (driver: PdAdm
   }
 }
 
-/** From the first that answers. */
+/** Returns the member list from the first PD endpoint that responds. */
 async function members({ endpoints, security }: Place): Promise<readonly object[]> {
   for (const address of endpoints) {
     const channel = new GrpcChannel({ address, clock: realEnv.clock, security });
@@ -66,19 +66,19 @@ async function members({ endpoints, security }: Place): Promise<readonly object[
         isLeader: memberId === response.leader?.memberId,
       }));
     } catch {
-      // The next one may be there.
+      // Try the next endpoint.
     } finally {
       channel.close();
     }
   }
-  throw nobodyAt(endpoints);
+  throw unreachableError(endpoints);
 }
 
-function nobodyAt(endpoints: readonly string[]): ConfigError {
-  return new ConfigError(`no placement driver answers at ${endpoints.join(', ')}; --pd says where it is`);
+function unreachableError(endpoints: readonly string[]): ConfigError {
+  return new ConfigError(`cannot reach PD at ${endpoints.join(', ')}; use --pd to give its address`);
 }
 
-/* ------------------------------------------------------------------ for people */
+/* ------------------------------------------------------------------ text output */
 
 function textOf(answer: unknown): string {
   if (answer === null) return 'Accepted.\n';
@@ -96,7 +96,7 @@ function textOf(answer: unknown): string {
   return tableText({ names, isNumber, rows });
 }
 
-/** Lists with commas, records as `name value`. */
+/** Formats an array as a comma-separated list and an object as `name value` pairs. */
 function cellText(value: unknown): string {
   if (value === null || value === undefined) return '';
   if (Array.isArray(value)) return value.map(cellText).join(', ');

@@ -1,24 +1,24 @@
-/** The words of `shoal ctl`: each command is one question to the placement driver, which `ask-driver.ts` asks and prints. */
+/** Defines the subcommands of `shoal ctl`. Each one is a single request to PD, which `pd-request.ts` sends. */
 
 import { type Command, InvalidArgumentError, Option } from 'commander';
 import { type AdminOperator, type AdminQuestion, REGION_FAULTS } from '../../pd/index.ts';
 import { addRuleCommands } from './rules.ts';
 
-/** Answers to what `members` asks: they come from any driver, not only from the leading one. */
+/** A request to PD. `members` is separate because any PD member can serve it, not only the leader. */
 export type CtlQuestion = AdminQuestion | { readonly kind: 'members' };
 
 type Ask = (question: CtlQuestion) => Promise<void>;
-/** Without any stores: those that are silent and missed. */
+/** An empty `storeIds` selects the unreachable stores that block a region. */
 type Recover = (storeIds: readonly number[], isAgreed: boolean) => Promise<void>;
 
 const DEFAULT_LIMIT = 1000;
 
 function id(text: string): number {
   if (/^[1-9]\d{0,14}$/.test(text)) return Number(text);
-  throw new InvalidArgumentError('an id is a positive number.');
+  throw new InvalidArgumentError('Expected a positive integer.');
 }
 
-/** Each kind of operator with the names of its arguments, in their order. */
+/** The positional arguments of each kind of operator. */
 const OPERATORS: Readonly<Record<AdminOperator['kind'], readonly string[]>> = {
   'transfer-leader': ['regionId', 'storeId'],
   'transfer-peer': ['regionId', 'fromStoreId', 'storeId'],

@@ -1,6 +1,6 @@
 /**
- * `shoal ctl recover`: brings regions back whose majority is lost for good. It says first what that may cost, and goes on once
- * somebody has agreed. The placement driver does the work, whether or not anybody looks on.
+ * `shoal ctl recover`: unsafe recovery of regions that have permanently lost their quorum. The command shows which data
+ * may be lost and asks for confirmation. PD then does the recovery, even if the command is interrupted.
  */
 
 import { createInterface } from 'node:readline/promises';
@@ -14,27 +14,27 @@ export interface RecoverOptions {
   readonly isJson: boolean;
 }
 
-const LOOK_MS = 500;
-/** Stores tell of themselves every ten seconds; a little more, and they do not answer. */
+const POLL_MS = 500;
+/** How long to wait for the surviving stores to report. They send a heartbeat every ten seconds. */
 const SURVEY_LIMIT_MS = 40_000;
 const SHOWN_REGIONS = 50;
 const LISTED_REGIONS = 200;
 
 const LOSSES: Readonly<Record<Loss, string>> = {
-  nothing: 'nothing that was acknowledged: this replica led',
-  'last-writes': 'the last writes, if the lost stores had more',
-  'later-writes': 'more than the last writes: the lost stores were further',
-  everything: 'everything: no replica is left, it begins empty',
+  nothing: 'no acknowledged writes: this replica was the leader',
+  'last-writes': 'the latest writes, if only the lost stores had them',
+  'later-writes': 'more than the latest writes: this replica was lagging',
+  everything: 'everything: no replica is left, so the region will be empty',
 };
 
-/** Rejects with ConfigError when nobody agrees or stores do not answer, and with PdError. */
+/** Rejects with ConfigError if the user declines or a store does not respond, or with PdError. */
 export async function recover(driver: PdAdmin, { storeIds, isAgreed, isJson }: RecoverOptions): Promise<void> {
   const say = (text: string): void => {
     if (!isJson) process.stdout.write(text);
   };
   const losses = await survey(driver, storeIds, say);
   if (losses.lostStores.length === 0) {
-    say('Every region has its majority: there is nothing to recover.\n');
+    say('Every region has a quorum: there is nothing to recover.\n');
     if (isJson) process.stdout.write(`${JSON.stringify(losses)}\n`);
     return;
   }
@@ -58,23 +58,23 @@ async function survey(driver: PdAdmin, storeIds: readonly number[], say: (text: 
       return undefined;
     });
     if (losses?.waitingFor.length === 0) return losses;
-    if (attempt === 0) say('Asking the stores that are left what they hold; that takes some seconds.\n');
+    if (attempt === 0) say('Collecting reports from the surviving stores; this takes a few seconds.\n');
     if (isLate && losses !== undefined) {
       const { waitingFor } = losses;
       const silent = waitingFor.map(({ storeId, address }) => `${storeId} (${address})`).join(', ');
       throw new ConfigError(
-        `store ${silent} does not answer. Start it, or, if it is lost for good as well, name it with the others`,
+        `store ${silent} does not respond. Start it or, if it is permanently lost too, add it to the list of lost stores`,
       );
     }
-    await pause(timers, LOOK_MS);
+    await pause(timers, POLL_MS);
   }
 }
 
 async function askFor(json: string): Promise<void> {
   process.stdout.write(json);
-  if (!process.stdin.isTTY) throw new ConfigError('nothing was changed; --yes says that you agree');
+  if (!process.stdin.isTTY) throw new ConfigError('nothing was changed; use --yes to accept the possible data loss');
   const terminal = createInterface({ input: process.stdin, output: process.stdout });
-  const answer = await terminal.question('Give these stores up for good? Type yes: ');
+  const answer = await terminal.question('Remove these stores permanently? Type yes: ');
   terminal.close();
   if (answer.trim().toLowerCase() !== 'yes') throw new ConfigError('nothing was changed');
 }
@@ -82,7 +82,7 @@ async function askFor(json: string): Promise<void> {
 async function watch(driver: PdAdmin, say: (text: string) => void): Promise<RecoveryRecord> {
   let told = 0;
   for (;;) {
-    // Another driver may be about to take over.
+    // Errors are ignored, because PD may be electing a new leader.
     const record = await driver.ask({ kind: 'recovery' }).catch(() => null);
     for (const { atMs, text } of record?.steps ?? []) {
       if (atMs <= told) continue;
@@ -90,11 +90,11 @@ async function watch(driver: PdAdmin, say: (text: string) => void): Promise<Reco
       say(`${new Date(atMs).toISOString()}  ${text}\n`);
     }
     if (record !== null && record.endedAtMs !== null) return record;
-    await pause(realEnv.timers, LOOK_MS);
+    await pause(realEnv.timers, POLL_MS);
   }
 }
 
-/* ------------------------------------------------------------------ for people */
+/* ------------------------------------------------------------------ text output */
 
 function textOf({ lostStores, regionCount, regions }: LossAnswer): string {
   const stores = lostStores.map(({ storeId, address }) => `${storeId} (${address})`).join(', ');
@@ -106,23 +106,23 @@ function textOf({ lostStores, regionCount, regions }: LossAnswer): string {
       storeId === null ? '' : `store ${storeId}, entry ${lastIndex}`,
       LOSSES[loss],
     ]);
-  const names = ['region', 'begins at', 'goes on from', 'may be missing'];
+  const names = ['region', 'start key', 'recovered from', 'may be missing'];
   const table = rows.length === 0 ? '' : tableText({ names, isNumber: names.map(() => false), rows });
   const more = regionCount > rows.length ? `… and ${regionCount - rows.length} more\n` : '';
-  return `Given up for good: store ${stores}. Whatever only they hold is lost, and they never come back with their old data.
-${regionCount === 0 ? 'No region needs them for its majority.\n' : `${regionCount} regions have no majority without them:\n`}${table}${more}\
-Nobody can know what else the lost stores had acknowledged. If one of them can be repaired, do that instead.
+  return `Stores to remove permanently: ${stores}. Data that only they hold is lost, and they cannot rejoin with their old data.
+${regionCount === 0 ? 'No region needs them for a quorum.\n' : `${regionCount} regions have no quorum without them:\n`}${table}${more}\
+The lost stores may have acknowledged other writes. If one of them can be repaired, do that instead.
 `;
 }
 
 function outcomeOf({ problem, regionCount, regions }: RecoveryRecord): string {
-  if (problem !== null) return `Not everything came back: ${problem}. Run the same command again.\n`;
-  if (regionCount === 0) return 'Done. What the lost stores held is made anew on the others.\n';
+  if (problem !== null) return `The recovery is incomplete: ${problem}. Run the same command again.\n`;
+  if (regionCount === 0) return 'Done. The replicas of the lost stores will be rebuilt on the other stores.\n';
   const ids = regions.flatMap(({ regionId }) => (regionId === null ? [] : [regionId]));
   const listed = ids.slice(0, LISTED_REGIONS).join(', ');
   const where = ids.length === regionCount && ids.length <= LISTED_REGIONS ? ` WHERE region_id IN (${listed})` : '';
-  return `Every key has a region that works again. Where writes are missing, indexes may not fit their rows: run CHECK TABLE on what
+  return `All regions are available again. Lost writes may have left indexes inconsistent. Run CHECK TABLE on the tables from
   SELECT DISTINCT db_name, table_name FROM information_schema.tikv_region_status${where}
-names, and compare with the binary log or a backup.
+and compare them with the binary log or a backup.
 `;
 }

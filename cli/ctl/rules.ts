@@ -1,4 +1,4 @@
-/** `shoal ctl rules`: placement rules from files in PD's form, and as a table. */
+/** `shoal ctl rules`: sets placement rules from JSON files in PD's format, and lists them as a table. */
 
 import { readFile } from 'node:fs/promises';
 import type { Command } from 'commander';
@@ -19,19 +19,19 @@ export function addRuleCommands(ctl: Command, ask: (question: CtlQuestion) => Pr
     .action((groupId: string, id: string | undefined) => ask({ kind: 'change-rules', dropped: [{ groupId, id }] }));
 }
 
-/** Rejects with ConfigError for what is no JSON; the placement driver judges the rules. */
+/** Rejects with ConfigError if the file is not JSON. PD validates the rules themselves. */
 async function changeIn(path: string): Promise<RuleChangeQuestion> {
   let value: unknown;
   try {
     value = JSON.parse(await readFile(path, 'utf8'));
   } catch (error) {
-    throw new ConfigError(`${path} holds no placement rules as JSON: ${(error as Error).message}`);
+    throw new ConfigError(`failed to read placement rules from ${path}: ${(error as Error).message}`);
   }
   const items = (Array.isArray(value) ? value : [value]) as readonly (RuleJson | RuleGroupJson | null)[];
   const isGroup = (item: (typeof items)[number]): item is RuleGroupJson =>
     item !== null && Object.hasOwn(item, 'rules');
   const single = items.filter((item): item is RuleJson => !isGroup(item));
-  // PD's tools delete a rule by saving it without replicas.
+  // As in pd-ctl, saving a rule with a count of 0 deletes it.
   const isGone = (rule: RuleJson | null): boolean => rule?.count === 0;
   return {
     kind: 'change-rules',
@@ -41,7 +41,7 @@ async function changeIn(path: string): Promise<RuleChangeQuestion> {
   };
 }
 
-/** A row for each rule. */
+/** Returns one table row for each rule. */
 export function ruleRows(groups: readonly RuleGroupJson[]): readonly object[] {
   return groups.flatMap(({ group_id, rules }) =>
     rules.map(({ id, start_key, end_key, role, count, label_constraints = [], location_labels = [] }) => ({

@@ -1,4 +1,7 @@
-/** How the processes of a cluster ask each other for what they tell of themselves. */
+/**
+ * The gRPC service through which each cluster process reports its configuration and load, and the client that collects
+ * these reports for the CLUSTER_* tables of information_schema.
+ */
 
 import type { Clock, Logger } from '../../base/index.ts';
 import { GrpcChannel, type GrpcServer, memberinfo, pdpb, type RpcSecurity } from '../../base/rpc/index.ts';
@@ -8,9 +11,9 @@ import type { ClusterMembers, MemberReport } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import { type OwnMember, ownReport } from './own-report.ts';
 
-const ANSWER_MS = 2000;
+const TIMEOUT_MS = 2000;
 
-/** Before the server listens; `member` is asked when somebody asks. */
+/** Must be called before the server listens. `member` is called for each request. */
 export function addMemberService(server: GrpcServer, member: () => OwnMember): void {
   server.add(memberinfo.MemberInfoDefinition, {
     report: () => ({ report: JSON.stringify(ownReport(member())) }),
@@ -19,7 +22,7 @@ export function addMemberService(server: GrpcServer, member: () => OwnMember): v
 
 export interface MemberLinks {
   readonly pd: GrpcPdClient;
-  /** host:port of the placement drivers that were named. */
+  /** The configured PD addresses, as host:port. */
   readonly endpoints: readonly string[];
   readonly storage: Storage;
   readonly clock: Clock;
@@ -44,13 +47,13 @@ async function drivers({ endpoints, clock, security }: MemberLinks): Promise<rea
     const channel = new GrpcChannel({ address, clock, security });
     try {
       const request = pdpb.GetMembersRequest.create();
-      const { members } = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs: ANSWER_MS });
+      const { members } = await channel.client(pdpb.PDDefinition).getMembers(request, { timeoutMs: TIMEOUT_MS });
       return members.map(({ clientUrls }) => ({
         type: 'pd',
         instance: (clientUrls[0] ?? '').replace(/^https?:\/\//, ''),
       }));
     } catch {
-      // The next one may be there.
+      // Try the next endpoint.
     } finally {
       channel.close();
     }
@@ -63,7 +66,7 @@ async function stores({ pd }: MemberLinks): Promise<readonly Place[]> {
   return known.map(({ address, statusAddress }) => ({ type: 'tikv', instance: address, statusAddress }));
 }
 
-/** A placement driver of an earlier version knows none. */
+/** An older version of PD does not support the request, and has no columnar nodes. */
 async function columnarNodes({ pd }: MemberLinks): Promise<readonly Place[]> {
   const nodes = await pd.ask({ kind: 'columnar-nodes' }).catch(() => []);
   return nodes.map(({ address }) => ({ type: 'tiflash', instance: address }));
@@ -77,11 +80,11 @@ async function reportOf({ clock, security, logger }: MemberLinks, place: Place):
   const channel = new GrpcChannel({ address: place.instance, clock, security });
   const request = memberinfo.ReportRequest.create();
   try {
-    const { report } = await channel.client(memberinfo.MemberInfoDefinition).report(request, { timeoutMs: ANSWER_MS });
+    const { report } = await channel.client(memberinfo.MemberInfoDefinition).report(request, { timeoutMs: TIMEOUT_MS });
     return { ...(JSON.parse(report) as MemberReport), instance: place.instance };
   } catch (error) {
-    // It is gone, or of an earlier version.
-    logger.debug({ err: error, address: place.instance }, 'a process of the cluster does not tell of itself');
+    // The process is down, or runs a version without this service.
+    logger.debug({ err: error, address: place.instance }, 'failed to get the report of a cluster member');
     return { statusAddress: '', version: '', startedAtMs: 0, config: {}, load: [], ...place };
   } finally {
     channel.close();

@@ -1,4 +1,7 @@
-/** What this process tells others of itself: its settings, and what it does with the machine. */
+/**
+ * Builds this process's report for the CLUSTER_* tables of information_schema: its configuration and its CPU and memory
+ * usage.
+ */
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { version } from '../../base/index.ts';
@@ -7,7 +10,7 @@ import type { Config } from '../config.ts';
 
 export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
   readonly config: Config;
-  /** The parts of the configuration that it heeds. */
+  /** The sections of the configuration that the process uses. */
   readonly tables: readonly (keyof Config)[];
 }
 
@@ -17,7 +20,10 @@ export function ownReport({ config, tables, ...place }: OwnMember): MemberReport
   return { ...place, version, startedAtMs, config: flat(config, tables), load: load() };
 }
 
-/** `store.range-cache-mb` and so on. There are no secrets among them: keys are named by their files. */
+/**
+ * Flattens the configuration into keys such as `store.range-cache-mb`. It contains no secrets, only the paths of key
+ * files.
+ */
 function flat(config: Config, tables: readonly (keyof Config)[]): Readonly<Record<string, string>> {
   const entries = tables.flatMap((table) =>
     Object.entries(config[table]).map(([key, value]): [string, string] => [

@@ -1,15 +1,15 @@
 /**
- * The processes of a playground: what each is called, where it listens, where its files lie and how it is started.
+ * Plans the processes of a playground: their names, ports, data directories and command lines.
  *
- * Every role has its own ten or twenty ports, whatever the number of processes, so that a playground that grows, or is
- * started again, finds each process where it was: a store is known by its address.
+ * Each role has a fixed port range, whatever the number of processes. A process therefore keeps its address when the
+ * playground restarts or grows, which matters because stores are registered by address.
  */
 
 import { join } from 'node:path';
 
 export type PlaygroundRole = 'pd' | 'store' | 'columnar' | 'sql' | 'binlog';
 
-/** In the order in which they are started. */
+/** The roles in startup order. */
 export const ROLES: readonly PlaygroundRole[] = ['pd', 'store', 'columnar', 'sql', 'binlog'];
 
 export type RoleCounts = Readonly<Record<PlaygroundRole, number>>;
@@ -18,25 +18,25 @@ export interface LayoutOptions {
   readonly counts: RoleCounts;
   readonly directory: string;
   readonly basePort: number;
-  /** Labels of the stores, whose values they take in turn: `region=us/eu,disk=ssd`. */
+  /** Store labels whose values are assigned round-robin, such as `region=us/eu,disk=ssd`. */
   readonly labels?: string | undefined;
-  /** Placement drivers that have begun the cluster already; more than these join it. */
-  readonly formerDrivers: number;
+  /** The number of PD members from an earlier run. Additional members join their cluster. */
+  readonly formerPdCount: number;
 }
 
 export interface PlannedProcess {
   readonly role: PlaygroundRole;
-  /** store-2 */
+  /** For example, `store-2`. */
   readonly name: string;
   readonly port: number;
   readonly statusPort: number;
   readonly directory: string;
-  /** Of `shoal`, the role's command first. */
+  /** The arguments for `shoal`, starting with the role's command. */
   readonly words: readonly string[];
 }
 
 export const HOST = '127.0.0.1';
-/** A playground may use as many from its first port on. */
+/** The number of ports that a playground may use, starting at its base port. */
 export const PORTS = 100;
 const STATUS_OFFSET = 50;
 
@@ -45,7 +45,7 @@ const PLACES: Readonly<Record<PlaygroundRole, { readonly offset: number; readonl
   pd: { offset: 10, most: 10 },
   store: { offset: 20, most: 20 },
   binlog: { offset: 40, most: 10 },
-  /** The upper half of those of binlog. */
+  /** Columnar nodes use the upper half of the binlog range. */
   columnar: { offset: 45, most: 5 },
 };
 
@@ -68,9 +68,9 @@ function labelsOf(labels: string, at: number): string {
     .join(',');
 }
 
-/** Every process, in the order of their start. */
+/** Returns all processes in startup order. */
 export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
-  const { counts, directory, basePort, formerDrivers, labels } = options;
+  const { counts, directory, basePort, formerPdCount, labels } = options;
   const portOf = (role: PlaygroundRole, number: number): number => basePort + PLACES[role].offset + number - 1;
   const addresses = Array.from({ length: counts.pd }, (_, i) => `${HOST}:${portOf('pd', i + 1)}`);
   const drivers = addresses.join(',');
@@ -78,8 +78,8 @@ export function layOut(options: LayoutOptions): readonly PlannedProcess[] {
   const inCluster = (role: PlaygroundRole, number: number): readonly string[] => {
     if (role !== 'pd') return ['--pd', drivers];
     const name = ['--name', nameOf(role, number)];
-    if (formerDrivers === 0) return counts.pd === 1 ? name : [...name, '--initial-cluster', group];
-    return number <= formerDrivers ? name : [...name, '--join', addresses.slice(0, formerDrivers).join(',')];
+    if (formerPdCount === 0) return counts.pd === 1 ? name : [...name, '--initial-cluster', group];
+    return number <= formerPdCount ? name : [...name, '--join', addresses.slice(0, formerPdCount).join(',')];
   };
   return ROLES.flatMap((role) =>
     Array.from({ length: counts[role] }, (_, i): PlannedProcess => {

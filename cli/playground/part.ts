@@ -1,4 +1,6 @@
-/** One process of a playground: started, listened to, ended. What it logs goes to standard error, with its name in front. */
+/**
+ * Starts and stops one child process of a playground, and forwards its log to standard error with its name as a prefix.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -8,22 +10,22 @@ import { isatty } from 'node:tty';
 import { readableLine } from '../../base/index.ts';
 import type { PlannedProcess } from './layout.ts';
 
-/** How a process ended: `signal SIGKILL`, `exit code 1`. */
+/** How a process exited, such as `signal SIGKILL` or `exit code 1`. */
 export type Ending = string;
 
 export interface PartOptions {
-  /** More words for its command. */
+  /** Additional command-line arguments. */
   readonly common: readonly string[];
-  /** Told once, of an end that nobody asked for. */
+  /** Called once if the process exits unexpectedly. */
   readonly onEnd: (part: Part, ending: Ending) => void;
 }
 
 function lines(stream: Readable | null): Interface {
-  if (stream === null) throw new Error('a part of the playground has all its streams');
+  if (stream === null) throw new Error('a child process has no output stream');
   return createInterface({ input: stream });
 }
 
-/** As the process would write it itself, were it in front of the terminal. */
+/** Formats a JSON log line for reading if standard error is a terminal, as the child would do itself. */
 function logText(line: string): string {
   if (!line.startsWith('{') || !isatty(2)) return line;
   try {
@@ -41,8 +43,8 @@ export class Part {
 
   constructor(plan: PlannedProcess, { common, onEnd }: PartOptions) {
     this.plan = plan;
-    // A group of its own: Ctrl+C is meant for the playground, which ends its parts one after the other. Should it die
-    // itself, their input ends, and so do they.
+    // The child gets its own process group, so that Ctrl+C reaches only the playground, which stops its children in
+    // order. If the playground dies, their standard input closes and they exit.
     this.#child = spawn(
       process.execPath,
       [...process.execArgv, process.argv[1] ?? '', ...plan.words, ...common, '--json', '--end-with-input'],
@@ -59,7 +61,7 @@ export class Part {
     return this.#child.pid;
   }
 
-  /** Resolves when it serves; false when it ended before. */
+  /** Resolves with true when the process is ready, or with false if it exits first. */
   async isReady(): Promise<boolean> {
     const output = lines(this.#child.stdout);
     return await new Promise((resolve) => {
@@ -70,7 +72,7 @@ export class Part {
     });
   }
 
-  /** Cleanly; resolves when it has ended. */
+  /** Shuts the process down gracefully and waits for it to exit. */
   async end(): Promise<void> {
     this.#isAskedToEnd = true;
     this.#child.kill('SIGTERM');

@@ -1,6 +1,6 @@
 /**
- * `shoal playground`: a whole cluster on this machine, each role a process of its own. Nothing is started again silently:
- * whatever ends unasked is told, with the command that brings it back, and the others go on.
+ * `shoal playground`: runs a whole cluster on this machine, with one process for each node. A process that exits is not
+ * restarted. The playground prints the command to restart it, and the other processes keep running.
  */
 
 import { existsSync, mkdirSync } from 'node:fs';
@@ -37,28 +37,31 @@ export interface PlaygroundFlags {
 
 const DEFAULT_COUNTS: Readonly<Record<PlaygroundRole, number>> = { pd: 3, store: 3, columnar: 0, sql: 2, binlog: 1 };
 const LEAST: Readonly<Record<PlaygroundRole, number>> = { pd: 1, store: 1, columnar: 0, sql: 0, binlog: 0 };
-/** Their ports are neighbours. */
-const MOST_BESIDE_COLUMNAR = 5;
+/** The maximum number of binlog nodes when there are columnar nodes, which share their port range. */
+const MAX_BINLOG_WITH_COLUMNAR = 5;
 const MAX_PORT = 65_535;
 
-/** How many of a role have left files in the directory. */
+/** Returns how many processes of a role have a data directory from an earlier run. */
 function formerCount(directory: string, role: PlaygroundRole): number {
   let count = 0;
   while (existsSync(join(directory, nameOf(role, count + 1)))) count++;
   return count;
 }
 
-/** Without a flag as many as there were; fewer stores or drivers would leave data behind. Throws ConfigError. */
+/**
+ * Returns the number of processes for a role. Stores and PD members default to the count of the earlier run, and fewer
+ * would lose data. Throws ConfigError for an invalid count.
+ */
 function countOf(role: PlaygroundRole, given: number | undefined, directory: string): number {
   const former = formerCount(directory, role);
   const holdsData = role === 'store' || role === 'pd';
   const count = given ?? (holdsData && former > 0 ? former : DEFAULT_COUNTS[role]);
   if (count < LEAST[role] || count > mostOf(role)) {
-    throw new ConfigError(`--${role} ${count}: a playground has ${LEAST[role]} to ${mostOf(role)} of them`);
+    throw new ConfigError(`--${role} ${count}: the count must be from ${LEAST[role]} to ${mostOf(role)}`);
   }
   if (holdsData && count < former) {
     throw new ConfigError(
-      `--${role} ${count}: ${former} of them hold the data in ${directory}; start as many, or choose another --data-dir`,
+      `--${role} ${count}: ${directory} holds the data of ${former}; start at least as many, or choose another --data-dir`,
     );
   }
   return count;
@@ -66,19 +69,23 @@ function countOf(role: PlaygroundRole, given: number | undefined, directory: str
 
 function plan({ dataDir, basePort, ...flags }: PlaygroundFlags): readonly PlannedProcess[] {
   if (basePort === 0 || basePort + PORTS - 1 > MAX_PORT) {
-    throw new ConfigError(`--base-port ${basePort}: a playground takes ${PORTS} ports from there on`);
+    throw new ConfigError(
+      `--base-port ${basePort}: a playground needs ${PORTS} consecutive ports between 1 and ${MAX_PORT}`,
+    );
   }
   const countsOf = (role: PlaygroundRole): number => countOf(role, flags[role], dataDir);
   const counts = Object.fromEntries(ROLES.map((role) => [role, countsOf(role)])) as RoleCounts;
-  if (counts.columnar > 0 && counts.binlog > MOST_BESIDE_COLUMNAR) {
-    throw new ConfigError(`--binlog ${counts.binlog}: beside columnar nodes there are ${MOST_BESIDE_COLUMNAR} at most`);
+  if (counts.columnar > 0 && counts.binlog > MAX_BINLOG_WITH_COLUMNAR) {
+    throw new ConfigError(
+      `--binlog ${counts.binlog}: at most ${MAX_BINLOG_WITH_COLUMNAR} are possible with columnar nodes`,
+    );
   }
   return layOut({
     counts,
     directory: dataDir,
     basePort,
     labels: flags.labels,
-    formerDrivers: formerCount(dataDir, 'pd'),
+    formerPdCount: formerCount(dataDir, 'pd'),
   });
 }
 
@@ -109,7 +116,7 @@ function announce(parts: readonly Part[], { dataDir, json }: PlaygroundFlags): v
     const address = role === 'sql' ? `mysql://root@${HOST}:${port}` : `${HOST}:${port}`;
     return `  ${name.padEnd(10)}${address.padEnd(30)}http://${HOST}:${statusPort}  process ${pid}\n`;
   });
-  process.stdout.write(`The cluster is ready; its data stays in ${dataDir}/\n${rows.join('')}Ctrl+C ends it.\n`);
+  process.stdout.write(`The cluster is ready; its data is in ${dataDir}/\n${rows.join('')}Press Ctrl+C to stop it.\n`);
 }
 
 export class Playground {
@@ -132,7 +139,7 @@ export class Playground {
     });
   }
 
-  /** Runs until stopped, or until every process has ended. Rejects with ConfigError when it cannot be had so. */
+  /** Runs until it is stopped or every process has exited. Rejects with ConfigError if the flags are invalid. */
   async run(): Promise<void> {
     const planned = plan(this.#flags);
     mkdirSync(this.#flags.dataDir, { recursive: true });
@@ -148,7 +155,7 @@ export class Playground {
     if (outcome === false) process.exitCode = 1;
   }
 
-  /** Roles one after the other, those of one role together; false when one could not start. */
+  /** Starts the roles in order, and the processes of each role in parallel. Returns false if one fails to start. */
   async #start(planned: readonly PlannedProcess[]): Promise<boolean> {
     for (const role of ROLES) if (!(await this.#group.start(planned.filter((one) => one.role === role)))) return false;
     return true;
@@ -157,10 +164,10 @@ export class Playground {
   #ended(ended: PlannedProcess, ending: string): void {
     const { name } = ended;
     if (!this.#isReady) {
-      say(`${name} could not start (${ending}); its last lines tell why`);
+      say(`${name} could not start (${ending}); see its log lines above`);
       return;
     }
-    say(`${name} has ended: ${ending}. To start it again: ${commandOf(ended)}`);
+    say(`${name} has exited: ${ending}. To start it again: ${commandOf(ended)}`);
     if (this.#group.parts.length === 0) this.#allEnded('nothing is left');
   }
 }

@@ -1,18 +1,18 @@
 /**
- * Processes of one cluster on this machine, as a playground and a server of several stores run them: roles are started one after the
- * other, and ended before those that serve them.
+ * Manages the child processes of a local cluster, for the playground and for `shoal start --stores`. At shutdown, each
+ * role is stopped before the roles that it depends on.
  */
 
 import type { PlannedProcess, PlaygroundRole } from './layout.ts';
 import { Part } from './part.ts';
 
-/** Whoever serves others ends after them. */
+/** Clients are stopped before the processes that serve them. */
 const ENDING_ORDER: readonly PlaygroundRole[] = ['sql', 'columnar', 'binlog', 'store', 'pd'];
 
 export interface ProcessGroupOptions {
-  /** More words for the command of each. */
+  /** Additional command-line arguments for every process. */
   readonly common: readonly string[];
-  /** One ended that nobody had asked to. */
+  /** Called when a process exits unexpectedly. */
   readonly onEnd: (plan: PlannedProcess, ending: string) => void;
 }
 
@@ -28,7 +28,7 @@ export class ProcessGroup {
     return [...this.#parts];
   }
 
-  /** Those that are given together; false when one could not start. */
+  /** Starts the processes in parallel. Returns false if one fails to start. */
   async start(planned: readonly PlannedProcess[]): Promise<boolean> {
     const { common, onEnd } = this.#options;
     const parts = planned.map(

@@ -1,4 +1,7 @@
-/** The binlog nodes of a cluster: each holds garbage collection back, under a name with its address. */
+/**
+ * Tracks the binlog nodes of a cluster. Each node holds a GC barrier in PD that is named after its address, so the
+ * barriers are also the membership list.
+ */
 
 import { type Logger, Rounds, type Timers } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
@@ -7,10 +10,10 @@ import type { GrpcPdClient } from '../../pd/rpc/index.ts';
 import { EVENT_FORMAT } from '../../sql/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 
-/** How often garbage collection is told what the log still needs, and how long it waits for a node that is gone. */
+/** The renewal interval and the lifetime of a node's GC barrier. */
 const HOLD_MS = 10_000;
 const HOLD_SECONDS = 24 * 3600;
-/** What a node has its hold under, with its address behind it. */
+/** The prefix of a barrier's name, which is followed by the node's address. */
 const BARRIER = 'shoal-binlog ';
 
 interface MembersOptions {
@@ -27,20 +30,21 @@ export class BinlogMembers {
     this.#options = options;
   }
 
-  /** Whoever is away for less than a day is one of them. */
+  /** Returns the addresses of all nodes, including those that have been down for less than a day. */
   async addresses(): Promise<readonly string[]> {
     const names = await this.#options.pd.gcBarriers();
     return names.filter((name) => name.startsWith(BARRIER)).map((name) => name.slice(BARRIER.length));
   }
 
-  /** Nothing is collected that the node needs. */
+  /** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */
   hold(address: string, node: BinlogNode): Rounds {
     const { pd, storage, timers, logger } = this.#options;
     const holds = new Rounds({
       timers,
       intervalMs: HOLD_MS,
       round: async () => {
-        // A stopped node needs nothing old, and gives its barrier up so that other stopped nodes do not wait for it.
+        // A node that has lost its history needs no old versions. It gives up its barrier, so that other nodes in the
+        // same state do not wait for it.
         if (node.hasLostHistory) await pd.setGcBarrier(`${BARRIER}${address}`, await storage.currentTs(), 1);
         else await pd.setGcBarrier(`${BARRIER}${address}`, node.neededAfter, HOLD_SECONDS);
       },
@@ -50,7 +54,7 @@ export class BinlogMembers {
     return holds;
   }
 
-  /** The log takes on the newest form of events as soon as all nodes know it. */
+  /** Upgrades the binlog to the newest event format once all nodes support it. */
   renewFormat(): Rounds {
     const { storage, timers, logger } = this.#options;
     const renewal = new Rounds({
@@ -62,7 +66,7 @@ export class BinlogMembers {
         await useNewestFormat(storage);
         renewal.close();
       },
-      failed: (error) => logger.warn({ err: error }, 'the binlog keeps the form that it has'),
+      failed: (error) => logger.warn({ err: error }, 'failed to upgrade the binlog event format; will retry'),
     });
     renewal.startNow();
     return renewal;

@@ -1,6 +1,6 @@
 /**
- * `shoal binlog`: writes the binary log of a cluster and serves it to the gateways, which hand it on to replicas and CDC tools.
- * Several of them write the same files.
+ * `shoal binlog`: a node that writes the binary log of a cluster and serves it to the gateways, which relay it to
+ * replicas and CDC tools. If there are several nodes, they write identical files.
  */
 
 import { ConfigError, type Env, type Logger, Metrics, Opened } from '../../base/index.ts';
@@ -28,10 +28,10 @@ import type { RunningRole } from '../run-role.ts';
 import { BinlogMembers } from './binlog-members.ts';
 import { openRoleStatus } from './role-status.ts';
 
-/** What is in the files is safe without an end in order. */
+/** The shutdown timeout. The files are safe even without a graceful shutdown. */
 const CLOSE_MS = 10_000;
 
-/** Waits as long as the cluster cannot be reached. Rejects with the first thing that fails. */
+/** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openBinlogRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
   const { binlog: settings } = config;
   const wanted = parseAddress(settings.addr);
@@ -105,7 +105,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
 
 function noOrderOfChanges(endpoints: readonly string[]): ConfigError {
   return new ConfigError(
-    `the stores of the cluster at ${endpoints.join(', ')} are TiKV, which keeps no order of the changes in a transaction: ` +
+    `the stores of the cluster at ${endpoints.join(', ')} are TiKV, which does not record the order of changes within a transaction: ` +
       'a binary log cannot be written from it',
   );
 }

@@ -1,4 +1,7 @@
-/** `shoal columnar`: holds its share of the columnar copies of a cluster, and computes parts of large queries for the gateways. */
+/**
+ * `shoal columnar`: a node that holds one shard of the cluster's columnar replicas and executes query fragments for the
+ * gateways.
+ */
 
 import { join } from 'node:path';
 import { ConfigError, type Env, type Logger, Metrics, Opened, TemporaryFiles } from '../../base/index.ts';
@@ -25,11 +28,12 @@ import type { RunningRole } from '../run-role.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 import { openRoleStatus } from './role-status.ts';
 
-/** Waits as long as the cluster cannot be reached. Rejects with the first thing that fails. */
+/** Starts the node, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openColumnarRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
   const { columnar: settings } = config;
   const wanted = parseAddress(settings.addr);
-  if (wanted.port === 0) throw new ConfigError('columnar.addr: others know the node by its port, which cannot be 0');
+  if (wanted.port === 0)
+    throw new ConfigError('columnar.addr: the port cannot be 0, because the node is registered under it');
   const address = advertised(settings['advertise-addr'], wanted);
   const opened = new Opened();
   try {
@@ -42,8 +46,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       (it) => it.close(),
     );
     const common = { pd, clock, timers, security, logger: log };
-    if (await hasTikvStores(common))
-      throw new ConfigError('the stores are TiKV, from which no columnar copies are made');
+    if (await hasTikvStores(common)) throw new ConfigError('columnar replicas are not supported on TiKV stores');
     const stores = opened.add(new GrpcStoreClient(common), (it) => it.close());
     const storage = opened.add(
       openClusterStorage({ pd, stores, clock, timers, random, gc: GARBAGE_COLLECTION }),
@@ -56,7 +59,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
       quotaBytes: Number.MAX_SAFE_INTEGER,
     });
     const columnar = columnarSettings(config, temporary, log, { feed });
-    if (columnar === undefined) throw new ConfigError('columnar.mode is off: there is nothing to do for this process');
+    if (columnar === undefined) throw new ConfigError('a columnar node cannot run with columnar.mode = off');
     const links = opened.add(new GrpcNodeLinks({ clock, security }), (it) => it.close());
     let node: ColumnarNode | undefined;
     const server = opened.add(new GrpcServer({ security, logger: log }), (it) => it.close());
@@ -84,7 +87,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
         directory: join(directory, 'columnar'),
         columnar: { ...columnar, automatic: undefined },
         temporaryFiles,
-        onRemoved: () => remove('it was taken out of the cluster'),
+        onRemoved: () => remove('the node was removed from the cluster'),
       }).catch(explained),
       (it) => it.close(),
     );
@@ -105,7 +108,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
         { role: 'columnar', address: wanted },
         { role: 'status', address: status.address },
       ],
-      greeting: `The columnar node is ready on ${addressText(wanted)}: ALTER TABLE … SET TIFLASH REPLICA 1 gives it something to do`,
+      greeting: `The columnar node is ready on ${addressText(wanted)}: add replicas with ALTER TABLE … SET TIFLASH REPLICA 1`,
       settle: status.settle,
       close: () => opened.close(),
       expelled,
@@ -118,5 +121,5 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
 
 function explained(error: unknown): never {
   if (!(error instanceof PdError) || error.kind !== 'invalid-value') throw error;
-  throw new ConfigError(`the placement driver does not take this columnar node: ${error.message}`);
+  throw new ConfigError(`PD rejected this columnar node: ${error.message}`);
 }

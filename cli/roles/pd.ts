@@ -1,4 +1,4 @@
-/** `shoal pd`: a placement driver in a process of its own, alone or one of several. */
+/** `shoal pd`: runs one member of the placement driver (PD) as a separate process. */
 
 import { ConfigError, type Env, type Logger, Metrics, MIN_KEY, Opened, pause } from '../../base/index.ts';
 import { GrpcServer, type RpcSecurity } from '../../base/rpc/index.ts';
@@ -34,11 +34,11 @@ import { openRoleStatus } from './role-status.ts';
 
 const MAX_SHOWN_REGIONS = 1000;
 const ALL_REGIONS = 100_000;
-/** How long one that is alone takes to begin, at most. */
+/** How long startup waits for a single-member PD to elect itself. */
 const START_LIMIT_MS = 10_000;
-const START_LOOK_MS = 5;
+const START_POLL_MS = 5;
 
-/** What `/status` shows: the members, and at the leader the stores and the first regions with their leaders. */
+/** Returns the contents of `/status`: the members and, on the leader, the stores and the first regions. */
 function clusterStatus(member: ReplicatedPd): Readonly<Record<string, unknown>> {
   const { driver, leader } = member;
   const group = {
@@ -104,7 +104,7 @@ function metricsOf(member: ReplicatedPd): Metrics {
   return metrics;
 }
 
-/** Throws ConfigError for what contradicts itself. */
+/** Decides whether this member bootstraps, joins or rebuilds a cluster. Throws ConfigError for conflicting settings. */
 function beginningOf(
   env: Env,
   { pd }: Config,
@@ -116,16 +116,19 @@ function beginningOf(
   if (stores.length > 0) {
     if (endpoints.length > 0 || group !== '')
       throw new ConfigError(
-        'pd: recover-from begins the placement drivers of a cluster anew; the others join this one',
+        'pd: recover-from cannot be combined with join or initial-cluster; rebuild one member and let the others join it',
       );
-    // Nobody of the lost group knows this member, should one of them come back.
+    // A fresh member id keeps the lost members from recognizing this one if they come back.
     const self = { memberId: newMemberId(env.random), name, address };
     const rebuild = async (known: ReadonlyMap<string, string>): Promise<ReadonlyMap<string, string>> =>
       rebuiltMap(known, await askStores(stores, { clock: env.clock, timers: env.timers, security, logger }));
     return { kind: 'rebuild', self, source: stores.join(','), rebuild };
   }
   if (endpoints.length > 0) {
-    if (group !== '') throw new ConfigError('pd: initial-cluster begins a cluster, join enters one; give one of them');
+    if (group !== '')
+      throw new ConfigError(
+        'pd: set either initial-cluster (for a new cluster) or join (for an existing one), not both',
+      );
     const { clock, timers } = env;
     return { kind: 'join', join: () => joinGroup({ endpoints, name, address, clock, timers, security, logger }) };
   }
@@ -142,7 +145,7 @@ function beginningOf(
   return { kind: 'group', members, isKnown };
 }
 
-/** Rejects with the first thing that fails (DiskError, ConfigError, Node's listen errors); then nothing stays open. */
+/** Starts the member. On failure (DiskError, ConfigError or a listen error), closes everything and rejects. */
 export async function openPdRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
   const { pd: settings } = config;
   const { clock, timers } = env;
@@ -199,7 +202,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
         metrics,
         status: () => clusterStatus(member),
         health: async () => {
-          if (member.leader === undefined) throw new Error('no placement driver leads');
+          if (member.leader === undefined) throw new Error('PD has no leader');
           await member.driver?.getTs();
         },
       },
@@ -213,7 +216,7 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
       greeting: `The placement driver is ready: give stores and gateways --pd ${addressText(address)}`,
       settle: status.settle,
       close: async () => {
-        // While the others can still be reached.
+        // Transfer leadership while the connections to the other members are still open.
         await member.handOver();
         await opened.close();
       },
@@ -224,9 +227,12 @@ export async function openPdRole(env: Env, config: Config, log: Logger): Promise
   }
 }
 
-/** One that is alone can work at once; others may have to wait for those that are started next. */
+/**
+ * Waits for a single-member PD to become the leader. With several members it does not wait, because the others may not
+ * have been started yet.
+ */
 async function untilLeadingAlone({ clock, timers }: Env, member: ReplicatedPd): Promise<void> {
   const endMs = clock.monotonicMs() + START_LIMIT_MS;
   while (member.members.length === 1 && member.driver === undefined && clock.monotonicMs() < endMs)
-    await pause(timers, START_LOOK_MS);
+    await pause(timers, START_POLL_MS);
 }

@@ -1,4 +1,4 @@
-/** The status port of a cluster role that has a data directory. */
+/** Opens the HTTP status port for a cluster role that has a data directory. */
 
 import type { Disk, Opened } from '../../base/index.ts';
 import type { RpcSecurity } from '../../base/rpc/index.ts';

@@ -1,4 +1,4 @@
-/** `shoal sql`: a MySQL gateway on a cluster. It keeps no data; any number of them work side by side. */
+/** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
 import type { GarbageHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
@@ -26,14 +26,16 @@ import type { RunningRole } from '../run-role.ts';
 import { type ColumnarNodesLink, openSqlFrontEnd } from '../sql-front-end.ts';
 import { exportMetric } from '../status/metric-definitions.ts';
 
-/** For what a gateway tells others when it ends. */
+/** The time allowed after draining for a gateway to deregister from the cluster. */
 const GOODBYE_MS = 5000;
 
 interface Below {
   readonly stores: GrpcStoreClient;
   readonly storage: ClusterStorage;
   readonly cluster: ClusterView;
-  /** TiKV's stores tell changes, but not in the order of statements, and not what they were before. */
+  /**
+   * The CDC feed. Undefined on TiKV, whose feed lacks the order of changes within a transaction and their old values.
+   */
   readonly feed: ChangeFeed | undefined;
   readonly garbage: GarbageHold;
   readonly binlog: RemoteLog | undefined;
@@ -53,7 +55,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
     it.close(),
   );
   const isTikv = await hasTikvStores({ pd, timers, logger: log });
-  if (isTikv) log.info('the stores are TiKV: without binary log and columnar copies, all is computed here');
+  if (isTikv) log.info('the stores are TiKV: the binary log, columnar replicas and coprocessor pushdown are disabled');
   const storage = opened.add(
     openClusterStorage({
       pd,
@@ -98,7 +100,7 @@ async function openStorage(env: Env, config: Config, log: Logger, opened: Opened
   };
 }
 
-/** Stores whose calls are refused for now, so that nobody waits for them. */
+/** Returns the stores whose circuit breaker is open. */
 function unreachable(stores: GrpcStoreClient): readonly StoreId[] {
   return [...stores.links()].filter(([, { isRefusing }]) => isRefusing).map(([id]) => id);
 }
@@ -119,7 +121,7 @@ function registerStoreMetrics(metrics: Metrics, stores: GrpcStoreClient): void {
   );
 }
 
-/** Waits as long as the cluster cannot be reached. Rejects with the first thing that fails. */
+/** Starts the gateway, waiting for as long as the cluster is unreachable. Rejects if a step fails. */
 export async function openSqlRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
   const opened = new Opened();
   try {

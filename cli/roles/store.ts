@@ -1,4 +1,4 @@
-/** `shoal store`: one store of a cluster in a process of its own. */
+/** `shoal store`: runs one storage node of a cluster as a separate process. */
 
 import { ConfigError, type Env, type Logger, Metrics, memoryShares, Opened } from '../../base/index.ts';
 import { GrpcServer } from '../../base/rpc/index.ts';
@@ -42,17 +42,22 @@ function statusOf({ store, storeId }: StoreNode): Readonly<Record<string, unknow
   return { storeId, clusterId: String(store.clusterId), leaders, ...store.statistics };
 }
 
-/** Ready when a placement driver knows the store; one that is new waits for it altogether. Rejects with the first thing that fails. */
+/**
+ * Starts the store and resolves once it is registered with PD. A new store cannot open at all until PD is reachable.
+ * Rejects if a step fails.
+ */
 export async function openStoreRole(env: Env, config: Config, log: Logger): Promise<RunningRole> {
   const { store: settings } = config;
   const wanted = parseAddress(settings.addr);
-  if (wanted.port === 0) throw new ConfigError('store.addr: a store keeps its port, so 0 cannot be one');
+  if (wanted.port === 0)
+    throw new ConfigError('store.addr: the port cannot be 0, because the store is registered under it');
   const statusAddress = statusAddressOf(wanted, settings['status-port']);
   const opened = new Opened();
   try {
     const security = await readSecurity(env.disk, config);
     const { clock, timers } = env;
-    // A store that knows its cluster is needed whether or not a placement driver is there.
+    // A store that already knows its cluster id opens without PD, because its regions need their replicas even while PD
+    // is down.
     const identity = await readStoreIdentity(env.disk, settings['data-dir']);
     const clusterId = identity && BigInt(identity.clusterId);
     const pd = opened.add(
@@ -74,7 +79,8 @@ export async function openStoreRole(env: Env, config: Config, log: Logger): Prom
     });
     const node = opened.add(
       await openStoreNode(env, {
-        expelled: (reason) => expel(`${reason.message}: it was given up while it was away, and its data with it`),
+        expelled: (reason) =>
+          expel(`${reason.message}: the store was removed while it was offline, so its data is obsolete`),
         directory: settings['data-dir'],
         pd,
         transport,

@@ -1,8 +1,9 @@
 /**
- * `shoal start --stores N`: one server of several processes, so that it uses more than one core of a large machine. They are
- * the roles of a cluster; the data is spread over the stores, and there once, for they share one machine.
+ * `shoal start --stores N`: runs one server as a local cluster of several processes, to use more than one CPU core.
+ * Data is spread over the stores without replication, because they share a machine.
  *
- * The directory is that of a server with one store: this is the first one, the others lie inside it.
+ * The first store uses the data directory itself, as a single-store server does. The other processes use
+ * subdirectories.
  */
 
 import { join } from 'node:path';
@@ -22,7 +23,7 @@ export interface SeveralStoresFlags {
   readonly endWithInput?: boolean;
 }
 
-/** Behind the port for SQL, as in a playground. */
+/** Port offsets from the SQL port, the same as in a playground. */
 const OFFSETS: Readonly<Record<PlaygroundRole, number>> = { sql: 0, pd: 10, store: 20, binlog: 40, columnar: 45 };
 const STATUS_OFFSET = 50;
 const PORTS = 100;
@@ -31,11 +32,11 @@ const MAX_PORT = 65_535;
 function layOut({ server, store, binlog, helper }: Config, stores: number): readonly PlannedProcess[] {
   const { 'sql-port': base, 'data-dir': directory } = server;
   if (base + PORTS - 1 > MAX_PORT)
-    throw new ConfigError(`--sql-port ${base}: several stores take ${PORTS} ports from there on`);
+    throw new ConfigError(`--sql-port ${base}: several stores need ${PORTS} consecutive ports up to ${MAX_PORT}`);
   const front = server['status-port'];
   if (front >= base && front < base + PORTS)
     throw new ConfigError(
-      `--status-port ${front}: several stores take the ${PORTS} ports from ${base} on for themselves`,
+      `--status-port ${front}: with several stores, the ${PORTS} ports starting at ${base} are reserved`,
     );
   const driver = `${HOST}:${base + OFFSETS.pd}`;
   const plan = (role: PlaygroundRole, number: number, own: string, words: readonly string[]): PlannedProcess => {
@@ -72,7 +73,7 @@ function layOut({ server, store, binlog, helper }: Config, stores: number): read
   ];
 }
 
-/** The binary log of a server with one store lies beside that; its writer has a directory of its own now. */
+/** Moves the binlog of a former single-store server into the data directory of the binlog node. */
 async function moveLog(directory: string): Promise<void> {
   const { disk } = realEnv;
   const names = await disk.list(directory).catch((error: unknown) => {
@@ -86,7 +87,10 @@ async function moveLog(directory: string): Promise<void> {
   }
 }
 
-/** One copy of everything: more would lie on the same disk. Only once, so that it can be set otherwise. */
+/**
+ * Sets max-replicas to 1, because more replicas would share one disk. This is done only once, so that the user can
+ * change it.
+ */
 async function keepOneReplica(driver: string): Promise<void> {
   const { clock, timers } = realEnv;
   const client = await GrpcPdClient.connect({
@@ -103,7 +107,7 @@ async function keepOneReplica(driver: string): Promise<void> {
   }
 }
 
-/** Runs until stopped, or until one of its processes ends: the server is all of them. Rejects with ConfigError, DiskError or PdError. */
+/** Runs until it is stopped or any of its processes exits. Rejects with ConfigError, DiskError or PdError. */
 export async function runSeveralStores(config: Config, flags: SeveralStoresFlags): Promise<void> {
   const { 'data-dir': directory } = config.server;
   const planned = layOut(config, flags.stores);
@@ -115,7 +119,7 @@ export async function runSeveralStores(config: Config, flags: SeveralStoresFlags
     ...(flags.config === undefined ? [] : ['--config', flags.config]),
     ...(flags.logLevel === undefined ? [] : ['--log-level', flags.logLevel]),
   ];
-  const group = new ProcessGroup({ common, onEnd: ({ name }, ending) => broke(`${name} has ended: ${ending}`) });
+  const group = new ProcessGroup({ common, onEnd: ({ name }, ending) => broke(`${name} has exited: ${ending}`) });
   const stopped = untilStopped(flags.endWithInput);
   const started = start(group, planned, config, flags.stores);
   let reason = await Promise.race([started, stopped, broken]);
@@ -125,13 +129,13 @@ export async function runSeveralStores(config: Config, flags: SeveralStoresFlags
   }
   const isBroken = (await Promise.race([broken, Promise.resolve(undefined)])) !== undefined;
   if (isBroken) {
-    process.stderr.write(`shoal: ${reason}; a server of several stores ends as a whole\n`);
+    process.stderr.write(`shoal: ${reason}; stopping the other processes of this server\n`);
     process.exitCode = 1;
   }
   await group.end();
 }
 
-/** Resolves with nothing when all serve. */
+/** Resolves when all processes are ready. */
 async function start(
   group: ProcessGroup,
   planned: readonly PlannedProcess[],
@@ -143,7 +147,7 @@ async function start(
   const isNew = (await storesIn(directory)) === 1;
   await realEnv.disk.makeDirectory(directory);
   if (isNew) await moveLog(directory);
-  // One that cannot start is told by its end.
+  // A process that fails to start is reported by the `onEnd` callback.
   const never = new Promise<never>(() => undefined);
   if (!(await group.start(of('pd')))) return never;
   const [first, ...others] = of('store');

@@ -1,4 +1,7 @@
-/** How many stores a server's directory has. One grows into several; several never become fewer, as each holds data. */
+/**
+ * The number of stores in a server's data directory, which is recorded in the file STORES. It can grow but not shrink,
+ * because each store holds data.
+ */
 
 import { ConfigError, realEnv } from '../../base/index.ts';
 import type { Config } from '../config.ts';
@@ -9,20 +12,20 @@ function fileOf(directory: string): string {
   return `${directory}/${NAME}`;
 }
 
-/** Of a directory that has, or had, several; 1 otherwise. Throws ConfigError for a file that nobody wrote so. */
+/** Returns the recorded number of stores, or 1 if there is no record. Throws ConfigError if the file is malformed. */
 export async function storesIn(directory: string): Promise<number> {
   const bytes = await realEnv.disk.readFile(fileOf(directory));
   if (bytes === undefined) return 1;
   const count = Number(Buffer.from(bytes).toString());
   if (Number.isSafeInteger(count) && count > 1) return count;
-  throw new ConfigError(`${fileOf(directory)} cannot be read as the number of stores`);
+  throw new ConfigError(`${fileOf(directory)} does not contain a valid number of stores`);
 }
 
 export async function noteStores(directory: string, count: number): Promise<void> {
   await realEnv.disk.replaceFile(fileOf(directory), Buffer.from(`${count}\n`));
 }
 
-/** What `start` has to run. Throws ConfigError for what cannot be. */
+/** Returns the number of stores that `shoal start` must run. Throws ConfigError if the settings conflict. */
 export async function storesOf({ server }: Config): Promise<number> {
   const { 'data-dir': directory, stores: wanted, memory, init } = server;
   const former = memory ? 1 : await storesIn(directory);
@@ -34,11 +37,11 @@ export async function storesOf({ server }: Config): Promise<number> {
     );
   }
   if (count === 1) {
-    if (server.gateways > 1) throw new ConfigError('--gateways goes with --stores: one store has one');
+    if (server.gateways > 1) throw new ConfigError('several gateways require several stores: add --stores');
     return 1;
   }
-  if (memory) throw new ConfigError('--memory goes with one store');
-  if (init !== '') throw new ConfigError('--init goes with one store: give the script to `shoal shell` instead');
-  if (server['sql-port'] === 0) throw new ConfigError('--sql-port 0: several stores need ports that stay');
+  if (memory) throw new ConfigError('--memory requires a single store');
+  if (init !== '') throw new ConfigError('--init requires a single store: run the script with `shoal shell` instead');
+  if (server['sql-port'] === 0) throw new ConfigError('--sql-port 0: several stores need fixed ports');
   return count;
 }

@@ -19,7 +19,7 @@ export interface LoginFlags {
 
 function sslModeOf(text: string): SslMode {
   const mode = SSL_MODES.find((each) => each === text.toUpperCase());
-  if (mode === undefined) throw new InvalidArgumentError(`it is one of ${SSL_MODES.join(', ')}.`);
+  if (mode === undefined) throw new InvalidArgumentError(`Expected one of ${SSL_MODES.join(', ')}.`);
   return mode;
 }
 

@@ -1,4 +1,4 @@
-/** `shoal shell`: statements typed, piped in or given with -e, for any MySQL server. */
+/** `shoal shell`: a command-line client for any MySQL server. It reads statements from a terminal, a pipe or `-e`. */
 
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { homedir } from 'node:os';
@@ -13,9 +13,9 @@ import { type TextResult, tabbedText, tableText, verticalText } from './table-te
 
 export interface ShellOptions extends LoginFlags {
   readonly database: string | undefined;
-  /** Runs these instead of reading any. */
+  /** Statements to run instead of reading standard input. */
   readonly execute: string | undefined;
-  /** Tables also where no person reads. */
+  /** Print tables even if the output is not a terminal. */
   readonly table: boolean;
 }
 
@@ -26,13 +26,13 @@ interface ServerError extends Error {
 
 const HISTORY = join(homedir(), '.shoal_history');
 const MAX_HISTORY = 1000;
-/** Not written to a file that others may read one day. */
+/** Lines that match may contain a password, and are not saved in the history file. */
 const SECRET = /\b(identified|password)\b/i;
 const LEAVING = /^\s*(exit|quit|\\q)\s*;?\s*$/i;
 const ASKING = /^\s*(help|\\h|\\?\?)\s*;?\s*$/i;
-const HELP = `Statements may have many lines and end with ; or with \\G, which writes the rows one below the other.
-To look around: SHOW DATABASES;  USE name;  SHOW TABLES;  DESCRIBE name;
-Ctrl-C forgets what you have typed, exit or Ctrl-D leaves.
+const HELP = `Statements may span several lines and end with ; or with \\G, which prints rows vertically.
+To explore: SHOW DATABASES;  USE name;  SHOW TABLES;  DESCRIBE name;
+Ctrl-C clears the current statement. Type exit or press Ctrl-D to quit.
 
 `;
 const NUMBER_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 246]);
@@ -40,19 +40,19 @@ const NUMBER_TYPES: ReadonlySet<number> = new Set([0, 1, 2, 3, 4, 5, 8, 9, 13, 2
 const BYTES_TYPES: ReadonlySet<number> = new Set([16, 249, 250, 251, 252, 253, 254, 255]);
 const BINARY = 63;
 
-/** Answers the exit code. */
+/** Runs the shell and returns the exit code. */
 export async function runShell(options: ShellOptions): Promise<number> {
   let connection: Connection;
   try {
     connection = await logIn(options, options.database);
   } catch (error) {
     const { message, code } = error as { readonly message: string; readonly code?: string };
-    const reason = code === 'ECONNREFUSED' ? 'nobody listens there; start a server with `shoal start`' : message;
+    const reason = code === 'ECONNREFUSED' ? 'connection refused; start a server with `shoal start`' : message;
     process.stderr.write(`shoal: cannot connect to ${options.host}:${options.port}: ${reason}\n`);
     return 1;
   }
-  const isForPeople = options.table || process.stdout.isTTY === true;
-  const shell = new Shell(connection, isForPeople);
+  const isTabular = options.table || process.stdout.isTTY === true;
+  const shell = new Shell(connection, isTabular);
   try {
     if (options.execute !== undefined) return (await shell.run(binaryOf(`${options.execute};`))) ? 0 : 1;
     if (process.stdin.isTTY === true) return await converse(shell, connection);
@@ -78,11 +78,11 @@ class Shell {
   #text = '';
   #delimiter = ';';
   readonly #connection: Connection;
-  readonly #isForPeople: boolean;
+  readonly #isTabular: boolean;
 
-  constructor(connection: Connection, isForPeople: boolean) {
+  constructor(connection: Connection, isTabular: boolean) {
     this.#connection = connection;
-    this.#isForPeople = isForPeople;
+    this.#isTabular = isTabular;
   }
 
   get isInStatement(): boolean {
@@ -93,7 +93,10 @@ class Shell {
     this.#text = '';
   }
 
-  /** Runs every statement that ends in this binary string; false as soon as one fails. */
+  /**
+   * Adds a binary string to the input and runs every statement that is now complete. Returns false as soon as one
+   * fails.
+   */
   async run(text: string): Promise<boolean> {
     const command = /^delimiter[ \t]+([^ \t\r\n]+)$/i.exec(trimmed(text));
     if (command !== null && !this.isInStatement) {
@@ -101,7 +104,7 @@ class Shell {
       return true;
     }
     this.#text += text;
-    // Whether a long statement has ended is only looked at where it might have.
+    // Avoid rescanning a long statement unless the new text could terminate it.
     if (!text.includes(this.#delimiter) && !/\\g/i.test(text)) return true;
     for (let next = this.#next(); next !== undefined; next = this.#next()) {
       this.#text = next.rest;
@@ -126,7 +129,7 @@ class Shell {
       const [result, fields] = await this.#connection.query(sql);
       const seconds = `(${((performance.now() - startedMs) / 1000).toFixed(2)} sec)`;
       if (Array.isArray(result)) this.#writeRows(result as (Buffer | null)[][], fields ?? [], isVertical, seconds);
-      else if (this.#isForPeople) writeOk(result as ResultSetHeader, seconds);
+      else if (this.#isTabular) writeOk(result as ResultSetHeader, seconds);
       return true;
     } catch (error) {
       const { errno, sqlState, message } = error as ServerError;
@@ -144,9 +147,9 @@ class Shell {
       rows: rows.map((row) => row.map((value, i) => textOf(value, fields[i]))),
     };
     if (isVertical) process.stdout.write(verticalText(result));
-    else if (!this.#isForPeople) process.stdout.write(tabbedText(result));
+    else if (!this.#isTabular) process.stdout.write(tabbedText(result));
     else if (rows.length > 0) process.stdout.write(tableText(result));
-    if (this.#isForPeople) process.stdout.write(`${countOf(rows.length)} ${seconds}\n\n`);
+    if (this.#isTabular) process.stdout.write(`${countOf(rows.length)} ${seconds}\n\n`);
   }
 }
 
@@ -166,12 +169,12 @@ function writeOk({ affectedRows, info }: ResultSetHeader, seconds: string): void
   process.stdout.write(`Query OK, ${rows} ${seconds}\n${info === '' ? '' : `${info.trim()}\n`}\n`);
 }
 
-/** A script on standard input ends with the first statement that fails. */
+/** Runs a script from standard input, and stops at the first statement that fails. */
 async function readAll(shell: Shell): Promise<number> {
   for await (const line of scriptLines(process.stdin)) {
     if (!(await shell.run(`${line}\n`))) return 1;
   }
-  // The last one needs no semicolon.
+  // The last statement needs no semicolon.
   return !shell.isInStatement || (await shell.run(';')) ? 0 : 1;
 }
 
@@ -181,7 +184,9 @@ function readHistory(): string[] {
 
 async function converse(shell: Shell, connection: Connection): Promise<number> {
   const [[row]] = (await connection.query('SELECT VERSION()')) as unknown as [[[Buffer]]];
-  process.stdout.write(`Connected to ${row[0]}. Statements end with ; or \\G. Leave with exit, ask with help.\n\n`);
+  process.stdout.write(
+    `Connected to ${row[0]}. Statements end with ; or \\G. Type help for help, or exit to quit.\n\n`,
+  );
   const lines = createInterface({
     input: process.stdin,
     output: process.stdout,
@@ -215,6 +220,6 @@ function keepHistory(history: readonly string[]): void {
   try {
     writeFileSync(HISTORY, `${kept.join('\n')}\n`, { mode: 0o600 });
   } catch {
-    // A home that cannot be written to costs the history only.
+    // If the home directory is not writable, only the history is lost.
   }
 }

@@ -1,13 +1,13 @@
-/** Results as text: a table for people, tabs for programs, a line per column for wide rows. As MySQL's client writes them. */
+/** Formats result sets as the mysql client does: as a table, as tab-separated lines, or vertically. */
 
 export interface TextResult {
   readonly names: readonly string[];
-  /** Which columns hold numbers, which stand at the right. */
+  /** Which columns are numeric, and therefore right-aligned. */
   readonly isNumber: readonly boolean[];
   readonly rows: readonly (readonly (string | null)[])[];
 }
 
-// What moves the cursor or changes the terminal is shown instead of done.
+// Control characters are escaped, so that data cannot move the cursor or reconfigure the terminal.
 const CONTROL = /[\u0000-\u001f\u007f-\u009f]/g;
 
 function visible(value: string | null): string {
@@ -50,7 +50,7 @@ export function verticalText({ names, rows }: TextResult): string {
 
 const ESCAPES: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t', '\0': '\\0', '\\': '\\\\' };
 
-/** For programs: a line per row, with what would be taken for a separator escaped. */
+/** Formats one tab-separated line for each row, with separators inside values escaped. */
 export function tabbedText({ names, rows }: TextResult): string {
   const line = (row: readonly (string | null)[]): string =>
     `${row.map((value) => (value ?? 'NULL').replace(/[\n\t\0\\]/g, (character) => ESCAPES[character] ?? '')).join('\t')}\n`;

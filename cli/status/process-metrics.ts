@@ -1,4 +1,4 @@
-/** What every process tells Prometheus of the machine that it runs on. */
+/** Prometheus metrics that every process exports: free disk space and certificate expiry. */
 
 import { X509Certificate } from 'node:crypto';
 import type { Disk, Metrics } from '../../base/index.ts';
@@ -6,14 +6,17 @@ import { exportMetric } from './metric-definitions.ts';
 
 export function registerDisk(metrics: Metrics, disk: Disk, directory: string): void {
   exportMetric(metrics, 'shoal_disk_free_bytes', () =>
-    // A disk that does not even say that has other alerts.
+    // If even this call fails, other alerts will report the disk.
     disk.freeBytes(directory).catch(() => Number.NaN),
   );
 }
 
 type Pem = string | Uint8Array;
 
-/** By what they are for; undefined: there is none. Replaced files count once the process has read them. */
+/**
+ * `uses` maps each purpose to its certificate, if there is one. A replaced file shows only after the process has read
+ * it.
+ */
 export function registerCertificates(
   metrics: Metrics,
   uses: Readonly<Record<string, Pem | (() => Promise<Pem>) | undefined>>,

@@ -1,16 +1,19 @@
-/** What the status port answers. */
+/** The HTTP routes of the status port: `/metrics`, `/status`, `/live`, `/health` and the status page. */
 
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
 import type { Answering, StatusSource } from './status-server.ts';
 
-/** Longer than any wait of a process that serves, shorter than the patience of a load balancer. */
+/**
+ * The timeout of the health check: longer than any delay in a healthy process, and shorter than a load balancer's
+ * timeout.
+ */
 const HEALTH_LIMIT_MS = 2_000;
 
 async function problemOf(source: StatusSource): Promise<string | undefined> {
   let timer: NodeJS.Timeout | undefined;
   const late = new Promise<string>((resolve) => {
-    timer = setTimeout(() => resolve(`no answer within ${HEALTH_LIMIT_MS} ms`), HEALTH_LIMIT_MS);
+    timer = setTimeout(() => resolve(`the health check timed out after ${HEALTH_LIMIT_MS} ms`), HEALTH_LIMIT_MS);
   });
   try {
     return await Promise.race([source.health().then(() => undefined), late]);
@@ -27,7 +30,7 @@ async function routes(source: StatusSource): Promise<Hono> {
     context.text(await source.metrics.render(), 200, { 'content-type': source.metrics.contentType }),
   );
   app.get('/status', (context) => context.json(source.status()));
-  // Whoever restarts processes asks this: one that waits for others is not mended by that.
+  // The liveness probe always succeeds, because a restart does not help a process that is waiting for other nodes.
   app.get('/live', (context) => context.json({ status: 'ok' }));
   app.get('/health', async (context) => {
     const problem = await problemOf(source);

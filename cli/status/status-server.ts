@@ -1,6 +1,7 @@
 /**
- * The status port: a page for people where there is SQL, `/metrics` for Prometheus, `/status` for scripts and people, `/health`
- * for load balancers, `/live` for whoever restarts processes that hang. What answers is loaded with the first question, so that a start need not wait for it.
+ * The HTTP server of the status port. It serves `/metrics` for Prometheus, `/status` as JSON, `/health` for load
+ * balancers, `/live` for liveness probes and, on SQL servers, the status page. The routes are loaded lazily to keep
+ * startup fast.
  */
 
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -10,25 +11,28 @@ import type { StatusPage } from './page/status-page.ts';
 
 export interface StatusSource {
   readonly metrics: Metrics;
-  /** Contents of `/status`. */
+  /** Returns the contents of `/status`. */
   status(): Readonly<Record<string, unknown>>;
-  /** Tries what everything else depends on; rejects when that fails. What takes too long has failed, too. */
+  /** Checks the process's dependencies and rejects if one fails. A check that times out also counts as failed. */
   health(): Promise<void>;
-  /** Answers `/`. */
+  /** Loads the status page that is served at `/`. */
   readonly page?: (() => Promise<StatusPage>) | undefined;
 }
 
-/** Resolves when a request is answered. */
+/** Handles a request, and resolves when the response has been sent. */
 export type Answering = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 export interface StatusServer {
   readonly address: Address;
-  /** Loads what answers, if nobody has asked yet: the files may be replaced while this process runs. */
+  /**
+   * Loads the routes if no request has done so yet, because an upgrade may replace the program files while the process
+   * runs.
+   */
   settle(): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Rejects when the port is taken. */
+/** Rejects if the port is in use. */
 export function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
   let loaded: Promise<Answering> | undefined;
   const load = (): Promise<Answering> => {

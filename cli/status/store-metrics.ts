@@ -1,4 +1,4 @@
-/** What a store tells Prometheus. */
+/** Registers the Prometheus metrics of a store. */
 
 import type { Metrics } from '../../base/index.ts';
 import type { Store } from '../../tikv-lite/index.ts';

@@ -1,4 +1,4 @@
-/** Sends spans to an OpenTelemetry collector, over HTTP. Loaded only where one is named. */
+/** Exports trace spans to an OpenTelemetry collector with OTLP over HTTP. Loaded only if a collector is configured. */
 
 import { type Context, context, ROOT_CONTEXT, type Span, SpanKind, SpanStatusCode, trace } from '@opentelemetry/api';
 import { AsyncLocalStorageContextManager } from '@opentelemetry/context-async-hooks';
@@ -16,7 +16,7 @@ import type { TraceSettings } from './trace-settings.ts';
 const KINDS = { server: SpanKind.SERVER, client: SpanKind.CLIENT } as const;
 
 export interface OpenTracer extends Tracer {
-  /** Sends what is left. */
+  /** Flushes the remaining spans. */
   close(): Promise<void>;
 }
 
@@ -27,7 +27,7 @@ export function openTracer({ url, sampleRatio, isParentBased, attributes }: Trac
   const provider = new BasicTracerProvider({
     resource: resourceFromAttributes({ 'service.version': version, ...attributes }),
     sampler: isParentBased ? new ParentBasedSampler({ root }) : root,
-    // It keeps a bounded number of spans, and drops the others.
+    // The batch processor buffers a bounded number of spans and drops the excess.
     spanProcessors: [new BatchSpanProcessor(exporter)],
   });
   const spans = provider.getTracer('shoal', version);
@@ -52,7 +52,7 @@ function attributesOf({ attributes }: SpanOptions): Readonly<Record<string, stri
   return attributes?.() ?? {};
 }
 
-/** That of a span elsewhere; a new trace begins where the bytes are none. */
+/** Returns the context of a remote parent span. If `parent` is malformed, a new trace begins. */
 function contextOf(parent: Uint8Array): Context {
   if (parent.length !== TRACE_PARENT_BYTES) return ROOT_CONTEXT;
   const text = Buffer.from(parent).toString('hex');

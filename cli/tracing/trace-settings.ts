@@ -1,5 +1,5 @@
 /**
- * Combines the `[trace]` configuration with OpenTelemetry's environment variables. The configuration wins where both say something.
+ * Combines the `[trace]` configuration with OpenTelemetry's environment variables. The configuration takes precedence.
  *
  * https://opentelemetry.io/docs/specs/otel/configuration/sdk-environment-variables/
  */

@@ -43,7 +43,7 @@ function harmedForms(bytes: Buffer, isRecord: boolean): readonly (readonly [Buff
   changed[bytes.length >> 1]! ^= 1;
   return [
     [changed, /does not match its checksum/],
-    [bytes.subarray(0, -40), /has \d+ bytes in place of|ends early/],
+    [bytes.subarray(0, -40), /has \d+ bytes instead of|unexpected end of file/],
   ];
 }
 
@@ -96,9 +96,9 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   for (const [statement, reason] of [
     ["BACKUP DATABASE * TO 'local:///letters'", /^8124 .*not empty and holds no backups \(mine.txt\)/],
     ["BACKUP DATABASE * TO 'gcs://bucket'", /gcs:\/\/ is not supported/],
-    ["BACKUP DATABASE * TO 's3://shop/x?secret-access-key=hush&what=1'", /^8124 .*there is no parameter 'what'/],
+    ["BACKUP DATABASE * TO 's3://shop/x?secret-access-key=hush&what=1'", /^8124 .*unknown parameter 'what'/],
     ["BACKUP DATABASE * TO TO 's3://shop/x?secret-access-key=hush'", /^1064 .*secret-access-key=xxxxxx'/],
-    ["BACKUP DATABASE * TO 'here'", /names no directory/],
+    ["BACKUP DATABASE * TO 'here'", /is not an absolute path/],
     ["BACKUP DATABASE shop TO 'local:///b'", /^1235 /],
     ["RESTORE DATABASE * FROM 'local:///nothing'", /^8125 .*there is no backup/],
   ] as const)
@@ -124,7 +124,7 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   await using fresh = await openBackedServer(disk, NEW);
   await refusesHarmed(disk, fresh);
   const restore = "RESTORE DATABASE * FROM 'local:///backup' RESTORED_TS =";
-  assert.match(await refusal(fresh, `${restore} '2099-01-01'`), /reaches until .*: choose that, or 'end'/);
+  assert.match(await refusal(fresh, `${restore} '2099-01-01'`), /ends at .*: choose an earlier time, or 'end'/);
   await run(fresh, `${restore} '${moment}'`);
   for (const [i, sql] of CHECKS.entries()) assert.deepEqual(await fresh.rows(sql), wanted[i], sql);
   await run(fresh, "INSERT INTO shop.item (name) VALUES ('new')");

@@ -78,7 +78,7 @@ export async function comesBack(target: string): Promise<void> {
     await kill(playground);
     await rm(data, { recursive: true, force: true });
 
-    assert.match((await run(process.execPath, [mainScript, 'verify', target])).stdout, /are as they were written/);
+    assert.match((await run(process.execPath, [mainScript, 'verify', target])).stdout, /backup verified/);
     playground = await PlaygroundProcess.start(['--data-dir', data, ...PARTS]);
     await shoal(playground, 'restore', target, '--until', moment);
     for (const name of ['sql-1', 'sql-2']) {

@@ -58,10 +58,13 @@ test('a copy writes what changed, and brings back everything', async () => {
   await disk.replaceFile(file, changed);
   const { faults } = await verifyTarget(target);
   assert.match(faults.join('\n'), new RegExp(`${link?.ts}/000001.data is damaged`));
-  assert.match(faults.join('\n'), new RegExp(`${copies[3]?.ts}/\\d+.data rests on .*${link?.ts}.*, which is damaged`));
+  assert.match(
+    faults.join('\n'),
+    new RegExp(`${copies[3]?.ts}/\\d+.data depends on .*${link?.ts}.*, which is damaged`),
+  );
   await disk.replaceFile(file, bytes);
   await disk.remove(`/backup/copies/${whole.ts}`);
-  assert.match((await verifyTarget(target)).faults.join('\n'), /rests on copies\/\d+\/\d+.data, which is missing/);
+  assert.match((await verifyTarget(target)).faults.join('\n'), /depends on copies\/\d+\/\d+.data, which is missing/);
   await using last = await openBackedServer(disk, NEW);
   await assert.rejects(
     last.sql.query(`RESTORE DATABASE * FROM ${TARGET}`),

@@ -26,7 +26,7 @@ function mounted() {
 test('a second machine is refused until the first has released the lock', async () => {
   const { world, a, b } = mounted();
   const lock = await world.settle(b.target.lock());
-  await assert.rejects(world.settle(a.target.lock()), /another process is writing a copy/);
+  await assert.rejects(world.settle(a.target.lock()), /another process is writing a backup/);
   await world.settle(lock.release());
   await world.settle((await world.settle(a.target.lock())).release());
   assert.deepEqual(await a.target.list(''), []);

@@ -21,12 +21,12 @@ test('an URL is read with the parameters of BR and the variables of AWS', () => 
 
 test('an URL that cannot be used is refused without its secrets', () => {
   for (const [url, reason] of [
-    ['s3:///folder', /names no bucket/],
+    ['s3:///folder', /no valid bucket name/],
     ['s3://shop/x?secret-access-key=hush', /no credentials for s3:\/\/shop\/x: the URL needs both/],
     ['s3://shop/x?endpoint=ftp://hush', /the endpoint is not of the form/],
     ['s3://shop/x?endpoint=http://me:hush@host', /the endpoint is not of the form/],
-    ['s3://shop/x?acces-key=hush', /there is no parameter 'acces-key', but endpoint, /],
-    ['s3://shop/x?force-path-style=hush', /force-path-style is/],
+    ['s3://shop/x?acces-key=hush', /unknown parameter 'acces-key'; the parameters are endpoint, /],
+    ['s3://shop/x?force-path-style=hush', /force-path-style must be/],
   ] as const)
     assert.throws(
       () => s3LocationOf(url, {}),

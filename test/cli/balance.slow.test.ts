@@ -104,5 +104,5 @@ test('two stores join and take their share, one leaves, while clients on every g
   await clients.stop();
   assert.deepEqual([clients.surprises, clients.lost], [[], []]);
   assert.ok(await isBalanced(urls[1] ?? ''));
-  assert.equal(playground.log.includes('has ended'), false, playground.log);
+  assert.equal(playground.log.includes('has exited'), false, playground.log);
 });

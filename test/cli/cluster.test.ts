@@ -172,9 +172,9 @@ test('what cannot work is refused with its reason', async () => {
   const storeDirectory = join(directory, store?.name ?? '');
   const second = ['--pd', address, '--addr', '127.0.0.1:1', '--data-dir', storeDirectory, ...status];
   assert.match(await refused(['store', ...second]), /in use by another process/);
-  assert.match(await refused(['store', '--addr', '127.0.0.1:0']), /a store keeps its port/);
+  assert.match(await refused(['store', '--addr', '127.0.0.1:0']), /the port cannot be 0/);
   assert.match(await refused(['sql', '--pd', 'nonsense']), /HOST:PORT/);
-  assert.match(await refused(['store', '--labels', 'zone']), /store\.labels: labels are written KEY=VALUE/);
-  assert.match(await refused(['sql', '--labels', 'zone=a b']), /server\.labels\.zone: not the value of a label/);
-  assert.match(await refused(['store', '--ca', '/tmp/ca.pem']), /go together/);
+  assert.match(await refused(['store', '--labels', 'zone']), /store\.labels: expected labels as KEY=VALUE/);
+  assert.match(await refused(['sql', '--labels', 'zone=a b']), /server\.labels\.zone: invalid label value/);
+  assert.match(await refused(['store', '--ca', '/tmp/ca.pem']), /must be set together/);
 });

@@ -83,8 +83,8 @@ test('two stores of three are lost; the cluster goes on from the third, and they
 
   const asked = await ctl('recover');
   assert.notEqual(asked.code, 0, 'it asks first');
-  assert.match(asked.text, /Given up for good: store/);
-  assert.match(asked.text, /goes on from/);
+  assert.match(asked.text, /Stores to remove permanently: \d/);
+  assert.match(asked.text, /recovered from/);
   assert.match(asked.problem, /nothing was changed/);
 
   const recovering = ctl('recover', '--yes', ...ids.map(String));
@@ -94,7 +94,7 @@ test('two stores of three are lost; the cluster goes on from the third, and they
   await driver.end('SIGKILL');
   const { code, text, problem } = await recovering;
   assert.equal(code, 0, `${text}\n${problem}`);
-  assert.match(text, /Every key has a region that works again/);
+  assert.match(text, /All regions are available again/);
   await driver.start();
 
   const fresh = await connect();

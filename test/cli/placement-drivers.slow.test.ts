@@ -119,7 +119,7 @@ test('what contradicts itself, or would forget promises, is refused with the way
   const address = `127.0.0.1:${port}`;
   const fresh = ['--addr', address, '--data-dir', join(directory, 'fresh')];
   const group = cluster.drivers.map(({ name, host, port: at }) => `${name}=${host}:${at}`).join(',');
-  assert.match(await refused([...fresh, '--initial-cluster', group, '--join', address]), /give one of them/);
+  assert.match(await refused([...fresh, '--initial-cluster', group, '--join', address]), /not both/);
   assert.match(await refused([...fresh, '--name', 'x', '--initial-cluster', group]), /no member is called x/);
   assert.match(await refused([...fresh, '--initial-cluster', 'a=b=c:d']), /HOST:PORT/);
   assert.match(await refused([...fresh, '--name', 'pd', '--initial-cluster', group]), /but it serves/);

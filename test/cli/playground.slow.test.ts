@@ -88,7 +88,7 @@ test('ctl tells of members, stores, regions and settings, and changes them', asy
   await assert.rejects(ctl('why', 'store', '99'), /store 99 is not known/);
   await assert.rejects(
     run(process.execPath, [mainScript, 'ctl', '--pd', '127.0.0.1:1', 'stores']),
-    /no placement driver answers at 127\.0\.0\.1:1; --pd says where it is/,
+    /cannot reach PD at 127\.0\.0\.1:1; use --pd to give its address/,
   );
 });
 
@@ -142,7 +142,7 @@ test('a stopping gateway turns unready and lets a transaction end; its command b
   assert.match(await health.text(), /the server is stopping/);
   await busy.query('UPDATE d.t SET v = 31 WHERE id = 3');
   await busy.query('COMMIT');
-  const [, command = ''] = await playground.says(/sql-2 has ended: exit code 0\. To start it again: shoal (.*)/);
+  const [, command = ''] = await playground.says(/sql-2 has exited: exit code 0\. To start it again: shoal (.*)/);
   const again = spawn(process.execPath, [mainScript, ...command.split(' ')], { stdio: ['ignore', 'pipe', 'inherit'] });
   await once(again.stdout, 'data');
   assert.deepEqual(await rowsOf(await connect('sql-2'), 'SELECT v FROM d.t WHERE id = 3'), [[31]]);
@@ -154,6 +154,6 @@ test('a stopping gateway turns unready and lets a transaction end; its command b
 test('what cannot be had is refused with the reason', async () => {
   const refused = (...words: readonly string[]): Promise<unknown> =>
     run(process.execPath, [mainScript, 'playground', '--data-dir', directory, ...words]);
-  await assert.rejects(refused('--store', '0'), /--store 0: a playground has 1 to 20 of them/);
-  await assert.rejects(refused('--base-port', '65500'), /takes 100 ports from there on/);
+  await assert.rejects(refused('--store', '0'), /--store 0: the count must be from 1 to 20/);
+  await assert.rejects(refused('--base-port', '65500'), /needs 100 consecutive ports/);
 });

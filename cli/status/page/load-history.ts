@@ -1,14 +1,17 @@
-/** How many queries a second there were lately, and how long they took: differences of what the server counts. */
+/**
+ * Computes recent throughput and latency percentiles for the status page, from differences between samples of the
+ * server's counters.
+ */
 
 import { QueryFigures } from '../../../sql/index.ts';
 
-/** Looks that are kept, one a second at most. */
-const MAX_LOOKS = 120;
+/** The number of samples to keep. At most one is taken per second. */
+const MAX_SAMPLES = 120;
 const LEAST_INTERVAL_MS = 1_000;
-/** Durations are those of the last looks within this time. */
+/** Rates and percentiles are computed over this window. */
 const WINDOW_MS = 15_000;
 
-interface Look {
+interface Sample {
   readonly atMs: number;
   readonly counts: readonly number[];
   readonly errors: number;
@@ -17,10 +20,10 @@ interface Look {
 export interface Load {
   readonly queriesPerSecond: number;
   readonly errorsPerSecond: number;
-  /** Undefined while there were no queries. */
+  /** Undefined if there were no queries in the window. */
   readonly medianMs: number | undefined;
   readonly slowestMs: number | undefined;
-  /** Queries a second between the looks, the newest last. */
+  /** Queries per second between consecutive samples, oldest first. */
   readonly course: readonly number[];
 }
 
@@ -32,22 +35,22 @@ function sum(values: Iterable<number>): number {
 
 export class LoadHistory {
   readonly #figures: QueryFigures;
-  readonly #looks: Look[] = [];
+  readonly #samples: Sample[] = [];
 
   constructor(figures: QueryFigures) {
     this.#figures = figures;
   }
 
-  /** Takes a look at `atMs` (monotonic) and tells of the time before it. */
-  look(atMs: number): Load {
-    const looks = this.#looks;
-    const last = looks.at(-1);
+  /** Takes a sample at the monotonic time `atMs` and returns the recent load. */
+  sample(atMs: number): Load {
+    const samples = this.#samples;
+    const last = samples.at(-1);
     if (last === undefined || atMs - last.atMs >= LEAST_INTERVAL_MS) {
-      looks.push({ atMs, counts: [...this.#figures.counts], errors: sum(this.#figures.errors.values()) });
-      if (looks.length > MAX_LOOKS) looks.shift();
+      samples.push({ atMs, counts: [...this.#figures.counts], errors: sum(this.#figures.errors.values()) });
+      if (samples.length > MAX_SAMPLES) samples.shift();
     }
-    const newest = looks.at(-1)!;
-    const before = looks.find((look) => newest.atMs - look.atMs <= WINDOW_MS) ?? newest;
+    const newest = samples.at(-1)!;
+    const before = samples.find((sample) => newest.atMs - sample.atMs <= WINDOW_MS) ?? newest;
     const seconds = Math.max(0.001, (newest.atMs - before.atMs) / 1000);
     const counts = newest.counts.map((count, at) => count - before.counts[at]!);
     return {
@@ -55,15 +58,15 @@ export class LoadHistory {
       errorsPerSecond: (newest.errors - before.errors) / seconds,
       medianMs: quantileMs(counts, 0.5),
       slowestMs: quantileMs(counts, 0.99),
-      course: looks.slice(1).map((look, at) => {
-        const earlier = looks[at]!;
-        return ((sum(look.counts) - sum(earlier.counts)) * 1000) / (look.atMs - earlier.atMs);
+      course: samples.slice(1).map((sample, at) => {
+        const earlier = samples[at]!;
+        return ((sum(sample.counts) - sum(earlier.counts)) * 1000) / (sample.atMs - earlier.atMs);
       }),
     };
   }
 }
 
-/** Within its class a duration is as likely as any other. */
+/** Estimates a quantile from the histogram, with linear interpolation inside a bucket. */
 function quantileMs(counts: readonly number[], share: number): number | undefined {
   const total = sum(counts);
   if (total === 0) return undefined;

@@ -1,4 +1,7 @@
-/** What the status page does by itself: it asks for its newest state, and copies a line. Without scripts it stays as it was. */
+/**
+ * The browser script of the status page, which refreshes the page and implements the copy buttons. Without JavaScript
+ * the page is static.
+ */
 
 export const PAGE_SCRIPT = `
 const EVERY_MS = 3000;

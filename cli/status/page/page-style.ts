@@ -1,4 +1,7 @@
-/** The status page's look: light and dark as the reader's system, one column on a narrow screen. */
+/**
+ * The style sheet of the status page. It follows the system's light or dark mode, and uses one column on narrow
+ * screens.
+ */
 
 export const PAGE_STYLE = `
 :root {

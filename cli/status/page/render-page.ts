@@ -1,4 +1,4 @@
-/** The status page as HTML. `html` escapes every value, so that users' text stays text. */
+/** Renders the status page as HTML. The `html` template escapes every value, so user data cannot inject markup. */
 
 import { html, raw } from 'hono/html';
 import type { ResultRow } from '../../../sql/index.ts';
@@ -11,23 +11,23 @@ type Html = ReturnType<typeof html>;
 
 export interface PageState {
   readonly version: string;
-  /** Why the server cannot do its work; undefined when it can. */
+  /** Why the health check fails, or undefined if the server is healthy. */
   readonly problem: string | undefined;
   readonly host: string;
   readonly port: number;
   readonly connections: number;
   readonly load: Load;
   readonly view: ServerView;
-  /** Sent back with what the page asks to be done. */
+  /** The CSRF token that forms on the page send back. */
   readonly token: string;
-  /** Lets the page's own script and style run, and no other. */
+  /** The Content-Security-Policy nonce for the page's own script and style. */
   readonly nonce: string;
 }
 
 interface Column {
   readonly title: string;
   readonly isNumber?: boolean;
-  /** Long text, which has a line of its own on a narrow screen. */
+  /** Whether the column holds long text, which gets its own line on narrow screens. */
   readonly isText?: boolean;
   cell(row: ResultRow): unknown;
 }
@@ -67,7 +67,7 @@ ${rows.map((row) => html`<tr>${columns.map((column) => html`<td class="${kind(co
 </table></div>`;
 }
 
-/** `empty`: what an empty list means. */
+/** `empty` is the text to show if there are no rows. */
 function section(title: string, answer: Answer, columns: readonly Column[], empty: string): Html {
   if (typeof answer === 'string') return html`<section><h2>${title}</h2><p class="bad">${answer}</p></section>`;
   const body = answer.length === 0 ? html`<span class="quiet">${empty}</span>` : table(columns, answer);

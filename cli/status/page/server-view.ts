@@ -1,9 +1,11 @@
-/** What the status page shows of a server, asked for in SQL: whoever wants the same figures can ask the same. */
+/**
+ * The SQL queries behind the status page. They read only system tables, so users can run the same queries themselves.
+ */
 
 import { openOwnSession, type ResultRow, resultOf, type SqlLayer } from '../../../sql/index.ts';
 
-/** By the name of a part of the page. */
-const QUESTIONS = {
+/** The query for each section of the page. */
+const QUERIES = {
   running: `SELECT ID, USER, HOST, DB, TIME, STATE, LEFT(INFO, 400) AS QUERY FROM information_schema.CLUSTER_PROCESSLIST
     WHERE COMMAND NOT IN ('Sleep', 'Binlog Dump', 'Binlog Dump GTID') AND ID <> 0 ORDER BY TIME DESC, ID LIMIT 30`,
   waits: `SELECT r.trx_mysql_thread_id AS WAITING, b.trx_mysql_thread_id AS HOLDER, LEFT(r.trx_query, 400) AS QUERY,
@@ -27,19 +29,19 @@ const QUESTIONS = {
     GROUP BY s.STORE_ID, s.ADDRESS, s.STORE_STATE_NAME, s.CAPACITY, s.AVAILABLE ORDER BY s.STORE_ID LIMIT 100`,
 } as const;
 
-export type Part = keyof typeof QUESTIONS;
+export type Part = keyof typeof QUERIES;
 
-/** Rows, or why there are none to be had. */
+/** The rows of a query, or its error message. */
 export type Answer = readonly ResultRow[] | string;
 
 export type ServerView = Readonly<Record<Part, Answer>>;
 
-/** One after the other on a session of the server's own; never rejects. */
+/** Runs the queries in sequence on an internal session. A query that fails yields its error message. */
 export async function viewServer({ sessions }: Pick<SqlLayer, 'sessions'>): Promise<ServerView> {
   const session = openOwnSession(sessions);
   try {
     const view: Partial<Record<Part, Answer>> = {};
-    for (const [part, question] of Object.entries(QUESTIONS) as [Part, string][]) {
+    for (const [part, question] of Object.entries(QUERIES) as [Part, string][]) {
       view[part] = await resultOf(session, question).catch((error: unknown) =>
         error instanceof Error ? error.message : String(error),
       );

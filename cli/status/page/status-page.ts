@@ -1,7 +1,9 @@
 /**
- * The routes of the status page: what it shows, and the button that ends a statement. Visitors log in with an account that has the
- * PROCESS privilege, and end statements if that account may. While root has no password, a browser on this machine counts as root,
- * as a client of the MySQL port could.
+ * The routes of the status page: `/` and `/kill`.
+ *
+ * Visitors log in with an account that has the PROCESS privilege, and can kill the statements that this account may
+ * kill. While root has no password, a browser on this machine is treated as root, which a local MySQL client could log
+ * in as anyway.
  */
 
 import { randomBytes, timingSafeEqual } from 'node:crypto';
@@ -25,15 +27,15 @@ export interface StatusPageOptions {
   readonly server: Pick<MySqlServer, 'figures' | 'connectionCount'>;
   readonly clock: Clock;
   readonly version: string;
-  /** Of the MySQL port. */
+  /** The address of the MySQL port. */
   readonly address: Address;
 }
 
-/** Many readers share one look at the server. */
+/** Query results are cached for this long and shared between visitors. */
 const VIEW_LASTS_MS = 1_000;
 
 const ROOT = 'root';
-/** Names under which a browser on this machine asks; a foreign name that leads here belongs to a foreign page. */
+/** The Host headers of a local browser. Any other name that resolves to this machine may be a DNS rebinding attack. */
 const OWN_NAMES = /^(localhost|127\.\d+\.\d+\.\d+|\[::1\])(:\d+)?$/;
 
 export class StatusPage {
@@ -47,17 +49,17 @@ export class StatusPage {
     this.#load = new LoadHistory(options.server.figures);
   }
 
-  /** `problem` answers why the server cannot do its work. */
+  /** `problem` returns the reason why the health check fails, if it does. */
   mount(app: Hono, problem: () => Promise<string | undefined>): void {
     app.get('/', async (context) => {
-      // The page reloads itself, and without a password there is no login to record each time.
+      // The page refreshes itself, so passwordless access skips the login, which would be recorded every time.
       if (await this.#isOpenRoot(context)) return this.#show(context, await problem());
       return this.#withSession(context, async () => this.#show(context, await problem()));
     });
     app.post('/kill', (context) => this.#withSession(context, (session) => this.#kill(context, session)));
   }
 
-  /** Runs `body` with the rights of who asks; 401 for those who may not. */
+  /** Runs `body` in a session of the visitor's account. Responds with 401 if the login fails. */
   async #withSession(context: Context, body: (session: SqlSession) => Promise<Response>): Promise<Response> {
     const { sessions } = this.#options.sql;
     if (sessions.requiresSecureTransport) {
@@ -120,7 +122,7 @@ export class StatusPage {
       host: address.host,
       port: address.port,
       connections: server.connectionCount,
-      load: this.#load.look(clock.monotonicMs()),
+      load: this.#load.sample(clock.monotonicMs()),
       view: await this.#serverView(),
       token: this.#token,
       nonce,
@@ -155,14 +157,17 @@ function addressOf(context: Context): string {
   return (getConnInfo(context).remote.address ?? '').replace(/^::ffff:/, '');
 }
 
-/** Returns undefined without a password: such accounts are for this machine, and a proxy on it speaks for others. */
+/**
+ * Returns undefined for an empty password. Passwordless accounts are only for local clients, and a local proxy may
+ * forward remote ones.
+ */
 function basicCredentials({ req }: Context): { readonly user: string; readonly password: string } | undefined {
   const [, encoded = ''] = /^Basic (\S+)$/i.exec(req.header('authorization') ?? '') ?? [];
   const [, user, password] = /^([^:]*):(.+)$/s.exec(Buffer.from(encoded, 'base64').toString('utf8')) ?? [];
   return user === undefined || password === undefined ? undefined : { user, password };
 }
 
-/** Whether the request came neither through a proxy nor from a foreign page. */
+/** Returns whether the request has a loopback Host header and did not pass through a proxy. */
 function isDirect({ req }: Context): boolean {
   const isForwarded = (req.header('x-forwarded-for') ?? req.header('forwarded')) !== undefined;
   return !isForwarded && OWN_NAMES.test(req.header('host') ?? '');

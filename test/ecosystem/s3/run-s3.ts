@@ -69,7 +69,7 @@ async function saysWhatIsWrong(endpoint: string): Promise<void> {
     const good = urlOf(endpoint, 'x');
     for (const [url, reason] of [
       [urlOf(way.endpoint, 'x'), /cannot be reached at http:\/\/127\.0\.0\.1:\d+: \w+/],
-      [good.replace(BUCKET, 'nothing-here'), /NoSuchBucket.*make the bucket first/],
+      [good.replace(BUCKET, 'nothing-here'), /NoSuchBucket.*create the bucket first/],
       [good.replace('secret%2F', 'wrong'), /SignatureDoesNotMatch/],
       [good.replace(ACCESS_KEY, 'AKNOBODY'), /InvalidAccessKeyId|AccessDenied/],
     ] as const) {

@@ -109,7 +109,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     const directory = join(tmpdir(), `shoal-no-binlog-${process.pid}`);
     await assert.rejects(
       promisify(execFile)(process.execPath, [shoal, ...binlog, '--data-dir', directory]),
-      /TiKV, which keeps no order of the changes in a transaction/,
+      /TiKV, which does not record the order of changes within a transaction/,
     );
     await connection.end();
   },

@@ -68,7 +68,7 @@ async function untilMissed(connection: Connection): Promise<void> {
 
 /** As the playground says that it is done. */
 async function startAgain(playground: PlaygroundProcess): Promise<ChildProcess> {
-  const [, words = ''] = await playground.says(new RegExp(`${KILLED} has ended.*: shoal (.*)`));
+  const [, words = ''] = await playground.says(new RegExp(`${KILLED} has exited.*: shoal (.*)`));
   const script = playground.child.spawnargs[1]!;
   return spawn(process.execPath, [script, ...words.split(' ')], { stdio: 'ignore' });
 }

@@ -60,7 +60,7 @@ test('REQUIRE X509, SUBJECT and ISSUER let in who has a certificate of the autho
   assert.deepEqual(await letIn({}), ['encrypted']);
 
   await writeFile(join(directory, 'ca.pem'), 'no certificate');
-  await assert.rejects(certificateIn(realEnv.disk, realEnv.clock, directory), /ca\.pem is no certificate/);
+  await assert.rejects(certificateIn(realEnv.disk, realEnv.clock, directory), /ca\.pem is not a PEM certificate/);
 });
 
 test('a random password is told once and lets its account in', async (t) => {
