@@ -2,12 +2,12 @@
 
 import type * as ast from '../../parser/index.ts';
 
-/** The columns that an expression names itself. */
+/** Returns the column references of an expression, excluding those in subqueries. */
 export function columnReferences(node: ast.Expression): readonly ast.ColumnReference[] {
   return node.kind === 'column' ? [node] : childExpressions(node).flatMap(columnReferences);
 }
 
-/** Whether it is computed over several rows of its own block. */
+/** Returns whether the expression contains an aggregate or window function of its own query block. */
 export function hasAggregate(node: ast.Expression): boolean {
   return node.kind === 'aggregate' || node.kind === 'window-function' || childExpressions(node).some(hasAggregate);
 }
@@ -19,7 +19,7 @@ export function hasWindowCall(node: ast.Expression): boolean {
 
 const SUBQUERIES: ReadonlySet<string> = new Set(['exists', 'subquery']);
 
-/** Direct operands; those of a subquery belong to another block. */
+/** Returns the direct operands. Subqueries have none, because their expressions belong to another query block. */
 function childExpressions(node: ast.Expression): readonly ast.Expression[] {
   if (SUBQUERIES.has(node.kind)) return [];
   const found: ast.Expression[] = [];
@@ -41,7 +41,7 @@ function collect(value: unknown, into: ast.Expression[]): void {
   for (const item of Object.values(value)) collect(item, into);
 }
 
-/** Whether a part of the tree passes the test, subqueries included. */
+/** Returns whether any node of the AST satisfies `test`, including nodes in subqueries. */
 export function containsNode(tree: unknown, test: (node: { readonly kind: unknown }) => boolean): boolean {
   if (Array.isArray(tree)) return tree.some((item) => containsNode(item, test));
   if (tree === null || typeof tree !== 'object' || tree instanceof Uint8Array) return false;

@@ -1,4 +1,7 @@
-/** Aggregate calls: bound once per distinct call of a block, referred to by their output column. */
+/**
+ * Binds aggregate function calls. Each distinct call in a query block is bound once and then referenced through its
+ * output column.
+ */
 
 import {
   type AggregateDescriptor,
@@ -40,10 +43,13 @@ export function bindAggregate(binder: ExpressionBinder, node: ast.AggregateFunct
 }
 
 /**
- * An aggregate over columns of enclosing blocks alone belongs to the innermost of those, or where the clause there takes no
- * aggregates, to the next block on the way here that does. One over no column at all belongs to the next block that takes it.
- * Undefined for one of this block, as whatever has another aggregate in its arguments. Throws 1111 for one that would stand in
- * another of the same block, and under sql_mode ANSI for one that no enclosing block takes.
+ * Binds an aggregate that belongs to an enclosing query block. An aggregate that uses only outer columns belongs to the
+ * innermost block that supplies one of them or, if the clause there allows no aggregates, to the next block inwards
+ * that does. An aggregate without columns belongs to the nearest block that allows it.
+ *
+ * Returns undefined if the aggregate belongs to the current block, which is always so when its arguments contain
+ * another aggregate. Throws 1111 if it would be nested in another aggregate of the same block, or, under sql_mode ANSI,
+ * if no enclosing block allows it.
  */
 function bindOutside(binder: ExpressionBinder, node: ast.AggregateFunction): Expression | undefined {
   const { block: own, takesAggregates: isTakenHere } = binder;
@@ -81,7 +87,7 @@ function bindFurtherOut(own: Block, node: ast.AggregateFunction): Expression | u
   return undefined;
 }
 
-/** How many blocks further out a column is found; infinity for none. */
+/** Returns how many query blocks outwards the column is found, or infinity if it is not found. */
 function levelOf(own: Block, reference: ast.ColumnReference): number {
   let level = 0;
   for (let block: Block | undefined = own; block !== undefined; block = block.outer, level++) {
@@ -94,7 +100,7 @@ export function bindSortItem(binder: ExpressionBinder, item: ast.OrderItem): Sor
   return { expression: binder.bind(item.expression), descending: item.descending };
 }
 
-/** GROUP_CONCAT(a, b ORDER BY 2): a number names an argument. */
+/** Resolves an ordinal to the argument at that position, as in GROUP_CONCAT(a, b ORDER BY 2). */
 function argumentAt(binder: ExpressionBinder, args: readonly Expression[], item: ast.OrderItem): SortItem | undefined {
   const { expression: ordinal, descending } = item;
   if (ordinal.kind !== 'integer') return undefined;

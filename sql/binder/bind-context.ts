@@ -1,6 +1,6 @@
 /**
- * What the binder shares over one statement: the schema it binds to, uid and parameter slot counters, and the subqueries
- * that are evaluated once, before the statement's own plan.
+ * The binder's state for one statement: the schema, the counters for column uids and parameter slots, and the
+ * uncorrelated subqueries that are evaluated once before the main plan.
  */
 
 import {
@@ -29,54 +29,61 @@ import type { MergedView } from './merged-view.ts';
 import type { FromScope, Relation, ScopeColumn } from './scope.ts';
 
 /**
- * Everything a plan depends on besides the statement. A plan that was made with an answer of `variable` or `userVariable`
- * beyond the key of the plan caches is kept by nobody.
+ * Everything that a plan depends on apart from the statement. A plan is not cached if it used a value from `variable`
+ * or `userVariable` that is not part of the plan cache key.
  */
 export interface PlanEnvironment {
   readonly catalog: CatalogSnapshot;
   readonly currentDatabase: string | null;
   readonly sqlMode: SqlMode;
   readonly collationConnection: Collation;
-  /** System variables that types depend on, and `@@x` and `@x` while their types are inferred. */
+  /** Returns a system variable. Used for variables that affect types, and to infer the type of `@@x`. */
   variable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
   userVariable(name: string): TypedValue;
-  /** Types of `?` markers or of literal slots; undefined where unknown (PREPARE). */
+  /** The types of the `?` placeholders or literal slots. A type is undefined while it is unknown (during PREPARE). */
   readonly parameterTypes: readonly (FieldType | undefined)[];
-  /** Told the types that markers should have, as far as their uses say it; more than once for some. */
+  /**
+   * Receives the type that a placeholder should have, as inferred from its use. It may be called repeatedly for one
+   * placeholder.
+   */
   describeMarker?(index: number, type: FieldType): void;
   /** The client counts found rows instead of changed ones (CLIENT_FOUND_ROWS). */
   readonly countFoundRows: boolean;
-  /** The statement is a query of its own, whose tables may be read AS OF a timestamp; the session sees to it. */
+  /**
+   * The statement is a standalone query, so its tables may be read AS OF a timestamp. The session chooses the snapshot.
+   */
   readonly mayReadPast?: boolean | undefined;
-  /** Filters, partial aggregates and limits run on the stores where they can. */
+  /** Whether filters, partial aggregates and limits are pushed down to the stores where possible. */
   readonly pushDown?: boolean | undefined;
-  /** Tables that are read from their columnar copies where no hint says otherwise; absent: none. */
+  /**
+   * Returns whether the table is read from its columnar replica unless a hint says otherwise. If absent, no table is.
+   */
   isColumnar?(table: TableInfo): boolean;
-  /** Those that can be, should a hint say so. */
+  /** Returns whether the table has a columnar replica that a hint can select. */
   hasColumns?(table: TableInfo): boolean;
-  /** No hint leads to rows. */
+  /** If true, a hint cannot select the row store. */
   readonly readsOnlyColumns?: boolean | undefined;
-  /** What the statement needs to be allowed to do: binding adds columns and views to it. */
+  /** The privileges that the statement requires. Binding adds those for columns and views. */
   readonly needs: Need[];
-  /** What is known of the data of a table. */
+  /** Returns the statistics of a table. */
   figures(table: TableInfo): TableFigures;
-  /** Told the plan after each logical rule. */
+  /** Receives the plan after each logical optimizer rule. */
   trace?(rule: string, plan: LogicalPlan): void;
 }
 
-/** The table as privileges know it; a session may do anything with its own temporary tables. */
+/** Returns the table's name for privilege checks, or undefined for a temporary table, which needs no privileges. */
 export function guardOf(database: string, table: TableInfo): GuardedTable | undefined {
   return isTemporaryTable(table) ? undefined : { database, table: table.name };
 }
 
-/** A subquery without free columns: computed once per execution, its value put into parameter `slot`. */
+/** An uncorrelated subquery. It is evaluated once per execution, and its value is stored in parameter `slot`. */
 export interface InitialSubquery {
   readonly slot: number;
   readonly mode: 'scalar' | 'exists';
   readonly plan: LogicalPlan;
 }
 
-/** What a view's text was written under; without a collation it is that of whoever asks. */
+/** The settings under which a view was created. Without a collation, that of the current session is used. */
 export interface ViewSettings {
   readonly currentDatabase: string;
   readonly collationConnection?: Collation;
@@ -103,28 +110,28 @@ export class BindContext {
   #environment: PlanEnvironment;
   readonly resolveOptions: ResolveOptions;
   readonly initialSubqueries: InitialSubquery[] = [];
-  /** Literal slots whose value shaped the plan: it holds for these values only. */
+  /** Literal slots whose values influenced the plan. The plan is valid only for those values. */
   readonly fixedSlots = new Set<number>();
   readonly rowIdType: FieldType = { ...fieldTypes.bigint(), nullable: false };
-  /** Warnings that the statement gives each time it runs. */
+  /** Warnings that are raised on every execution of the statement. */
   readonly warnings: SqlWarning[] = [];
-  /** Literals and markers that were met while binding. */
+  /** The slots of the literals and placeholders that were bound. */
   readonly usedSlots = new Set<number>();
-  /** The one that may ask for SQL_CALC_FOUND_ROWS, where the statement is a query. */
+  /** If the statement is a query, the SELECT that may have SQL_CALC_FOUND_ROWS. */
   leadingSelect: Select | undefined;
-  /** The whole statement, where it is a query. */
+  /** The whole statement, if it is a query. */
   statement: QueryExpression | undefined;
-  /** What is bound is part of a table's definition. */
+  /** True when binding an expression of a table definition. */
   isOfTable = false;
   #setsVariables: boolean | undefined;
   readonly #steps: BinderSteps;
-  /** Ids of the stored tables that the statement names, also by way of views. */
+  /** The ids of the stored tables that the statement uses, directly or through views. */
   readonly namedTables = new Set<number>();
-  /** Those of them that it reads FOR UPDATE ('write') or only FOR SHARE ('read'). */
+  /** The tables that are read FOR UPDATE ('write') or only FOR SHARE ('read'), by id. */
   readonly lockingReads = new Map<number, 'read' | 'write'>();
-  /** Those that the statement names, and how: id → alias. */
+  /** The aliases of the temporary tables that the statement uses, by table id. */
   readonly temporaryTables = new Map<number, string>();
-  /** Set while the FROM of a statement that writes is bound: the views in it that can be written through. */
+  /** The updatable views in the FROM clause of a DML statement. Set only while that clause is being bound. */
   mergedViews: Map<Relation, MergedView> | undefined;
   readonly expansion = new Expansion();
   #uid = 0;
@@ -150,8 +157,9 @@ export class BindContext {
   }
 
   /**
-   * Binds the text of a view: in its own database, with no temporary table in sight. None of its literals are the
-   * statement's, and what it does is the business of its definer, or of whoever asks.
+   * Runs `bind` in the context of a view: with the view's database, and without temporary tables. The view's literals
+   * are not parameters of the statement, and its required privileges are collected separately, to be checked against
+   * the definer or the invoker.
    */
   inView<T>(view: Omit<ViewNeed, 'kind' | 'needs'>, settings: ViewSettings, bind: () => T): T {
     this.expansion.view();
@@ -167,8 +175,8 @@ export class BindContext {
   }
 
   /**
-   * The statement uses this table. The needs of its text normally include the table. If they resolved the name differently,
-   * SELECT is required here, so that no table is used unchecked.
+   * Records that the statement uses a table. The privileges derived from the AST normally include it already. If the
+   * name resolved differently there, SELECT is required here, so that no table is used unchecked.
    */
   needsTable(guarded: GuardedTable | undefined): void {
     if (guarded === undefined) return;
@@ -178,7 +186,7 @@ export class BindContext {
     needs.push({ kind: 'table', database, table, privileges: ['SELECT'] });
   }
 
-  /** FOR UPDATE blocks writers, so it takes a privilege that could block them anyway. */
+  /** FOR UPDATE blocks writers, so it requires a privilege that could block them anyway. */
   needsLock(guarded: GuardedTable | undefined): void {
     if (guarded === undefined) return;
     const anyOf = {
@@ -193,7 +201,7 @@ export class BindContext {
     if (guarded !== undefined) this.#environment.needs.push({ kind: 'table', ...guarded, privileges: ['DELETE'] });
   }
 
-  /** A column is used: its values, or only its name in `*`. */
+  /** Requires a privilege on a column. `isWildcard` means that the column comes from the expansion of `*`. */
   needsColumn(column: ScopeColumn, privilege: ColumnPrivilege = 'SELECT', isWildcard = false): void {
     const { relation, name } = column;
     if (relation.guarded !== undefined) this.needsNamed(relation.guarded, name, privilege, isWildcard);
@@ -203,13 +211,16 @@ export class BindContext {
     if (table !== undefined) needColumn(this.#environment.needs, privilege, table, column, isWildcard);
   }
 
-  /** A name that no table of the statement has: whoever may not read all of the first one is not told so. */
+  /**
+   * Requires SELECT on an unknown column of the first table, so that a user who may not read the whole table cannot
+   * learn which columns exist.
+   */
   needsUnknownColumn(scope: FromScope, name: string): void {
     const guarded = scope.relations[0]?.guarded;
     if (guarded !== undefined) needColumn(this.#environment.needs, 'SELECT', guarded, name);
   }
 
-  /** False where the plan does not account for every literal of its text. */
+  /** False if some literal of the statement is neither a parameter of the plan nor recorded as fixed. */
   get cacheable(): boolean {
     const { length } = this.#environment.parameterTypes;
     for (let slot = 0; slot < length; slot++) {
@@ -218,7 +229,10 @@ export class BindContext {
     return true;
   }
 
-  /** A user variable may have several values in one execution; else it is a constant to the plan, which is for this one only. */
+  /**
+   * Whether the statement may assign user variables. If it does not, a user variable is bound as a constant, and the
+   * plan is valid for one execution only.
+   */
   get setsVariables(): boolean {
     const { statement } = this;
     this.#setsVariables ??=
@@ -230,12 +244,12 @@ export class BindContext {
     return ++this.#uid;
   }
 
-  /** From now on no uid is below `count`: those are the positions in a row. */
+  /** Reserves the uids below `count` for use as column positions in a row. */
   reserveUids(count: number): void {
     this.#uid = Math.max(this.#uid, count);
   }
 
-  /** A parameter beyond the statement's own: correlated columns and initial subqueries. */
+  /** Allocates a parameter slot after the statement's own, for a correlated column or an initial subquery. */
   nextSlot(): number {
     return this.#slot++;
   }
@@ -249,7 +263,7 @@ export class BindContext {
   }
 
   bindQuery(node: QueryExpression, block: Block): BoundQuery {
-    // Nothing is written through the views of a query inside the statement.
+    // Views inside a subquery are never the target of a write.
     const { mergedViews } = this;
     this.mergedViews = undefined;
     try {
@@ -279,7 +293,7 @@ export class BindContext {
     }
   }
 
-  /** A statement names a temporary table once. Throws 1137. */
+  /** Records the use of a table. Throws 1137 if the statement uses a temporary table twice. */
   mention(table: TableInfo, alias: string): void {
     if (!isTemporaryTable(table)) {
       this.namedTables.add(table.id);
@@ -290,7 +304,7 @@ export class BindContext {
     this.temporaryTables.set(table.id, alias);
   }
 
-  /** Counts nested queries; MySQL's limit is 63 as well. */
+  /** Runs `bind` one nesting level deeper. As in MySQL, the limit is 63 levels. */
   nested<T>(bind: () => T, tooDeep: () => Error): T {
     if (this.#depth >= MAX_SUBQUERY_DEPTH) throw tooDeep();
     this.#depth++;

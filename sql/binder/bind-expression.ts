@@ -1,7 +1,7 @@
 /**
- * AST expressions to typed engine expressions. One binder serves one clause of one SELECT block: the clause decides which
- * names are visible and whether aggregates and window functions are allowed. Subqueries become pending Applies of the
- * block, or initial subqueries where they refer to nothing outside.
+ * Binds AST expressions to typed engine expressions. One binder serves one clause of one query block. The clause
+ * determines which names are visible and whether aggregates and window functions are allowed. Correlated subqueries
+ * become pending Apply operators of the block, and uncorrelated ones become initial subqueries.
  */
 
 import {
@@ -38,19 +38,22 @@ export interface ExpressionBinderOptions {
   readonly context: BindContext;
   readonly block: Block;
   readonly clause: ClauseName;
-  /** Where subqueries of this clause are applied. */
+  /** Collects the Apply operators for the subqueries of this clause. */
   readonly applies: PendingApply[];
-  /** Absent: aggregates are error 1111 here. */
+  /** If absent, an aggregate raises error 1111. */
   readonly aggregates?: AggregateCollector | undefined;
-  /** The arguments of an aggregate are bound. */
+  /** True while the arguments of an aggregate are being bound. */
   readonly isInAggregate?: boolean | undefined;
-  /** Absent: window functions are error 3593 here. */
+  /** If absent, a window function raises error 3593. */
   readonly windows?: WindowCollector | undefined;
-  /** Select list aliases: tried before or after the columns of FROM; `of rows`: after them, those that single rows decide. */
+  /**
+   * Whether select list aliases are tried before ('first') or after ('fallback') the columns of FROM. 'of rows' is like
+   * 'fallback', but allows only aliases that are computed from a single row.
+   */
   readonly aliases?: 'first' | 'fallback' | 'of rows' | 'none' | undefined;
-  /** HAVING sees these columns of FROM only. */
+  /** The only columns of FROM that are visible in HAVING. */
   readonly having?: HavingColumns | undefined;
-  /** DEFAULT, DEFAULT(c) and VALUES(c), where a statement has them. */
+  /** Resolves DEFAULT, DEFAULT(c) and VALUES(c) in statements that allow them. */
   readonly special?: SpecialReferences | undefined;
   /** Literals become part of the plan instead of parameters. */
   readonly fixLiterals?: boolean | undefined;
@@ -63,13 +66,13 @@ export interface SpecialReferences {
   insertedValue(column: ast.ColumnReference): Expression;
 }
 
-/** Uids of the columns of FROM that HAVING may name: those that are grouped, and those that are selected. */
+/** The uids of the FROM columns that HAVING may reference: the grouped ones and the selected ones. */
 export interface HavingColumns {
   readonly grouped: ReadonlySet<number>;
   readonly selected: ReadonlySet<number>;
 }
 
-/** Clauses whose subqueries may name expressions of the select list. */
+/** The clauses whose subqueries may reference select list aliases. */
 const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
   'field list',
   'group statement',
@@ -77,14 +80,14 @@ const LENDS_ALIASES: ReadonlySet<ClauseName> = new Set([
   'order clause',
 ]);
 
-/** Literals, and what functions answer in the connection's character set, are bytes under SET NAMES binary. */
+/** Under SET NAMES binary, converts literals and function results in the connection character set to binary strings. */
 function asBytes(expression: Expression): Expression {
   if (expression.type.collation !== textForBytes) return expression;
   const coercibility = coercibilityOf(expression);
   if (coercibility === 3) return { ...expression, type: { ...expression.type, collation: defaultCollation } };
   if (expression.kind !== 'constant') {
     const bytes = resolveConvertUsing(expression, binaryCollation, coercibility);
-    // What functions answer has one byte a character.
+    // A function result has one byte per character.
     return expression.kind === 'call' ? { ...bytes, type: { ...bytes.type, length: expression.type.length } } : bytes;
   }
   const value = expression.value === null ? null : Buffer.from(expression.value as string, 'utf8');
@@ -114,7 +117,10 @@ export class ExpressionBinder implements EnclosingClause {
     this.#options = options;
   }
 
-  /** The same clause with other permissions: arguments of aggregates and windows. */
+  /**
+   * Returns a binder for the same clause with different options, such as for the arguments of aggregates and window
+   * functions.
+   */
   with(changes: Partial<ExpressionBinderOptions>): ExpressionBinder {
     return new ExpressionBinder({ ...this.#options, ...changes });
   }
@@ -128,7 +134,7 @@ export class ExpressionBinder implements EnclosingClause {
     return resolveFunction(name, temporalOperands(name, args), this.context.resolveOptions);
   }
 
-  /** A single value; rows are error 1241. */
+  /** Binds a scalar expression. A row constructor raises error 1241. */
   bind(node: ast.Expression): Expression {
     const { indexed } = this.block.scope;
     const bound =
@@ -138,7 +144,10 @@ export class ExpressionBinder implements EnclosingClause {
     return asBytes(this.context.expansion.expression(bound));
   }
 
-  /** What a column is to take: a literal's text needs no way by bytes under SET NAMES binary. */
+  /**
+   * Binds a value that is assigned to a column. Under SET NAMES binary, a string literal need not be converted to bytes
+   * first.
+   */
   bindValue(node: ast.Expression): Expression {
     return node.kind === 'string' || node.kind === 'parameter' ? this.#bindNode(node) : this.bind(node);
   }
@@ -262,7 +271,10 @@ export class ExpressionBinder implements EnclosingClause {
     );
   }
 
-  /** In the arguments of an aggregate. Throws 1111 for an alias of what the rows of FROM alone do not have. */
+  /**
+   * Resolves an alias in the arguments of an aggregate. Throws 1111 if it cannot be computed from the FROM columns
+   * alone.
+   */
   #aliasOfRows(reference: ast.ColumnReference): Expression | undefined {
     const aliased = this.#aliased(reference);
     if (aliased === undefined || coveredBy(aliased, new Set(this.block.scope.columns.map(({ uid }) => uid))))
@@ -270,7 +282,9 @@ export class ExpressionBinder implements EnclosingClause {
     throw sqlErrors.invalidGroupFuncUse();
   }
 
-  /** VALUES(c) in a query: NULL, unless c is of the table whose ON DUPLICATE KEY UPDATE the query stands in. */
+  /**
+   * Binds VALUES(c) in a query. It is NULL unless the query is inside the ON DUPLICATE KEY UPDATE clause of c's table.
+   */
   #outerInsertedValue(reference: ast.ColumnReference): Expression {
     const { type } = this.#bindColumn(reference);
     const crossed: Block[] = [];
@@ -285,7 +299,7 @@ export class ExpressionBinder implements EnclosingClause {
     return { kind: 'constant', value: null, type: { ...type, nullable: true } };
   }
 
-  /** DEFAULT(c) in a query, where c is a column of a table. */
+  /** Binds DEFAULT(c) in a query, where c is a table column. */
   #defaultOf(reference: ast.ColumnReference | undefined): Expression {
     const found = reference === undefined ? undefined : this.block.scope.find(reference, this.clause);
     if (found !== undefined) this.context.needsColumn(found);
@@ -302,7 +316,9 @@ export class ExpressionBinder implements EnclosingClause {
     return reference.table === undefined ? this.block.aliases.find(reference.name.name, this.clause) : undefined;
   }
 
-  /** A grouped column goes before an alias of the same name, a selected one behind it. */
+  /**
+   * Resolves a name in HAVING. A grouped column takes precedence over an alias, and an alias over a selected column.
+   */
   #bindHavingColumn(reference: ast.ColumnReference, { grouped, selected }: HavingColumns): Expression | undefined {
     const aliased = this.#aliased(reference);
     const group = this.block.scope.among(grouped).find(reference, this.clause);
@@ -349,7 +365,7 @@ export class ExpressionBinder implements EnclosingClause {
     throw sqlErrors.badField(displayName(reference), this.clause);
   }
 
-  // ---- for subqueries of this clause ----------------------------------------------------------------------------------
+  // ---- Used by the subqueries of this clause ----
 
   get takesAggregates(): boolean {
     return this.aggregates !== undefined;
@@ -367,7 +383,10 @@ export class ExpressionBinder implements EnclosingClause {
     return bindAggregate(this, node);
   }
 
-  /** For the clause `from` of a subquery. Throws 1247 and 3594 for aliases of what is computed after it. */
+  /**
+   * Resolves an alias for the clause `from` of a subquery. Throws 1247 or 3594 if its value is computed after the
+   * subquery.
+   */
   findAlias(reference: ast.ColumnReference, from: ClauseName): Expression | undefined {
     const found = LENDS_ALIASES.has(this.clause) ? this.#aliased(reference) : undefined;
     if (found === undefined) {
@@ -382,7 +401,7 @@ export class ExpressionBinder implements EnclosingClause {
     return this.#beforeWindows(found, reference);
   }
 
-  /** Throws 3594 for an alias of what windows compute. */
+  /** Throws 3594 if the alias refers to the result of a window function. */
   #beforeWindows(aliased: Expression, reference: ast.ColumnReference): Expression {
     const uids = columnUids(aliased);
     if (this.windows?.windows.some(({ calls }) => calls.some((call) => uids.has(call.uid))) === true) {
@@ -394,7 +413,9 @@ export class ExpressionBinder implements EnclosingClause {
 
 const sources = new WeakMap<ScopeColumn, string>();
 
-/** A long condition names the same columns again and again. */
+/**
+ * Returns the column's qualified name. It is cached, because a long condition references the same columns many times.
+ */
 function sourceOf(column: ScopeColumn): string {
   let source = sources.get(column);
   if (source === undefined) {

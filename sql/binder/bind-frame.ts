@@ -1,4 +1,6 @@
-/** The frame of a window: ROWS and RANGE with their ends. MySQL refuses what can hold no rows, or none in a sensible order. */
+/**
+ * Binds ROWS and RANGE window frames. As in MySQL, a frame whose end is of an earlier kind than its start is rejected.
+ */
 
 import { Decimal, type Expression, type FieldType, resolveRangeBound, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
@@ -6,7 +8,7 @@ import { isExecutionConstant } from '../plan/expressions.ts';
 import type { FrameBound, SortItem, WindowFrame } from '../plan/logical-plan.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 
-/** `name` of the window, for messages. */
+/** `name` is the window's name, for error messages. */
 export function bindFrame(
   binder: ExpressionBinder,
   name: string,
@@ -47,7 +49,7 @@ function checkEnds(name: string, start: ast.FrameBound, end: ast.FrameBound): vo
   if (PLACES[start.kind] > PLACES[end.kind]) throw sqlErrors.windowFrameIllegal(name);
 }
 
-/** The number of rows, or how far the order key may be away. */
+/** Validates a frame offset: a row count for ROWS, or a distance from the ORDER BY value for RANGE. */
 function checkAmount(name: string, amount: Expression, isCount: boolean): void {
   if (!isExecutionConstant(amount) || (amount.kind === 'parameter' && amount.origin === 'subquery')) {
     throw sqlErrors.windowRangeBoundNotConstant(name);
@@ -56,11 +58,11 @@ function checkAmount(name: string, amount: Expression, isCount: boolean): void {
   const { class: kind } = amount.type;
   if (!isCount || kind === 'int') return;
   if (amount.kind === 'constant') throw sqlErrors.windowFrameIllegal(name);
-  // Drivers send numbers as DOUBLE, or as text.
+  // Client libraries send numbers as DOUBLE or as strings, so those types are accepted.
   if (kind === 'decimal') throw sqlErrors.wrongArguments('EXECUTE');
 }
 
-/** NULL counts for it. */
+/** NULL is treated as negative. */
 function isNegative(amount: Expression): boolean {
   if (amount.kind === 'call') return amount.name === 'unary -' && !isNegative(amount.args[0] as Expression);
   if (amount.kind !== 'constant') return false;
@@ -77,7 +79,7 @@ function isNumber({ class: kind }: FieldType): boolean {
   return kind === 'int' || kind === 'decimal' || kind === 'real';
 }
 
-/** What RANGE with a distance is measured by. */
+/** Returns the ORDER BY item to which the offsets of a RANGE frame apply. */
 function rangeKey(name: string, orderBy: readonly SortItem[], unit: string | undefined): SortItem {
   const [key] = orderBy;
   if (key === undefined || orderBy.length > 1) throw sqlErrors.windowRangeFrameOrderType(name);

@@ -1,4 +1,6 @@
-/** FROM: tables, views, derived tables, common table expressions and joins to a plan and the scope it gives. */
+/**
+ * Binds the FROM clause (tables, views, derived tables, common table expressions and joins) to a plan and a name scope.
+ */
 
 import { assertNever } from '../../base/index.ts';
 import { type Expression, sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -42,7 +44,7 @@ export interface BoundFrom {
 
 const ROW_ID_NAME = '_tidb_rowid';
 
-/** `locking` is for the tables that the clause names itself, not for those in derived tables. */
+/** `locking` applies to the tables that the clause names directly, not to those inside derived tables. */
 export function bindFrom(
   context: BindContext,
   outerBlock: Block,
@@ -89,7 +91,7 @@ function checkUniqueAliases(relations: readonly Relation[]): void {
   }
 }
 
-/** `left` is what a LATERAL reference may look at. */
+/** `left` holds the tables that a LATERAL reference may use. */
 function bindReference(
   context: BindContext,
   block: Block,
@@ -112,7 +114,7 @@ function bindReference(
 
 function bindTable(context: BindContext, block: Block, reference: ast.BaseTable): BoundFrom {
   if (reference.asOf !== undefined && context.environment.mayReadPast !== true) {
-    throw sqlErrors.invalidAsOf('as of timestamp belongs to a query of its own.');
+    throw sqlErrors.invalidAsOf('as of timestamp is allowed only in a standalone query.');
   }
   const name = reference.table.name.name;
   const alias = reference.alias?.name ?? name;
@@ -155,7 +157,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   return lock === undefined ? bound : { ...bound, plan: lockSources(bound.plan, lock, context.lockingReads) };
 }
 
-/** A table as a DataSource with all its public columns and the hidden row id. */
+/** Binds a table as a DataSource with all its public columns and the hidden row id. */
 function bindStoredTable(
   context: BindContext,
   table: TableInfo,
@@ -218,7 +220,7 @@ function tableColumns(context: BindContext, table: TableInfo, relation: Relation
   return { columns, offsets, scope: FromScope.of(scopeColumns, relation, indexed) };
 }
 
-/** Throws 1176 for an index that the optimizer does not see, whatever the hint is for. */
+/** Throws 1176 if a hint of any kind names an invisible index. */
 function refuseInvisible({ environment }: BindContext, table: TableInfo, hints: readonly ast.IndexHint[]): void {
   for (const { name } of hints.flatMap((hint) => hint.indexes)) {
     if (!table.indexes.some((index) => index.invisible && index.name.toLowerCase() === name.toLowerCase())) continue;
@@ -244,7 +246,7 @@ function checkIndexName(table: TableInfo, name: string, action: ast.IndexHint['a
   if (found === undefined && !(wanted === 'primary' && table.pkIsHandle)) {
     throw sqlErrors.keyDoesNotExist(name, table.name);
   }
-  // It is there, but was not when the transaction took its snapshot.
+  // The index exists now, but did not when the transaction took its snapshot.
   if (found?.state === 'none' && action === 'force') throw sqlErrors.tableDefChanged();
   return wanted;
 }
@@ -256,7 +258,7 @@ function bindView(context: BindContext, view: TableInfo, relation: Relation): Bo
   const names = view.view?.columns ?? [];
   const invalid = sqlErrors.viewInvalid(relation.database, view.name);
   if (names.length > 0 && names.length !== bound.output.length) throw invalid;
-  // Clients see the view as the table that its columns are of.
+  // The column metadata sent to clients names the view as the column's table.
   const output = bound.output.map((item, i): OutputColumn => {
     const column = names[i] ?? item.name;
     if (item.origin === undefined) return item;
@@ -332,7 +334,7 @@ function bindJoin(
 ): BoundFrom {
   const left = bindReference(context, block, reference.left, outerLeft);
   const visibleLeft = outerLeft === undefined ? left : { ...left, scope: outerLeft.scope.join(left.scope) };
-  // The table of a RIGHT JOIN is complete before the other side is looked at.
+  // The right table of a RIGHT JOIN is read first, so it cannot reference the left side.
   const isFirst = reference.type === 'right';
   const right = bindReference(context, block, reference.right, isFirst ? outerLeft : visibleLeft);
   const scopes = joinScopes(reference, left.scope, right.scope);
@@ -373,8 +375,8 @@ function joinPlans(
 }
 
 /**
- * A subquery of the ON clause is computed beside the rows of one side where it refers to that side only; else the inner side
- * is looked through for each outer row.
+ * Builds an outer join. A subquery in the ON clause that refers to only one side is applied to that side. Otherwise the
+ * inner side is evaluated again for each outer row.
  */
 function outerJoin(
   outer: LogicalPlan,
@@ -394,7 +396,7 @@ function outerJoin(
 }
 
 interface JoinScopes {
-  /** Both sides, for ON. */
+  /** The columns of both sides, which ON may reference. */
   readonly all: FromScope;
   readonly result: FromScope;
   equalities(context: BindContext): readonly Expression[];
@@ -449,7 +451,10 @@ function columnNamed(scope: FromScope, name: string, clause: 'from clause'): Sco
   return found;
 }
 
-/** The common columns once and first, from the side that is never NULL-extended; then the rest of both sides. */
+/**
+ * Returns the scope of a NATURAL or USING join: first the common columns, taken from the side that is never
+ * NULL-extended, then the remaining columns of both sides.
+ */
 function coalescedScope(reference: ast.Join, left: FromScope, right: FromScope, names: readonly string[]): FromScope {
   const lower = new Set(names.map((name) => name.toLowerCase()));
   const isCommon = (column: ScopeColumn): boolean => lower.has(column.name.toLowerCase());

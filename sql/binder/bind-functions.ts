@@ -1,4 +1,4 @@
-/** Function calls and the constructs of SQL's own syntax that are functions underneath. */
+/** Binds function calls, and the special SQL syntax (LIKE, CASE, CAST, ...) that is implemented by functions. */
 
 import { assertNever } from '../../base/index.ts';
 import {
@@ -113,7 +113,9 @@ export function bindSpecialForm(binder: ExpressionBinder, node: SpecialForm): Ex
   }
 }
 
-/** WEIGHT_STRING(x AS CHAR(n)) looks at n characters, and where there are fewer, at spaces; of bytes at those that are there. */
+/**
+ * WEIGHT_STRING(x AS CHAR(n)) uses n characters and pads shorter strings with spaces. Binary strings are not padded.
+ */
 function bindWeightString(binder: ExpressionBinder, node: ast.WeightStringFunction): Expression {
   const { as, length = 1 } = node;
   const bound = binder.bind(node.operand);
@@ -135,7 +137,9 @@ function sized(binder: ExpressionBinder, bound: Expression, as: 'char' | 'binary
   );
 }
 
-/** AT TIME ZONE takes a TIMESTAMP to UTC, the only zone that MySQL knows there. Throws 1298 and 3998. */
+/**
+ * Applies AT TIME ZONE, which converts a TIMESTAMP to UTC, the only zone that MySQL allows there. Throws 1298 or 3998.
+ */
 function castOperand(binder: ExpressionBinder, { operand, timeZone }: ast.CastExpression): Expression {
   const bound = binder.bind(operand);
   if (timeZone === undefined) return bound;
@@ -155,12 +159,15 @@ function text(binder: ExpressionBinder, value: string): Expression {
   return { kind: 'constant', value, type: { ...type, nullable: false } };
 }
 
-/** Arguments of functions shape their result type (ROUND(x, 2), NOW(3)), so their literals stay in the plan. */
+/**
+ * Returns a binder that keeps literals in the plan, because function arguments can affect the result type (ROUND(x, 2),
+ * NOW(3)).
+ */
 function fixed(binder: ExpressionBinder): ExpressionBinder {
   return binder.with({ fixLiterals: true });
 }
 
-/** Throws 1210: under NO_BACKSLASH_ESCAPES an escape character has to be one. */
+/** Throws 1210 if the escape character is empty under NO_BACKSLASH_ESCAPES. */
 function escapeOf(mark: Expression, needsOne: boolean): Expression {
   if (needsOne && mark.kind === 'constant' && mark.value === '') throw sqlErrors.wrongArguments('ESCAPE');
   return mark;
@@ -229,7 +236,7 @@ function bindJsonValue(binder: ExpressionBinder, node: ast.JsonValueFunction): E
   });
 }
 
-/** A literal; of a JSON result it is the document's text. */
+/** Converts a DEFAULT literal. If the result type is JSON, a string is parsed as a JSON document. */
 function defaultOf(value: ast.Expression, returning: FieldType | undefined): JsonNode {
   const isNegative = value.kind === 'unary' && value.operator === '-';
   const literal = isNegative ? value.operand : value;
@@ -239,7 +246,7 @@ function defaultOf(value: ast.Expression, returning: FieldType | undefined): Jso
   const sign = isNegative ? '-' : '';
   if (literal.kind === 'integer' || literal.kind === 'decimal') return Decimal.parse(`${sign}${literal.text}`) ?? null;
   if (literal.kind === 'null') return null;
-  throw sqlErrors.notSupportedYet('a default of JSON_VALUE that is no literal');
+  throw sqlErrors.notSupportedYet('a JSON_VALUE default that is not a literal');
 }
 
 /* ------------------------------------------------------------------ variables */

@@ -1,6 +1,7 @@
 /**
- * Conditions and orders over an expression that an index holds take the index's column in its place, so that everything
- * that finds an index for a column finds one for the expression. Both are compared by the text that the schema keeps.
+ * Matches expressions to functional indexes. In conditions and ORDER BY, an indexed expression is replaced by the
+ * index's hidden column, so ordinary index selection applies to it. Expressions are compared by the SQL text stored in
+ * the schema.
  */
 
 import type { Expression } from '../../engine/index.ts';
@@ -20,7 +21,7 @@ interface Binder {
 
 const CLAUSES: ReadonlySet<ClauseName> = new Set(['where clause', 'on clause', 'order clause']);
 
-/** A literal or a name alone is no expression of an index. */
+/** Literals and plain column names are never the expression of a functional index. */
 const PLAIN: ReadonlySet<ast.Expression['kind']> = new Set([
   'string',
   'integer',
@@ -34,7 +35,7 @@ const PLAIN: ReadonlySet<ast.Expression['kind']> = new Set([
   'column',
 ]);
 
-/** Which of their two arguments may be the array of a row. */
+/** For each function, the argument positions that may hold an indexed array. */
 const ARRAY_ARGUMENTS: Readonly<Record<string, readonly number[]>> = {
   'member of': [1],
   json_contains: [0],
@@ -55,7 +56,7 @@ export function bindIndexedExpression(
   return found && columnOf(found.column);
 }
 
-/** MEMBER OF, JSON_CONTAINS and JSON_OVERLAPS over an array that indexes hold: `bound`, with a note of them. */
+/** Annotates a MEMBER OF, JSON_CONTAINS or JSON_OVERLAPS call with the multi-valued indexes on its array argument. */
 export function withIndexedArrays(binder: Binder, node: ast.Expression, bound: Expression): Expression {
   if (bound.kind !== 'call' || !CLAUSES.has(binder.clause)) return bound;
   const args = node.kind === 'member-of' ? [node.operand, node.array] : node.kind === 'call' ? node.args : [];
@@ -103,7 +104,7 @@ function matching(
   return found;
 }
 
-/** The plan holds for these literals only. */
+/** Marks the plan as valid only for the current values of these literals. */
 function fixLiterals(context: BindContext, value: unknown): void {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return;
   if ('slot' in value && typeof value.slot === 'number' && value.slot >= 0) context.fixedSlots.add(value.slot);

@@ -1,4 +1,7 @@
-/** INSERT and REPLACE: which column gets which expression. Expressions see the table's columns by their offsets. */
+/**
+ * Binds INSERT, REPLACE and LOAD DATA: assigns an expression to each target column. The expressions reference table
+ * columns by offset.
+ */
 
 import { mapInSteps, runToCompletion, type Steps } from '../../base/index.ts';
 import { type Expression, type FieldType, type SqlWarning, sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -29,18 +32,18 @@ export type InsertItem = Expression | undefined;
 export interface BoundAssignment {
   readonly offset: number;
   /**
-   * ON DUPLICATE KEY UPDATE: over the row that stands in the way, the row that was to be inserted, and what else the query
-   * answers behind the columns of `offsets`.
+   * For ON DUPLICATE KEY UPDATE, the input is the existing row, then the row that was to be inserted, then the extra
+   * output columns of the source query.
    */
   readonly value: InsertItem;
-  /** What has to run before the value is there. */
+  /** The subquery that must run before the value is evaluated. */
   readonly subquery?: RowSubquery | undefined;
 }
 
-/** The first rows, where they are many and hold only literals. */
+/** The leading rows of a long VALUES list that contain only literals. They are bound lazily. */
 export interface BoundPlainRows {
   readonly count: number;
-  /** Bound now; `warn` hears what there is to say of its literals. */
+  /** Binds one row. `warn` receives the warnings about its literals. */
   row(at: number, warn: (warning: SqlWarning) => void): readonly InsertItem[];
 }
 
@@ -49,28 +52,31 @@ export interface BoundInsert {
   readonly table: TableInfo;
   readonly replace: boolean;
   readonly ignore: boolean;
-  /** Table column offsets that the items of a row stand for. */
+  /** The column offset for each item of a row. */
   readonly offsets: readonly number[];
-  /** The statement says which they are. */
+  /** Whether the statement has an explicit column list. */
   readonly namesColumns: boolean;
-  /** Of the statement's own, `plainRows` and `rows` together. */
+  /** The number of rows in the statement: `plainRows` plus `rows`. */
   readonly rowCount: number;
   readonly plainRows: BoundPlainRows | undefined;
   readonly rows: readonly (readonly InsertItem[])[];
-  /** INSERT … SELECT: its output columns stand for `offsets`. */
+  /** The query of INSERT … SELECT. Its output columns correspond to `offsets`. */
   readonly source: PreparedPlan | undefined;
-  /** Its columns, or the fields of a file. */
+  /** The output columns of `source`, or the fields of a loaded file. */
   readonly sourceItems: readonly InsertItem[];
-  /** LOAD DATA … SET: what else a row gets, over the row that its fields made. */
+  /** The assignments of LOAD DATA … SET, evaluated on the row built from the fields. */
   readonly sets: readonly BoundAssignment[];
   readonly onDuplicate: readonly BoundAssignment[];
-  /** Conditions of the views that the rows go through. */
+  /** The WITH CHECK OPTION conditions of the views that are written through. */
   readonly viewChecks: readonly ViewCheck[];
-  /** Where rows may go, where the statement says so. */
+  /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
   readonly partitions: readonly number[] | undefined;
-  /** For the initial subqueries of the row expressions. */
+  /** The plan that holds the initial subqueries of the row expressions. */
   readonly initial: PreparedPlan;
-  /** LOAD DATA … SET: they run again for every row, as they may read its variables or call stored functions. */
+  /**
+   * For LOAD DATA … SET: the initial subqueries run again for every row, because they may read user variables or call
+   * stored functions.
+   */
   readonly repeatsInitial?: boolean;
   readonly context: BindContext;
 }
@@ -124,7 +130,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
     return bound;
   });
   needBelowView(target, offsets, { replace: node.replace, changed: onDuplicate.map(({ offset }) => offset) });
-  // Last of all: the subqueries of the assignments are planned with it.
+  // Planning comes last, because it includes the subqueries of the assignments.
   const planned = yield* planLogical(logical ?? oneRow, context);
   return {
     database,
@@ -145,7 +151,7 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   };
 }
 
-/** Whether ON DUPLICATE KEY UPDATE means the written table, or the row that was to be inserted, by a name. */
+/** Returns whether a name in ON DUPLICATE KEY UPDATE refers to the target table or to the row alias. */
 function isOwnColumn(
   { rowAlias }: ast.Insert,
   table: TableInfo,
@@ -159,7 +165,7 @@ function isOwnColumn(
   );
 }
 
-/** 1423: a column that the view does not show cannot be left without a value. */
+/** Throws 1423 if a column that the view omits has no default value. */
 function checkViewDefaults(
   { sqlMode }: PlanEnvironment,
   { table, named }: InsertTarget,
@@ -178,7 +184,7 @@ function hasColumns({ columns }: Pick<ast.Insert, 'columns'>): boolean {
   return columns !== undefined && columns.length > 0;
 }
 
-/** VALUES ROW(…), ROW(…) means what VALUES (…), (…) does. */
+/** Rewrites VALUES ROW(…), ROW(…) to the equivalent VALUES (…), (…). */
 function withOwnRows(source: ast.Insert['source']): ast.Insert['source'] {
   if (source.kind !== 'query') return source;
   const { body, orderBy, limit, with: ctes } = source.query;
@@ -187,13 +193,13 @@ function withOwnRows(source: ast.Insert['source']): ast.Insert['source'] {
 }
 
 export interface LoadOptions {
-  /** Of all fields of the file. */
+  /** The type of every field of the file. */
   readonly fieldType: FieldType;
-  /** Errors of the data are warnings, and rows with taken keys are left out: what LOCAL means without REPLACE, too. */
+  /** Data errors become warnings, and rows with duplicate keys are skipped. LOCAL without REPLACE implies this. */
   readonly ignore: boolean;
 }
 
-/** LOAD DATA: the fields of a row are the items, without those that go into user variables. */
+/** Binds LOAD DATA. The items of a row are its fields, except those that are read into user variables. */
 export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, options: LoadOptions): BoundInsert {
   const context = newBindContext(environment);
   const given = node.columns.filter((column) => column.kind === 'column');
@@ -220,7 +226,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     namesColumns: node.columns.length > 0,
     ...NO_ROWS,
     source: undefined,
-    // The field of a generated column is read over.
+    // The field for a generated column is ignored.
     sourceItems: offsets.map((offset, index) => {
       const column = table.columns[offset];
       if (column === undefined || column.generated !== undefined) return undefined;
@@ -238,7 +244,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
   };
 }
 
-/** No offsets: all columns, none of them by name. */
+/** Requires INSERT on the given columns. An empty `offsets` means all columns. */
 function needsWritten(context: BindContext, { database, table }: WriteTarget, offsets: readonly number[]): void {
   const isWildcard = offsets.length === 0;
   for (const { name, offset } of table.columns) {
@@ -306,7 +312,7 @@ function* bindRows(
       return items;
     },
   };
-  // They are mostly alike: what is wrong with the first is told before anything is done.
+  // Rows are usually alike, so binding the first one reports most errors before execution starts.
   plainRows?.row(0, () => undefined);
   const before = plain?.count ?? 0;
   const bound = yield* mapInSteps(rows, (row, i) => bindRow(row, before + i));
@@ -329,8 +335,8 @@ interface ValueBinder {
 }
 
 /**
- * A subquery that is no value (`x IN (SELECT …)`) becomes part of one inside a query of its own, which is computed once.
- * Throws 1235 where a subquery needs the row.
+ * Returns a binder for row values. An expression with a subquery predicate (`x IN (SELECT …)`) is wrapped in a scalar
+ * subquery that is evaluated once. Throws 1235 if a subquery depends on the row.
  */
 function rowBinder(context: BindContext, scope: FromScope, special: SpecialReferences): ValueBinder {
   const applies: PendingApply[] = [];
@@ -361,7 +367,7 @@ function asSubquery(expression: ast.Expression): ast.ScalarSubquery {
   return { kind: 'subquery', query: queryOf([expression], expression), start, end };
 }
 
-/** The table's columns under `alias`, column i as uid `base + i`. */
+/** Returns a scope with the table's columns under `alias`. Column i has uid `base + i`. */
 function tableScope(
   { database, table }: WriteTarget,
   alias: string,
@@ -380,7 +386,10 @@ function tableScope(
   return FromScope.of(columns, relation);
 }
 
-/** DEFAULT(c) as a constant or expression; VALUES(c) only in ON DUPLICATE KEY UPDATE. */
+/**
+ * Resolves DEFAULT(c) to the column's default. VALUES(c) is meaningful only in ON DUPLICATE KEY UPDATE and is NULL
+ * elsewhere.
+ */
 export function defaultsOf(
   context: BindContext,
   { database, table }: WriteTarget,

@@ -1,4 +1,6 @@
-/** JSON_TABLE in FROM: its document, which may name columns of what stands before it, and its columns, nested ones included. */
+/**
+ * Binds JSON_TABLE: its columns, including nested ones, and its document, which may reference tables earlier in FROM.
+ */
 
 import {
   defaultCollation,
@@ -93,13 +95,13 @@ class TableShape {
   }
 }
 
-/** A default is a JSON text. */
+/** A DEFAULT value is parsed as JSON. */
 function responseOf(response: ast.JsonResponse | undefined): JsonResponse {
   if (response === undefined) return NULL_RESPONSE;
   return response.kind === 'default' ? { kind: 'default', value: defaultOf(response.value) } : response;
 }
 
 function defaultOf(value: ast.Expression): JsonNode {
-  if (value.kind !== 'string') throw sqlErrors.notSupportedYet('a default of JSON_TABLE that is no string');
+  if (value.kind !== 'string') throw sqlErrors.notSupportedYet('a JSON_TABLE default that is not a string');
   return parseJsonText(value.value, 1, 'JSON_TABLE');
 }

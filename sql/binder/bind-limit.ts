@@ -1,4 +1,4 @@
-/** LIMIT and OFFSET: constants or parameters, never columns. */
+/** Binds LIMIT and OFFSET, which must be constants or parameters. */
 
 import type { Expression } from '../../engine/index.ts';
 import { sqlErrors } from '../../engine/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Literals and parameter markers. A literal that the plan cache took out of the text becomes a parameter, so that one
- * plan serves all values; where a value shapes the plan (select list, ordinals) it stays a constant and its slot is noted.
+ * Binds literals and placeholders. A literal that the plan cache extracted from the SQL text becomes a parameter, so
+ * that one plan serves all values. If its value affects the plan (select list, ordinals), it stays a constant and its
+ * slot is recorded as fixed.
  */
 
 import {
@@ -32,7 +33,7 @@ const MAX_SIGNED = 9223372036854775807n;
 
 type LiteralNode = ast.Literal | ast.ParameterMarker;
 
-/** `negative`: the literal stands behind a unary minus, which is folded into it. */
+/** `negative` folds a preceding unary minus into the literal. */
 export function bindLiteral(node: LiteralNode, context: BindContext, fixed: boolean, negative = false): Expression {
   if (node.kind === 'parameter') {
     context.usedSlots.add(node.index);
@@ -53,7 +54,9 @@ export function bindLiteral(node: LiteralNode, context: BindContext, fixed: bool
     : constant;
 }
 
-/** TIMESTAMP '… +02:00' is read by the session that executes the statement. */
+/**
+ * A TIMESTAMP literal with an offset ('… +02:00') is converted at run time, in the time zone of the executing session.
+ */
 function inSessionZone(value: string, type: FieldType, context: BindContext): Expression {
   const text = { ...fieldTypes.varchar(value.length, context.environment.collationConnection), nullable: false };
   return resolveCast({ kind: 'constant', value, type: text }, type);
@@ -64,7 +67,7 @@ function isParameterisable(node: LiteralNode): boolean {
   return node.kind === 'string' && node.charset === undefined && node.bytes === undefined && !node.national;
 }
 
-/** Text is in the connection's character set when it comes to a marker, whatever a variable behind it had. */
+/** A string parameter has the connection's character set, even if it came from a variable with another one. */
 function markerType(type: FieldType, { environment }: BindContext): FieldType {
   const { collationConnection } = environment;
   const isOther = type.class === 'string' && type.collation.name !== collationConnection.name;
@@ -75,7 +78,10 @@ function unknownParameterType(context: BindContext): FieldType {
   return fieldTypes.varchar(65_535, context.environment.collationConnection);
 }
 
-/** The type a literal has for inference: independent of the value, so that plans can be shared between values. */
+/**
+ * Returns a literal's type for type inference. It is independent of the value, so that plans can be shared between
+ * values.
+ */
 function literalType(node: ast.Literal, context: BindContext): FieldType {
   switch (node.kind) {
     case 'integer':
@@ -131,7 +137,7 @@ function integerConstant(node: ast.IntegerLiteral, negative: boolean): ConstantE
   return { kind: 'constant', value: canonicalInt(value), type: integerType(value > MAX_SIGNED, digits) };
 }
 
-/** Types of literals, made once for all of a kind and length: an INSERT may have thousands of them. */
+/** Literal types are cached by kind and length, because an INSERT may have thousands of literals. */
 const integerTypes: Readonly<Record<'signed' | 'unsigned', FieldType[]>> = { signed: [], unsigned: [] };
 const decimalTypes: FieldType[][] = [];
 const doubleType: FieldType = { ...fieldTypes.double(), nullable: false };
@@ -142,7 +148,7 @@ const MAX_KEPT_LENGTH = 1024;
 
 function integerType(unsigned: boolean, digits: number): FieldType {
   const known = integerTypes[unsigned ? 'unsigned' : 'signed'];
-  // A sign has its place, whether or not the value shows one.
+  // The length includes the sign, even for a positive value.
   const length = unsigned ? digits : digits + 1;
   return (known[digits] ??= { ...fieldTypes.bigint({ unsigned }), nullable: false, length });
 }
@@ -161,7 +167,10 @@ function textType(length: number, collation: Collation): FieldType {
 
 const BIGINT_DIGITS = 19;
 
-/** Of a `PlainValue` on its way into a column, to which the length of a literal's type is nothing. */
+/**
+ * Returns the types for `PlainValue`s that are stored directly in a column, where the length of the literal's type is
+ * irrelevant.
+ */
 export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<'integer' | 'text', FieldType>> {
   const text = textType(MAX_KEPT_LENGTH, environment.collationConnection);
   return { integer: integerType(false, BIGINT_DIGITS), text };
@@ -169,7 +178,7 @@ export function bareLiteralTypes({ environment }: BindContext): Readonly<Record<
 
 const SURROGATE = /[\ud800-\udbff]/;
 
-/** Characters, of which some have two code units. */
+/** Counts characters. A surrogate pair counts as one. */
 function characterCount(text: string): number {
   let count = text.length;
   if (!SURROGATE.test(text)) return count;
@@ -180,8 +189,9 @@ function characterCount(text: string): number {
 }
 
 /**
- * Text in the connection's character set, or the bytes as sent: behind an introducer, and where they are no text. The
- * latter is worth a warning only, since applications send BLOBs like that.
+ * Binds a string literal in the connection's character set. The bytes are used as sent after a character set
+ * introducer, or if they are invalid in the character set. Invalid bytes cause only a warning, because applications
+ * send BLOBs that way.
  */
 function stringConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
   const { collationConnection } = context.environment;
@@ -212,7 +222,7 @@ function bytesConstant(value: Uint8Array): ConstantExpression {
 
 const NON_ASCII = /[^\0-\x7f]/;
 
-/** Literals of connections with a character set that lacks some characters, or that takes text for bytes. */
+/** Binds a string literal when the connection's character set is binary or cannot represent all characters. */
 function convertedConstant(node: ast.StringLiteral, context: BindContext): ConstantExpression {
   const { value } = node;
   const { collationConnection } = context.environment;
@@ -221,13 +231,13 @@ function convertedConstant(node: ast.StringLiteral, context: BindContext): Const
   if (name === 'binary') return bytesConstant(sentBytes(node));
   const charset = findCharset(name);
   if (charset === undefined || charset.canEncode(value)) return textConstant(value, collationConnection);
-  // Without a conversion the bytes stay as they are, whatever the character set makes of them.
+  // If no conversion is needed, the bytes are kept as sent, even if they are invalid in the character set.
   const client = context.environment.variable('session', 'character_set_client').value;
   if (client === name) return sentConstant(sentBytes(node), name, context);
   return textConstant(charset.decode(charset.encode(value)) ?? value, collationConnection);
 }
 
-/** Bytes of a message about a bad string. */
+/** The number of bytes that an invalid-string error shows. */
 const SHOWN_BYTES = 3;
 
 function invalidString(charset: Charset, bytes: Uint8Array): SqlError {
@@ -242,7 +252,7 @@ function requiredCharset(name: string): Charset {
   return charset;
 }
 
-/** The bytes as sent, read in that character set; those that are no text of it stay bytes. */
+/** Decodes the bytes in the given character set. Invalid bytes give a binary string and a warning. */
 function sentConstant(bytes: Uint8Array, charsetName: string, context: BindContext): ConstantExpression {
   if (charsetName === 'binary') return bytesConstant(bytes);
   const charset = requiredCharset(charsetName);
@@ -253,7 +263,7 @@ function sentConstant(bytes: Uint8Array, charsetName: string, context: BindConte
   return { ...bytesConstant(bytes), meantAs: fieldTypes.varchar(bytes.length, collationOf(charsetName)) };
 }
 
-/** _charset x'…' has to be text of the character set. */
+/** Binds _charset x'…'. Throws if the bytes are invalid in that character set. */
 function introducedDigits(bytes: Uint8Array, name: string): ConstantExpression {
   if (name === 'binary') return bytesConstant(bytes);
   const charset = requiredCharset(name);

@@ -1,6 +1,6 @@
 /**
- * MATCH … AGAINST: the search runs once, as an initial subquery whose value is what `MATCH` has to know of the whole table; the expression itself is a
- * function of that and of the row's columns.
+ * Binds MATCH … AGAINST. The full-text search runs once, as an initial subquery that returns the table-wide statistics
+ * needed for ranking. The expression itself is a function of that value and of the row's columns.
  */
 
 import { type Expression, fieldTypes, type IndexInfo, MATCH, sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -10,7 +10,10 @@ import type { TextSearch } from '../plan/logical-plan.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import type { ScopeColumn } from './scope.ts';
 
-/** Throws 1191 where no FULLTEXT index is over just these columns, 1210 for columns of several tables and for a text that a row decides. */
+/**
+ * Throws 1191 if no FULLTEXT index has exactly these columns, and 1210 if the columns belong to several tables or the
+ * search string depends on the row.
+ */
 export function bindMatch(binder: ExpressionBinder, node: ast.MatchAgainst): Expression {
   const { context } = binder;
   const columns = binder.bindAll(node.columns);

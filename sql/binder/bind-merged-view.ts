@@ -1,4 +1,7 @@
-/** Binds a view that a statement writes through: its FROM and WHERE in the place of the view, its columns under their names. */
+/**
+ * Binds an updatable view with the MERGE algorithm: the view's FROM and WHERE replace the view, and its columns keep
+ * the view's names.
+ */
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
 import type { Select } from '../../parser/index.ts';
@@ -16,7 +19,9 @@ import { FromScope, type Relation, type ScopeColumn } from './scope.ts';
 import { mergeableSelect } from './updatable-view.ts';
 import { whereConditions } from './where-conditions.ts';
 
-/** Undefined for a view that cannot be written through. `merged` knows the views of the statement, and gets this one. */
+/**
+ * Returns undefined if the view is not updatable. Otherwise adds the view to `merged`, the statement's merged views.
+ */
 export function bindMergedView(
   context: BindContext,
   view: TableInfo,
@@ -40,7 +45,7 @@ export function bindMergedView(
 interface BoundSelect {
   readonly from: BoundFrom;
   readonly conditions: readonly Expression[];
-  /** All columns of the tables, then what the view computes. */
+  /** Outputs all columns of the base tables, followed by the view's computed columns. */
   readonly plan: LogicalPlan;
   readonly columns: readonly Omit<ScopeColumn, 'relation'>[];
 }

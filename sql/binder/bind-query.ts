@@ -1,7 +1,6 @@
 /**
- * Query expressions: WITH, set operations, VALUES, TABLE, and the ORDER BY and LIMIT that stand behind a whole query.
- * `bindStatementQuery` is the entrance; everything below it reaches subqueries through the context, which keeps the
- * binder's files free of import cycles.
+ * Binds query expressions: WITH, set operations, VALUES, TABLE, and the ORDER BY and LIMIT of a whole query. Other
+ * binder files reach `bindQuery` through the context, which avoids import cycles.
  */
 
 import { assertNever } from '../../base/index.ts';
@@ -26,7 +25,7 @@ import { FromScope, type ScopeColumn } from './scope.ts';
 
 const noTail: QueryTail = { orderBy: [], limit: undefined, locking: [] };
 
-/** Binds into `block`, whose `outer` and `ctes` say what the query may refer to. */
+/** Binds a query into `block`, whose `outer` and `ctes` determine what the query may reference. */
 export function bindQuery(context: BindContext, node: ast.QueryExpression, block: Block): BoundQuery {
   return context.nested(
     () => {
@@ -57,12 +56,14 @@ function bindBody(context: BindContext, body: ast.QueryBody, block: Block, tail:
   }
 }
 
-/** A block of its own for one branch, whose outer references count for the whole. */
+/** Returns a block for one branch of a set operation. Its outer references are recorded on the whole operation. */
 function branchBlock(block: Block): Block {
   return { ...besides(block, block.ctes), correlated: block.correlated, isBranch: true };
 }
 
-/** An order over whole queries: their tables and groups are out of sight. */
+/**
+ * Validates the ORDER BY of a whole query expression, which cannot reference the tables or aggregates of its branches.
+ */
 function checkGlobalOrder(orderBy: readonly ast.OrderItem[], aggregateError: (position: number) => SqlError): void {
   orderBy.forEach(({ expression }, i) => {
     const table = columnReferences(expression).find((reference) => reference.table !== undefined)?.table;
@@ -72,7 +73,7 @@ function checkGlobalOrder(orderBy: readonly ast.OrderItem[], aggregateError: (po
   });
 }
 
-/** ORDER BY and LIMIT over a result: only its output columns are in sight. */
+/** Applies ORDER BY and LIMIT to a query result. Only its output columns are visible. */
 function withTail(context: BindContext, block: Block, bound: BoundQuery, tail: QueryTail): BoundQuery {
   let plan = bound.plan;
   const applies: PendingApply[] = [];
@@ -140,7 +141,7 @@ function bindValues(context: BindContext, node: ast.ValuesRows, block: Block): B
   return { plan, output: columns.map((column) => ({ column, name: column.name, table: '', origin: undefined })) };
 }
 
-/** Chains of the same operator are one node, so that long UNIONs stay shallow. */
+/** Flattens a chain of the same set operator into one operand list, so that long UNIONs stay shallow. */
 function operandsOf(node: ast.SetOperation): ast.QueryBody[] {
   const operands: ast.QueryBody[] = [];
   let left: ast.QueryBody = node;
@@ -157,7 +158,7 @@ function operandsOf(node: ast.SetOperation): ast.QueryBody[] {
   return operands.reverse();
 }
 
-/** An order among the rows of a branch means something together with a limit only. */
+/** Drops the ORDER BY of a branch, which has no effect without LIMIT. */
 function inAnyOrder(body: ast.QueryBody): ast.QueryBody {
   return body.kind === 'query' && body.limit === undefined ? { ...body, orderBy: [] } : body;
 }
@@ -212,7 +213,8 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
       : roundMaterialized(context, table.query, context.bindQuery(table.query, cteBlock(block, level)));
     const binding = { ...cteBinding(table, bound), queries: 1 + context.expansion.namedQueries - before };
     const isCheap = !recursive && binding.definition.isKept !== true && isOneTable(bound.plan);
-    // It names no table of its own WITH, which may have taken the name of its table by then.
+    // Rebinding excludes this WITH clause from the scope, because a later CTE may have the same name as the table that
+    // is read.
     const another = (): CteBinding =>
       cteBinding(
         table,
@@ -229,7 +231,7 @@ function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBin
   return { definition, output: renamed(bound.output, table) };
 }
 
-/** Rows of a table as they are read, the same ones each time. */
+/** Returns whether the plan is a deterministic filter or projection of a single table. */
 function isOneTable(plan: LogicalPlan): boolean {
   if (plan.kind === 'selection') return !plan.conditions.some(isVolatile) && isOneTable(plan.child);
   if (plan.kind === 'projection') return !plan.expressions.some(isVolatile) && isOneTable(plan.child);
@@ -246,7 +248,7 @@ function renamed(output: readonly OutputColumn[], table: ast.CommonTableExpressi
   return output.map((item, i) => ({ ...item, name: (table.columns[i] as ast.Identifier).name }));
 }
 
-/** seed UNION [ALL] step; the column types are the seed's, made nullable. */
+/** Binds a recursive CTE, `seed UNION [ALL] step`. The column types are those of the seed, made nullable. */
 function bindRecursive(
   context: BindContext,
   table: ast.CommonTableExpression,

@@ -1,4 +1,7 @@
-/** Comparisons of values and of rows: (a, b) = (1, 2), (a, b) IN ((1, 2), (3, 4)). Rows expand to comparisons of items. */
+/**
+ * Binds scalar and row comparisons, such as (a, b) = (1, 2) and (a, b) IN ((1, 2), (3, 4)). Row comparisons expand to
+ * comparisons of their items.
+ */
 
 import { type Expression, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';

@@ -1,7 +1,7 @@
 /**
- * One SELECT block. The order of the stages is MySQL's: FROM, WHERE, grouping, HAVING, windows, select list, DISTINCT,
- * ORDER BY, LIMIT. All expressions are bound before grouping is built, because the aggregates they contain decide its
- * output.
+ * Binds one SELECT query block. The stages follow MySQL's order: FROM, WHERE, grouping, HAVING, windows, select list,
+ * DISTINCT, ORDER BY, LIMIT. All expressions are bound before the aggregation is built, because the aggregates in them
+ * determine its output.
  */
 
 import { type Expression, sqlErrors } from '../../engine/index.ts';
@@ -23,7 +23,7 @@ import { obeyHints } from './optimizer-hints.ts';
 import type { ColumnOrigin } from './scope.ts';
 import { whereConditions } from './where-conditions.ts';
 
-/** Tables have fewer; a query may name each of their columns many times. */
+/** Higher than the limit for tables, because a query may select a column many times. */
 const MAX_RESULT_COLUMNS = 65_536;
 
 /** ORDER BY, LIMIT and locking of the query expression around the block. */
@@ -33,7 +33,7 @@ export interface QueryTail {
   readonly locking: readonly ast.LockingClause[];
 }
 
-/** What the expressions of a block bring along, by the stage at which it must be computed. */
+/** The subqueries, aggregates and windows found in a block's expressions, grouped by the stage that computes them. */
 interface Stages {
   readonly where: PendingApply[];
   readonly group: PendingApply[];
@@ -74,7 +74,7 @@ export function bindSelect(context: BindContext, block: Block, node: ast.Select,
   let stage: BlockExpressions = {
     items,
     having,
-    // One row has no order, whatever it names.
+    // The result is a single row, so ORDER BY is dropped.
     sorts: isAggregated && node.groupBy === undefined ? [] : requests,
     windows,
     applies: [...stages.select, ...stages.having],
@@ -126,7 +126,7 @@ function newStages(node: ast.Select): Stages {
   };
 }
 
-/** Rows are distinct anyway when everything that is grouped is selected. */
+/** Returns whether DISTINCT is redundant because every GROUP BY expression is selected. */
 function isDistinctByGroups(node: ast.Select, items: readonly SelectItem[], groupBy: readonly Expression[]): boolean {
   if (node.groupBy === undefined || node.groupBy.rollup) return false;
   return groupBy.every((group) => items.some((item) => sameExpression(item.expression, group)));
@@ -147,7 +147,8 @@ function bindSelectList(block: Block, node: ast.Select, binder: ExpressionBinder
     items.push(...bound);
   }
   block.aliases.comes([], 0);
-  // Only of tables from before every table had a visible column; a client takes no columns for no rows at all.
+  // Only tables created by earlier versions can lack a visible column. A client would read zero columns as "no result
+  // set".
   if (items.length === 0) throw sqlErrors.noTablesUsed();
   if (items.length > MAX_RESULT_COLUMNS) throw sqlErrors.tooManyFields();
   return items;
@@ -168,7 +169,7 @@ function expandWildcard(context: BindContext, block: Block, node: ast.Select, it
 
 const MAX_IMPLIED_NAME_BYTES = 255;
 
-/** Of the text of an expression as much as a name holds. */
+/** Returns the name of an unaliased result column: the expression's SQL text, truncated to the maximum name length. */
 function impliedName(text: string): string {
   if (text.length * 3 <= MAX_IMPLIED_NAME_BYTES) return text;
   const bytes = Buffer.from(text.slice(0, MAX_IMPLIED_NAME_BYTES + 1), 'utf8');
@@ -177,11 +178,13 @@ function impliedName(text: string): string {
   return bytes.toString('utf8', 0, end);
 }
 
-/** Those of information_schema that are no views in MySQL. */
+/** The information_schema tables that are not implemented as views in MySQL. */
 const TABLES_OF_SERVER =
   /^(innodb_(?!datafiles|fields|foreign_cols|tablespaces_brief).*|role_.*_grants|(applicable|enabled)_roles|(column|schema|table|user)_privileges|collations|engines|optimizer_trace|plugins|processlist|profiling)$/i;
 
-/** The views of information_schema name their columns themselves, however the query writes them. */
+/**
+ * Columns of information_schema views keep their own spelling in the result, regardless of how the query spells them.
+ */
 function namesItself(origin: ColumnOrigin | undefined): boolean {
   return origin?.database.toLowerCase() === 'information_schema' && !TABLES_OF_SERVER.test(origin.table);
 }
@@ -247,7 +250,7 @@ function bindGroupBy(
   });
 }
 
-/** Where several tables have the column that GROUP BY names, it is the one that is selected. */
+/** Resolves a GROUP BY column name that is ambiguous in FROM to the column in the select list. */
 function selectedAmongTwins({ scope, aliases }: Block, expression: ast.Expression): Expression | undefined {
   if (expression.kind !== 'column' || expression.table !== undefined) return undefined;
   const { name } = expression.name;
@@ -299,7 +302,7 @@ function bindOrderBy(
 
 /* ------------------------------------------------------------------ after grouping */
 
-/** Columns of which ORDER BY takes any value. */
+/** Returns the columns that appear in the arguments of ANY_VALUE(). */
 function argumentsOfAnyValue(expression: Expression): readonly number[] {
   if (expression.kind !== 'call') return [];
   return expression.name === 'any_value' ? [...columnUids(expression)] : expression.args.flatMap(argumentsOfAnyValue);
@@ -307,7 +310,7 @@ function argumentsOfAnyValue(expression: Expression): readonly number[] {
 
 type Rewrite = (expression: Expression) => Expression;
 
-/** Without groups ANY_VALUE is its argument. Throws 1111 for GROUPING. */
+/** Rewrites an expression of an ungrouped query: ANY_VALUE(x) becomes x, and GROUPING throws 1111. */
 function withoutGroups(expression: Expression): Expression {
   return rewrite(expression, (node) => {
     if (node.kind !== 'call') return undefined;

@@ -1,7 +1,7 @@
 /**
- * Calls of stored functions. Expressions are evaluated without promises, and a function may run statements that wait; so a
- * call is a subquery: it is made for each row beside the expression, which takes its answer from a column, or once for the
- * whole statement where the function is DETERMINISTIC and its arguments are the same for all rows. So is one of LOAD_FILE().
+ * Binds calls of stored functions and LOAD_FILE(). Expression evaluation is synchronous, but a stored function may run
+ * statements that wait, so a call is planned like a subquery. It runs once per row and passes its result in a column,
+ * or once per statement if the function is DETERMINISTIC and its arguments are constant.
  */
 
 import {
@@ -22,7 +22,10 @@ import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
 import { parsedProgram } from './parsed-program.ts';
 
-/** The type that a declaration of a stored program gives: texts have the database's collation of that time. */
+/**
+ * Resolves a type declared in a stored program. Strings default to the database collation at the time the program was
+ * created.
+ */
 export function declaredType(
   name: string,
   type: ast.DataType,
@@ -34,7 +37,8 @@ export function declaredType(
 
 function returnedType(program: ProgramInfo): FieldType {
   const { definition } = parsedProgram(program).statement;
-  if (definition.kind !== 'routine' || definition.returns === undefined) throw new Error('a function answers a value');
+  if (definition.kind !== 'routine' || definition.returns === undefined)
+    throw new Error('stored function has no RETURNS clause');
   return declaredType(program.name, definition.returns, program);
 }
 
@@ -65,7 +69,10 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
   });
 }
 
-/** LOAD_FILE(name). Rows that a statement makes one by one have no place for a call beside them: there it suspends the statement. */
+/**
+ * Binds LOAD_FILE(name). Where no Apply operator is available, as in the rows of an INSERT, a call with varying
+ * arguments stays in the expression and suspends the statement.
+ */
 export function bindLoadFile(binder: ExpressionBinder, node: ast.FunctionCall): Expression {
   const call = binder.call(node.name, binder.with({ fixLiterals: true }).bindAll(node.args));
   if (call.kind !== 'call') return call;
@@ -79,7 +86,7 @@ interface BoundCall {
   readonly name: string;
   readonly args: readonly Expression[];
   readonly type: FieldType;
-  /** Also where the arguments are the same for all rows. */
+  /** The function is called for each row even if its arguments are constant. */
   readonly isForEachRow: boolean;
 }
 
@@ -101,7 +108,7 @@ function bindAnswer(binder: ExpressionBinder, program: WaitingFunction, call: Bo
   return columnOf(output);
 }
 
-/** GROUP BY and ORDER BY mean the call of the select list where they repeat it. */
+/** Reuses a call from the select list if GROUP BY or ORDER BY repeats it. */
 function selectedCall(
   { block, clause }: ExpressionBinder,
   program: WaitingFunction,

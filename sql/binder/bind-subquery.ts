@@ -1,6 +1,7 @@
 /**
- * Subqueries as values. A subquery without free columns becomes an initial subquery (computed once per execution, its
- * value a parameter); a correlated one becomes a pending Apply whose output column takes its place in the expression.
+ * Binds subqueries in expressions. An uncorrelated subquery becomes an initial subquery, which is evaluated once per
+ * execution and read as a parameter. A correlated one becomes a pending Apply, whose output column replaces it in the
+ * expression.
  */
 
 import { booleanType, type Expression, sqlErrors } from '../../engine/index.ts';
@@ -14,11 +15,11 @@ import { type Block, type BoundQuery, newBlock } from './block.ts';
 import { compareItems, rowItems } from './compare-rows.ts';
 
 interface Subquery extends BoundQuery {
-  /** Refers to the outer row, or is to be evaluated for each anyway. */
+  /** True if it references the outer row, or has side effects and so must run for each row. */
   readonly isCorrelated: boolean;
 }
 
-/** Binds below the binder's block and passes references to blocks further out on to it. */
+/** Binds a subquery nested in the binder's block, and determines whether it is correlated. */
 function bindBelow(binder: ExpressionBinder, query: ast.QueryExpression): Subquery {
   const { context, block } = binder;
   const inner: Block = { ...newBlock(block, block.ctes), enclosing: binder };
@@ -46,13 +47,13 @@ export function bindScalarSubquery(binder: ExpressionBinder, node: ast.QueryExpr
   return isNullable ? value : { ...value, type: { ...value.type, nullable: false } };
 }
 
-/** A query without tables or conditions answers one row. */
+/** Returns whether the query always returns one row, because it has no tables or conditions. */
 function isAlwaysThere({ body, limit }: ast.QueryExpression): boolean {
   if (body.kind !== 'select' || limit !== undefined) return false;
   return body.from.length === 0 && body.where === undefined && body.having === undefined && body.groupBy === undefined;
 }
 
-/** A subquery as a row operand of a comparison. */
+/** Binds a subquery that is a row operand of a comparison. */
 function bindRowSubquery(binder: ExpressionBinder, node: ast.QueryExpression): Expression[] {
   return scalarColumns(binder, bindBelow(binder, node));
 }
@@ -106,13 +107,16 @@ export function bindExists(binder: ExpressionBinder, node: ast.QueryExpression):
   return predicateOf(output);
 }
 
-/** Where only the set counts, DISTINCT may be sorted by what is not selected. */
+/**
+ * Drops ORDER BY from a DISTINCT subquery whose order is irrelevant, so that ordering by an unselected column is not an
+ * error.
+ */
 function withoutOrder(node: ast.QueryExpression): ast.QueryExpression {
   const { body, limit } = node;
   return body.kind === 'select' && body.distinct && limit === undefined ? { ...node, orderBy: [] } : node;
 }
 
-/** EXISTS (SELECT * …) may stand without tables: nobody looks at its columns. */
+/** Allows EXISTS (SELECT *) without tables, because EXISTS ignores the select list. */
 function withoutBareStar(node: ast.QueryExpression): ast.QueryExpression {
   const { body } = node;
   if (body.kind !== 'select' || body.from.length > 0) return node;
@@ -170,7 +174,7 @@ function quantified(
   return isAll ? binder.call('not', [columnOf(output)]) : predicateOf(output);
 }
 
-/** The items of a row operand, bound: a row constructor and the rows in it, a row subquery, or one value. */
+/** Binds an operand to a list of items. It may be a (nested) row constructor, a row subquery or a single value. */
 export function bindOperand(binder: ExpressionBinder, node: ast.Expression): Expression[] {
   const items = rowItems(node);
   if (items !== undefined) {

@@ -1,4 +1,4 @@
-/** TABLE t: SELECT * FROM t. */
+/** Binds `TABLE t` as `SELECT * FROM t`. */
 
 import type * as ast from '../../parser/index.ts';
 import { plainSelect } from '../../parser/index.ts';

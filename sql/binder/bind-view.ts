@@ -1,4 +1,6 @@
-/** Views: their SELECT is parsed and bound where the view stands, with the view's own database as the current one. */
+/**
+ * Binds views. A view's SELECT is parsed and bound at each reference, with the view's database as the current database.
+ */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
@@ -8,14 +10,14 @@ import type { BindContext, ViewSettings } from './bind-context.ts';
 import { type BoundQuery, newBlock } from './block.ts';
 import { roundMaterialized } from './materialized-digits.ts';
 
-/** Option of a view's TableInfo: the database that unqualified names in its text belong to. */
+/** The `TableInfo` option that holds the default database for unqualified names in a view's definition. */
 export const VIEW_DATABASE_OPTION = 'view_database';
 
 export function viewDatabase(view: TableInfo, database: string): string {
   return view.options[VIEW_DATABASE_OPTION] ?? database;
 }
 
-/** What names and literals in the view's text mean, whoever reads it. */
+/** Returns the settings under which the view's definition is bound, independent of the current session. */
 export function settingsOf(view: TableInfo, database: string): ViewSettings {
   const collation = view.view?.collationConnection;
   return {
@@ -24,7 +26,7 @@ export function settingsOf(view: TableInfo, database: string): ViewSettings {
   };
 }
 
-/** Whose rights the view's text runs with; undefined: those of whoever asks. */
+/** Returns the account whose privileges the view uses, or undefined for SQL SECURITY INVOKER. */
 export function definerOf({ view }: TableInfo): string | undefined {
   return view?.security === 'INVOKER' ? undefined : view?.definer;
 }

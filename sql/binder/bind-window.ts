@@ -1,4 +1,4 @@
-/** Window functions: calls with the same window are evaluated by one WindowPlan. */
+/** Binds window functions. Calls with the same window are evaluated by one WindowPlan. */
 
 import {
   type Expression,
@@ -16,12 +16,12 @@ import type { ExpressionBinder } from './bind-expression.ts';
 import { bindFrame } from './bind-frame.ts';
 import type { PendingWindow, WindowCollector } from './block.ts';
 
-/** Which argument counts rows: a whole number, where it is written out. */
+/** For each function, the position of the argument that counts rows. A literal there must be an integer. */
 const POSITIONS: Readonly<Record<string, number>> = { ntile: 0, nth_value: 1, lag: 1, lead: 1 };
 
 const UNNAMED = '<unnamed window>';
 
-/** Throws for windows that inherit from none, or from each other, whether anybody uses them or not. */
+/** Throws if a named window inherits from an unknown window or in a cycle, even if it is unused. */
 export function checkNamedWindows(windows: WindowCollector): void {
   for (const name of windows.named.keys()) namedWindow(windows, name, 0);
 }
@@ -53,7 +53,7 @@ function isPosition(argument: Expression): boolean {
   return type.class === 'int' && (typeof value !== 'bigint' || value <= MAX_POSITION);
 }
 
-/** What only standard SQL has. */
+/** Rejects standard SQL options that MySQL does not support. */
 function refuseUnsupported({ fromLast, nulls }: ast.WindowFunction): void {
   if (fromLast) throw sqlErrors.notSupportedYet('FROM LAST');
   if (nulls === 'ignore') throw sqlErrors.notSupportedYet('IGNORE NULLS');

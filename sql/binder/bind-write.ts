@@ -1,6 +1,6 @@
 /**
- * UPDATE and DELETE as queries: the rows to change come from an ordinary plan whose columns begin with all columns of each
- * target table (and its hidden row id), followed by whatever else the assignments need. The targets' rows are locked as
+ * Binds UPDATE and DELETE. The rows to change come from an ordinary query plan, which outputs the columns of each
+ * target table (with its hidden row id) and then any other columns that the assignments need. Target rows are locked as
  * they are read.
  */
 
@@ -38,25 +38,25 @@ import { displayName, type FromScope, type Relation, type ScopeColumn } from './
 import { checkTargetNotRead, firstNamed } from './target-in-subquery.ts';
 import { whereConditions } from './where-conditions.ts';
 
-/** Where a target table's columns stand in the rows of the plan. */
+/** A target table, with the positions of its columns in the plan's output. */
 export interface BoundTarget {
   readonly database: string;
   readonly table: TableInfo;
   readonly alias: string;
   /** Position of each table column, by offset. */
   readonly positions: readonly number[];
-  /** Position of the hidden row id; -1 for tables with a key of their own. */
+  /** The position of the hidden row id, or -1 if the primary key is the handle. */
   readonly rowIdPosition: number;
-  /** Conditions of the views that the table is written through. */
+  /** The WITH CHECK OPTION conditions of the views that are written through. */
   readonly viewChecks?: readonly ViewCheck[] | undefined;
-  /** Where rows may go, where the statement says so. */
+  /** The partitions named in a PARTITION clause. Rows must belong to one of them. */
   readonly partitions?: readonly number[] | undefined;
 }
 
 export interface BoundUpdateAssignment {
   readonly target: number;
   readonly offset: number;
-  /** Over the plan's row; undefined is the column's default. */
+  /** Evaluated on the plan's output row. Undefined means the column's default. */
   readonly value: Expression | undefined;
 }
 
@@ -76,9 +76,9 @@ interface Source {
   readonly context: BindContext;
   readonly block: Block;
   readonly plan: LogicalPlan;
-  /** The tables that FROM names itself; those inside its derived tables are not among them. */
+  /** The tables that FROM names directly, excluding those inside derived tables. */
   readonly tables: ReadonlyMap<Relation, DataSource>;
-  /** Views in FROM that can be written through. */
+  /** The updatable views in FROM. */
   readonly views: ReadonlyMap<Relation, MergedView>;
   readonly binder: ExpressionBinder;
   readonly applies: PendingApply[];
@@ -89,7 +89,7 @@ interface WriteNode {
   readonly where: ast.Expression | undefined;
   readonly orderBy: readonly ast.OrderItem[];
   readonly limit: ast.Limit | undefined;
-  /** Of DELETE. */
+  /** The targets of a multi-table DELETE. */
   readonly targets?: readonly ast.TableName[] | undefined;
 }
 
@@ -118,8 +118,9 @@ function bindSource(environment: PlanEnvironment, node: WriteNode, tables: reado
 }
 
 /**
- * Data that cannot be converted is an error in a write, so it matters which rows a condition sees. As with MySQL, columns are
- * compared with constants first, and of joined tables texts become numbers only in the rows that the join finds.
+ * Builds the WHERE filter. Conversion failures are errors in DML, so the order of conditions matters. As in MySQL,
+ * columns are compared with constants first, and in a join, strings are converted to numbers only for rows that the
+ * join produces.
  */
 function filter(plan: LogicalPlan, conditions: readonly Expression[], tables: readonly DataSource[]): LogicalPlan {
   const uids = tables.map((table) => uidsOf(table.columns));
@@ -165,7 +166,10 @@ function lockTargets(plan: LogicalPlan, targets: ReadonlySet<LogicalPlan>): Logi
   return mapChildren(plan, (child) => lockTargets(child, targets));
 }
 
-/** The columns `wanted` of the targets and those that assignments need, without repetition. */
+/**
+ * Plans the query with locked targets. It outputs the target columns for which `isWanted` is true and those that the
+ * assignments need, each once.
+ */
 function* finish(
   source: Source,
   plan: LogicalPlan,
@@ -261,7 +265,10 @@ export function* bindUpdateStatement(node: ast.Update, environment: PlanEnvironm
   };
 }
 
-/** Throws 1288 for what is no table, and 1348 for a column that a view computes. */
+/**
+ * Resolves an assigned column to its base table. Throws 1288 if the target is not updatable, and 1348 for a computed
+ * view column.
+ */
 function writtenColumn({ tables, views }: Source, column: ScopeColumn): WrittenColumn {
   const table = tables.get(column.relation);
   const direct = table && columnIn([table], column.uid);
@@ -276,7 +283,7 @@ function writtenColumn({ tables, views }: Source, column: ScopeColumn): WrittenC
   return found;
 }
 
-/** 1393: of the tables of a join view one is changed at a time. */
+/** Throws 1393 if the statement changes more than one table of a join view. */
 function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void {
   for (const { database, view, tables } of views.values()) {
     if (tables.filter((table) => targets.includes(table)).length > 1)
@@ -284,7 +291,7 @@ function checkJoinViews({ views }: Source, targets: readonly DataSource[]): void
   }
 }
 
-/** What the views that lead to a table want of its changed rows. */
+/** Returns the WITH CHECK OPTION conditions that the changed rows of a table must satisfy. */
 function checksOf(source: Source, target: DataSource, written: readonly WrittenColumn[]): readonly ViewCheck[] {
   return [...source.views.values()].flatMap((view) => {
     if (!view.tables.includes(target) || view.checked.length === 0) return [];
@@ -294,7 +301,10 @@ function checksOf(source: Source, target: DataSource, written: readonly WrittenC
   });
 }
 
-/** Columns that are assigned, and those that may change with them: by themselves, or by a trigger. */
+/**
+ * Returns the assigned columns, and those that may change with them: generated columns, ON UPDATE columns, and any
+ * column of a table with triggers.
+ */
 function changedUids({ context }: Source, written: readonly WrittenColumn[]): Set<number> {
   const uids = new Set<number>();
   for (const { target, offset } of written) {
@@ -307,7 +317,7 @@ function changedUids({ context }: Source, written: readonly WrittenColumn[]): Se
   return uids;
 }
 
-/** 1706: a table that is updated under two names keeps its rows where they are. */
+/** Throws 1706 if a table is updated under two aliases and its primary key or partition key is assigned. */
 function checkKeysOfTwins(
   targets: readonly DataSource[],
   assignments: readonly { readonly target: DataSource; readonly offset: number }[],
@@ -346,7 +356,7 @@ export function* bindDeleteStatement(node: ast.Delete, environment: PlanEnvironm
   };
 }
 
-/** All that has to be known of a row that goes: its handle, its partition and its index entries. */
+/** Returns whether deleting a row needs the column: for its handle, its partition or its index entries. */
 function isKeyColumn({ table }: DataSource, offset: number): boolean {
   if (table.partitioning !== undefined && partitionFunction(table).offsets.includes(offset)) return true;
   return offset < 0 || table.indexes.some(({ columns }) => columns.some((part) => part.columnOffset === offset));
@@ -363,7 +373,7 @@ function onlyTarget({ tables, views }: Source, node: ast.Delete): DataSource {
   throw sqlErrors.nonUpdatableTable(alias, 'DELETE');
 }
 
-/** 1395: rows of a join view are not rows of one table. */
+/** Returns the base table of a view. Throws 1395 for a join view. */
 function tableOfView({ database, view, tables, isJoin, needs }: MergedView): DataSource {
   const [table] = tables;
   if (isJoin || tables.length > 1) throw sqlErrors.viewDeleteMergeView(database, view.name);

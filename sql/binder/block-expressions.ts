@@ -1,4 +1,4 @@
-/** The bound expressions of one SELECT block on their way through its stages. */
+/** The bound expressions of one query block, as they are passed from stage to stage. */
 
 import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
@@ -13,13 +13,13 @@ export interface SelectItem {
   readonly name: string;
   readonly table: string;
   readonly origin: ColumnOrigin | undefined;
-  /** MIN or MAX, which are like what they choose from. */
+  /** True for MIN and MAX, whose result has the type of their argument. */
   readonly isExtreme?: boolean | undefined;
 }
 
 export interface SortRequest {
   readonly item: SortItem;
-  /** Position in the select list that the item names. */
+  /** The position in the select list that the item refers to, if any. */
   readonly position: number | undefined;
 }
 
@@ -32,7 +32,7 @@ export interface BlockExpressions {
   readonly applies: readonly PendingApply[];
 }
 
-/** The columns that expressions and subqueries refer to. */
+/** Returns the columns that the expressions and subqueries reference. */
 export function usedBy(expressions: readonly Expression[], applies: readonly PendingApply[]): Set<number> {
   const uids = new Set<number>();
   for (const expression of expressions) columnUids(expression, uids);
@@ -46,7 +46,7 @@ export function columnsOfApply({ plan, mode }: PendingApply): ReadonlySet<number
   return uids;
 }
 
-/** The subqueries whose results are among `used`, with those that these need in turn; then the others. */
+/** Splits the subqueries in two: those that `used` depends on, directly or transitively, and the rest. */
 export function splitApplies(
   applies: readonly PendingApply[],
   used: ReadonlySet<number>,

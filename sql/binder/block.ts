@@ -1,4 +1,4 @@
-/** One SELECT block while it is being bound, and the collectors its expressions report to. */
+/** A query block during binding, and the collectors for its aggregates and window functions. */
 
 import type { Expression } from '../../engine/index.ts';
 import type { AggregateFunction, ColumnReference, LockingClause, WindowSpecification } from '../../parser/index.ts';
@@ -16,52 +16,52 @@ import type { PendingApply } from '../plan/plan-builders.ts';
 import { type ClauseName, type ColumnOrigin, FromScope } from './scope.ts';
 import { SelectAliases } from './select-aliases.ts';
 
-/** What a clause lends to the subqueries in it. */
+/** The services that a clause provides to its subqueries. */
 export interface EnclosingClause {
-  /** Whether aggregates over the clause's block may stand here. */
+  /** Whether the clause allows aggregates of its own block. */
   readonly takesAggregates: boolean;
-  /** The subquery stands in the arguments of an aggregate of the clause's block. */
+  /** The subquery is inside the arguments of an aggregate of the clause's block. */
   readonly isInAggregate: boolean;
-  /** An aggregate that is written in the subquery and belongs to the clause's block. */
+  /** Binds an aggregate that appears in the subquery but belongs to the clause's block. */
   bindAggregate(node: AggregateFunction): Expression;
-  /** VALUES(c) of the clause; undefined where it has none. */
+  /** Resolves VALUES(c). Returns undefined if the clause does not support it. */
   insertedValue(reference: ColumnReference): Expression | undefined;
-  /** An expression of the select list by its alias; undefined where the clause does not know them. */
+  /** Resolves a select list alias. Returns undefined if it is not visible in the clause. */
   findAlias(reference: ColumnReference, from: ClauseName): Expression | undefined;
 }
 
 export interface Block {
   readonly outer: Block | undefined;
-  /** The clause of `outer` in which the block stands; none for what stands in its FROM. */
+  /** The clause of `outer` that contains this block. Undefined for a block in its FROM clause. */
   readonly enclosing: EnclosingClause | undefined;
   scope: FromScope;
-  /** Uids of enclosing blocks that this block, or one below it, refers to. */
+  /** The uids of outer columns that this block or a nested one references. */
   readonly correlated: Set<number>;
   /** Grows while the select list is bound. */
   readonly aliases: SelectAliases;
-  /** Of stored functions, in the select list. */
+  /** The stored function calls in the select list. */
   readonly calls: { readonly call: StoredCall; readonly column: PlanColumn }[];
-  /** Common table expressions in sight, innermost first. */
+  /** The common table expressions in scope, innermost first. */
   readonly ctes: CteScope | undefined;
   /** FOR UPDATE and FOR SHARE, while FROM is bound. */
   readonly locking?: readonly LockingClause[] | undefined;
-  /** One of the queries of a set operation. */
+  /** True for a branch of a set operation. */
   readonly isBranch?: boolean;
 }
 
 /** The names of one WITH clause. */
 export interface CteScope {
   readonly parent: CteScope | undefined;
-  /** By name, whose case counts as that of tables does. */
+  /** Keyed by name. Like table names, CTE names are case-sensitive. */
   readonly tables: Map<string, CteBinding>;
 }
 
 export interface CteBinding {
   readonly definition: CteDefinition;
   readonly output: readonly OutputColumn[];
-  /** Itself, and those that it names; see `expansion.ts`. */
+  /** The number of queries it expands to: itself and those that it references. See `expansion.ts`. */
   readonly queries?: number;
-  /** Binds it anew: each reference then reads what it needs through the table's keys. */
+  /** Binds another copy, so that each reference can choose its own index. */
   readonly another?: () => CteBinding;
 }
 
@@ -69,7 +69,7 @@ export function newBlock(outer: Block | undefined, ctes: CteScope | undefined, s
   return { outer, enclosing: undefined, scope, correlated: new Set(), aliases: new SelectAliases(), ctes, calls: [] };
 }
 
-/** Another block in the same place: a branch of a set operation, a common table expression, a derived table. */
+/** Returns a sibling block, for a branch of a set operation, a common table expression or a derived table. */
 export function besides(block: Block, ctes: CteScope | undefined): Block {
   return { ...newBlock(block.outer, ctes), enclosing: block.enclosing };
 }
@@ -87,7 +87,7 @@ export interface OutputColumn {
   readonly name: string;
   readonly table: string;
   readonly origin: ColumnOrigin | undefined;
-  /** MIN or MAX, which are like what they choose from. */
+  /** True for MIN and MAX, whose result has the type of their argument. */
   readonly isExtreme?: boolean | undefined;
 }
 
@@ -103,7 +103,7 @@ export interface AggregateCollector {
 }
 
 export interface PendingWindow {
-  /** For messages. */
+  /** The window's name, for error messages. */
   readonly name: string;
   readonly partitionBy: readonly Expression[];
   readonly orderBy: readonly SortItem[];

@@ -1,9 +1,9 @@
-/** DEFAULT(c): the constant default of a column. */
+/** Binds DEFAULT(c) to the constant default of a column. */
 
 import { type ColumnInfo, type Expression, findTimeZone, sqlErrors, timestampFromUtc } from '../../engine/index.ts';
 import type { PlanEnvironment } from './bind-context.ts';
 
-/** Throws 1364 where there is none, and 3773 for an expression. */
+/** Throws 1364 if the column has no default, and 3773 if the default is an expression. */
 export function columnDefault(column: ColumnInfo | undefined, name: string, environment: PlanEnvironment): Expression {
   if (column?.default.kind === 'value') {
     const { value, utc } = column.default;

@@ -1,4 +1,4 @@
-/** Declared types to field types: default lengths, character sets, and MySQL's limits on both. */
+/** Resolves declared data types to field types, applying default lengths, character sets and MySQL's limits. */
 
 import {
   type Collation,
@@ -13,23 +13,23 @@ import {
 } from '../../engine/index.ts';
 import type { DataType } from '../../parser/index.ts';
 
-/** The character set that a column takes when it names none. */
+/** The defaults for a column that declares no character set. */
 export interface CharsetDefaults {
   readonly collation: Collation;
-  /** Whether texts sort as their language asks for; else as its family of collations does. */
+  /** Whether language-specific collation rules apply. Otherwise the base rules of the collation family are used. */
   readonly byLanguage?: boolean | undefined;
 }
 
 const MAX_CHAR = 255;
 const MAX_LENGTH = 2 ** 32 - 1;
 const MAX_SET = 64;
-/** Characters of one value of an ENUM or SET. */
+/** The maximum number of characters in an ENUM or SET member. */
 const MAX_MEMBER = 255;
 const MAX_VARCHAR_BYTES = 65_535;
 
 /**
- * `nullable` is true; NOT NULL is an option of the column. `tolerate` hears of values that an ENUM or SET has twice, which are
- * errors without it.
+ * Returns a nullable type, because NOT NULL is a column option. `tolerate` receives the problems that are warnings
+ * outside strict mode, such as duplicate ENUM or SET members. Without it they are thrown.
  */
 export function columnType(
   column: string,
@@ -99,14 +99,14 @@ export function columnType(
     case 'blob':
       return type.length === undefined ? fieldTypes.blob() : sizedBlob(type.length);
     case 'vector':
-      // Kept as its bytes: it can be stored and read back, not computed with.
+      // A vector is stored as bytes. It can be written and read, but there are no vector operations.
       return fieldTypes.longblob();
     default:
       return { ...fieldTypes.longblob(), geometry: { kind: shapeName(type.name) } };
   }
 }
 
-/** Collections have two names, and are shown under the shorter one. */
+/** GEOMETRYCOLLECTION is displayed under its shorter synonym. */
 function shapeName(name: string): string {
   return name === 'geometrycollection' ? 'geomcollection' : name;
 }
@@ -127,7 +127,7 @@ export function isKeptAsBytes({ name }: DataType): boolean {
   return KEPT_AS_BYTES.has(name);
 }
 
-/** BLOB(n): the smallest member of the family that holds n bytes. */
+/** Returns the smallest BLOB type that holds `bytes` bytes, for BLOB(n). */
 function sizedBlob(bytes: number): FieldType {
   if (bytes <= 255) return fieldTypes.tinyblob();
   if (bytes <= 65_535) return fieldTypes.blob();
@@ -226,7 +226,7 @@ function resolveCollation(type: DataType, defaults: CharsetDefaults): Collation 
   return defaults.byLanguage === true ? named : storedCollation(named);
 }
 
-/** The collation of that name, which must belong to `charset` when one is given. */
+/** Returns the named collation, which must belong to `charset` if one is given. */
 export function checkedCollation(name: string, charset: string | undefined): Collation {
   const collation = findCollation(name);
   if (collation === undefined) throw sqlErrors.unknownCollation(name);

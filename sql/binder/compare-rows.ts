@@ -1,4 +1,4 @@
-/** Row comparisons, item by item under MySQL's rules. */
+/** Expands row comparisons into item comparisons, following MySQL's rules. */
 
 import { type Expression, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Expressions as MySQL keeps and shows them in defaults, checks, generated columns and views: names quoted, operators in
- * parentheses, synonyms under one name, NOT pushed into what it negates, numbers as conditions compared with 0. The text is
- * read back with the default sql_mode.
+ * Prints expressions in the canonical form that MySQL stores and shows for defaults, checks, generated columns and
+ * views. Names are quoted, operators are parenthesized, synonyms are unified, NOT is pushed into its operand, and a
+ * number used as a condition is compared with 0. The text is parsed back with the default sql_mode.
  */
 
 import { findCharset } from '../../engine/index.ts';
@@ -21,13 +21,13 @@ import { isStoredCall } from './stored-calls.ts';
 export interface ExpressionContext {
   column(node: ColumnReference): string;
   query(node: QueryExpression): string;
-  /** Views keep texts as they are written; elsewhere the character set stands before them. */
+  /** Whether string literals get a character set introducer. View definitions have none. */
   readonly introducers: boolean;
-  /** Written before stored functions that are named without one. */
+  /** The database that qualifies unqualified stored function names. */
   readonly database?: string | undefined;
 }
 
-/** For expressions over one row of a table; `columns`: those of the table, whose names appear as they were defined. */
+/** Prints an expression over one table row. Column names are spelled as defined in `columns`. */
 export function expressionText(expression: Expression, columns: readonly { readonly name: string }[] = []): string {
   const context: ExpressionContext = {
     column: ({ name: { name } }) => {
@@ -40,7 +40,7 @@ export function expressionText(expression: Expression, columns: readonly { reado
   return new ExpressionText(context).print(expression);
 }
 
-/** Functions under the name that MySQL prints. */
+/** The canonical names that MySQL prints for function synonyms. */
 const FUNCTION_NAMES: Readonly<Record<string, string>> = {
   lcase: 'lower',
   ucase: 'upper',
@@ -78,7 +78,10 @@ const COMPARISONS: Readonly<Record<string, BinaryExpression['operator'] | undefi
   '<=>': undefined,
 };
 
-/** Whether MySQL takes the expression for a condition; any other must be compared with 0 to be one. */
+/**
+ * Returns whether MySQL treats the expression as a boolean. Any other expression is compared with 0 when used as a
+ * condition.
+ */
 export function isCondition(node: Expression): boolean {
   switch (node.kind) {
     case 'logical':
@@ -133,7 +136,7 @@ export class ExpressionText {
       case 'binary':
         return this.#binary(node);
       case 'quantified':
-        // = ANY and <> ALL are what IN and NOT IN mean.
+        // = ANY is printed as IN, and <> ALL as NOT IN.
         if (node.operator === '=' && node.quantifier === 'any') return this.#inQuery(node.left, node.query, false);
         if (node.operator === '<>' && node.quantifier === 'all') return this.#inQuery(node.left, node.query, true);
         return `${this.print(node.left)} ${node.operator} ${node.quantifier} (${this.#context.query(node.query)})`;
@@ -163,7 +166,7 @@ export class ExpressionText {
     }
   }
 
-  /** An operand of AND, OR or a clause that wants a condition. */
+  /** Prints an operand of AND or OR, or the condition of a clause. */
   condition(node: Expression): string {
     return isCondition(node) ? this.print(node) : `(0 <> ${this.print(node)})`;
   }
@@ -243,7 +246,10 @@ export class ExpressionText {
     return `${this.#operand(operand)}${not(negated)} in (${this.#context.query(query)})`;
   }
 
-  /** Of an operator that binds tighter than IN. MySQL leaves these parentheses out, and then reads another expression. */
+  /**
+   * Prints an operand of an operator that binds tighter than IN. MySQL omits these parentheses, which changes the
+   * meaning.
+   */
   #operand(node: Expression): string {
     return node.kind === 'in-subquery' || node.kind === 'quantified' ? `(${this.print(node)})` : this.print(node);
   }
@@ -254,7 +260,7 @@ export class ExpressionText {
     return `(${operand} is${not(negated)} ${isNull ? 'null' : node.test})`;
   }
 
-  /** What NOT makes of its operand. */
+  /** Prints NOT `node`, pushing the negation into the operand where possible. */
   #negated(node: Expression): string {
     switch (node.kind) {
       case 'logical': {

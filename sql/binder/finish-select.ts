@@ -1,6 +1,7 @@
 /**
- * The end of a SELECT block: select list, DISTINCT, ORDER BY, LIMIT. Expressions with side effects (variables, SLEEP) are
- * evaluated for the rows that are answered and in their order, as MySQL does, unless the order depends on them.
+ * Builds the last stages of a query block: select list, DISTINCT, ORDER BY and LIMIT. As in MySQL, expressions with
+ * side effects (variables, SLEEP) are evaluated only for the returned rows and in their order, unless the order depends
+ * on them.
  */
 
 import {
@@ -26,9 +27,9 @@ export interface SelectEnd {
   readonly context: BindContext;
   readonly scope: FromScope;
   readonly distinct: boolean;
-  /** The rows wait in a table before they are answered. */
+  /** Whether MySQL would materialize the rows in a temporary table before returning them. */
   readonly isKept: boolean;
-  /** Columns of which ORDER BY takes any value. */
+  /** The columns that ORDER BY wraps in ANY_VALUE(). */
   readonly anyValues: ReadonlySet<number>;
   readonly limit: ast.Limit | undefined;
   readonly aggregates: readonly AggregateCall[];
@@ -52,7 +53,7 @@ export function finishSelect(end: SelectEnd, child: LogicalPlan, stage: BlockExp
   return { plan: build(end, child, stage, visible), output };
 }
 
-/** A bare column of the block passes through under its own uid; one of an outer block becomes a value of this one. */
+/** A plain column of the block keeps its uid. Anything else, including an outer column, gets a new one. */
 function outputColumn(
   context: BindContext,
   own: ReadonlySet<number>,
@@ -130,7 +131,10 @@ function evaluatedFirst(
 
 /* ------------------------------------------------------------------ DISTINCT */
 
-/** Sorted by what is selected, or by the first row of each where ONLY_FULL_GROUP_BY does not forbid it. */
+/**
+ * Builds DISTINCT with ORDER BY. Without ONLY_FULL_GROUP_BY, an unselected sort column takes its value from the first
+ * of the duplicate rows.
+ */
 function distinctRows(
   end: SelectEnd,
   child: LogicalPlan,
@@ -164,7 +168,10 @@ function distinctRows(
   return hidden.length > 0 ? keep(plan, visible) : plan;
 }
 
-/** In a larger expression ONLY_FULL_GROUP_BY takes columns and aliases for what is selected, not what is written once more. */
+/**
+ * Returns whether `node` counts as selected. Under ONLY_FULL_GROUP_BY only columns and aliases do, not a repeated
+ * expression.
+ */
 function isSelected({ context, aggregates }: SelectEnd, selected: Expression, node: Expression): boolean {
   if (selected === node) return true;
   const isColumn = node.kind === 'column' && !aggregates.some(({ uid }) => uid === node.index);
@@ -190,7 +197,7 @@ function firstOfEach(
   return { kind: 'aggregation', child, columns: [...visible, ...hidden], groupBy: visible.map(columnOf), aggregates };
 }
 
-/** Throws 3065 and 3066 for an order by what is not selected: it may differ between rows that become one. */
+/** Throws 3065 or 3066 if ORDER BY uses an unselected value, which may differ between rows that DISTINCT merges. */
 function checkSelected(
   { context, scope, aggregates, anyValues }: SelectEnd,
   stage: BlockExpressions,

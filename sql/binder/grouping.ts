@@ -1,7 +1,6 @@
 /**
- * GROUP BY: builds the Aggregation of a block and rewrites the block's later expressions over its output. A column that
- * is not grouped but used afterwards becomes ANY_VALUE of the group; whether that is allowed is ONLY_FULL_GROUP_BY's
- * question (`functional-dependency.ts`).
+ * Binds GROUP BY: builds the block's Aggregation and rewrites later expressions to use its output. An ungrouped column
+ * that is used afterwards becomes ANY_VALUE of the group, if ONLY_FULL_GROUP_BY allows it (`functional-dependency.ts`).
  */
 
 import {
@@ -27,9 +26,9 @@ import type { FromScope } from './scope.ts';
 
 export interface Grouping {
   readonly plan: LogicalPlan;
-  /** The expression over the aggregation's output. */
+  /** Rewrites an expression to use the aggregation's output. */
   readonly rewrite: (expression: Expression) => Expression;
-  /** The block's subqueries over it. */
+  /** The block's subqueries, rewritten in the same way. */
   readonly applies: readonly PendingApply[];
 }
 
@@ -45,7 +44,7 @@ export interface GroupRequest {
 
 interface Group {
   readonly expression: Expression;
-  /** What later expressions refer to. */
+  /** The output column that later expressions reference. */
   readonly output: PlanColumn;
 }
 
@@ -80,7 +79,7 @@ function groupPlainly(request: GroupRequest): Grouping {
   return { plan, rewrite: rewriteOver, applies };
 }
 
-/** A grouped column keeps its uid, so that what is true of it below is true above. */
+/** A grouped column keeps its uid, so that facts about it hold both below and above the aggregation. */
 function groupColumn(context: BindContext, own: ReadonlySet<number>, expression: Expression): PlanColumn {
   const type = declaredType(expression.type);
   if (expression.kind === 'column' && own.has(expression.index))
@@ -100,9 +99,9 @@ function rewriter(
   const replace = (node: Expression): Expression | undefined => {
     if (node.kind === 'call' && node.name === 'any_value') return node.args[0] && rewrite(node.args[0], replace);
     if (node.kind === 'call' && node.name === 'grouping') return groupingCall(context, groups, rolledUp, node.args);
-    // What is the same in all rows stays so, but for the totals over it.
+    // Constants stay constants, except under ROLLUP, where a grouped constant is NULL in super-aggregate rows.
     if (rolledUp === undefined && (node.kind === 'constant' || node.kind === 'parameter')) return node;
-    // A group that is named by alias or position is that very expression; others are like it.
+    // A group referenced by alias or position is the identical node. Otherwise expressions are compared structurally.
     const group =
       groups.find((candidate) => candidate.expression === node) ??
       groups.find((candidate) => sameExpression(candidate.expression, node));
@@ -114,7 +113,7 @@ function rewriter(
   };
 }
 
-/** Totals and groups of no rows have NULLs where the rows below have none. */
+/** Recomputes nullability, because super-aggregate rows and empty groups have NULLs where the input has none. */
 function nullableWhereColumnsAre(expression: Expression): Expression {
   if (expression.kind !== 'call') return expression;
   const args = expression.args.map(nullableWhereColumnsAre);
@@ -122,7 +121,7 @@ function nullableWhereColumnsAre(expression: Expression): Expression {
   return { ...expression, args, type: nullable ? { ...expression.type, nullable } : expression.type };
 }
 
-/** A subquery may name a group by the alias of its expression. */
+/** Rewrites subqueries that reference a grouped expression through its alias. */
 function appliesOver(applies: readonly PendingApply[], groups: readonly Group[]): readonly PendingApply[] {
   const computed = groups.filter(({ expression }) => expression.kind === 'call');
   if (computed.length === 0) return applies;
@@ -138,7 +137,7 @@ function appliesOver(applies: readonly PendingApply[], groups: readonly Group[])
   }));
 }
 
-/** GROUPING(a, b): one bit per argument, 1 where the row is a super-aggregate over it. */
+/** Builds GROUPING(a, b): one bit per argument, set if the row is a super-aggregate over that argument. */
 function groupingCall(
   context: BindContext,
   groups: readonly Group[],
@@ -268,8 +267,9 @@ export function qualifiedName(scope: FromScope, uid: number): string {
 /* ------------------------------------------------------------------ WITH ROLLUP */
 
 /**
- * Every row is repeated once per prefix of the groups (Expand), grouped by the copies and the level, and sorted so that
- * each super-aggregate row follows its group, as MySQL answers them.
+ * Builds GROUP BY … WITH ROLLUP. An Expand operator repeats each row once per prefix of the group list. The result is
+ * grouped by the expanded keys and the level, and sorted so that each super-aggregate row follows its group, as in
+ * MySQL.
  */
 function groupWithRollup(request: GroupRequest): Grouping {
   const { context, child } = request;
@@ -313,7 +313,9 @@ function groupWithRollup(request: GroupRequest): Grouping {
   return { plan: withGroupedColumns(sort(aggregation, items), groups), rewrite: rewriteOver, applies };
 }
 
-/** Subqueries know a grouped column by its own uid: they see what its group has, NULL in the totals. */
+/**
+ * Exposes each grouped column under its original uid, which subqueries reference. It is NULL in super-aggregate rows.
+ */
 function withGroupedColumns(plan: LogicalPlan, groups: readonly Group[]): LogicalPlan {
   const known = new Map<number, Group>();
   for (const group of groups) {
@@ -325,7 +327,7 @@ function withGroupedColumns(plan: LogicalPlan, groups: readonly Group[]): Logica
   return project(plan, [...plan.columns, ...added], [...plan.columns.map(columnOf), ...values]);
 }
 
-/** A key under WITH ROLLUP: NULL on the levels above, and the year 0 is no longer 0000. */
+/** Returns the type of a ROLLUP key. It is nullable, and a YEAR loses its zero padding. */
 function ofLevel(type: FieldType): FieldType {
   return { ...type, nullable: true, zerofill: type.zerofill && type.name !== 'year' };
 }

@@ -1,4 +1,4 @@
-/** The table that INSERT, REPLACE and LOAD DATA write to, named directly or by way of a view. */
+/** Resolves the target table of INSERT, REPLACE and LOAD DATA, which may be named directly or through a view. */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
@@ -16,19 +16,22 @@ export interface WriteTarget {
 }
 
 export interface InsertTarget extends WriteTarget {
-  /** The same table under the names that the statement uses: those of the view, where it names one. */
+  /** The table under the names that the statement uses, which are the view's names if the target is a view. */
   readonly named: WriteTarget;
-  /** Offsets of the columns that a row without a list of names gives. */
+  /** The column offsets to use when the statement has no column list. */
   readonly order: readonly number[];
   readonly viewChecks: readonly ViewCheck[];
-  /** Those that the statement names, by their positions among the leaves: rows go nowhere else. */
+  /** The leaf partitions named in a PARTITION clause, by position. Rows must belong to one of them. */
   readonly partitions: readonly number[] | undefined;
   readonly isView: boolean;
-  /** What the view's text needs: its definer has to be allowed to write, too. */
+  /** The privileges that the view's definition requires. The definer must also be allowed to write the base table. */
   readonly below?: Need[];
 }
 
-/** Adds what is done to the table behind a view; `changed`: columns that rows in the way get new values in. */
+/**
+ * Adds the privileges required on the base table of a view. `changed` lists the columns that ON DUPLICATE KEY UPDATE
+ * assigns.
+ */
 export function needBelowView(
   { below, database, table }: InsertTarget,
   given: readonly number[],
@@ -44,7 +47,7 @@ export function needBelowView(
   for (const offset of changed) needColumn(below, 'UPDATE', place, table.columns[offset]?.name ?? '');
 }
 
-/** Throws 1046, 1049, 1146, 1288, 1735, 1747, and 1393, 1394 and 1471 for views that take no rows. */
+/** Throws 1046, 1049, 1146, 1288, 1735 or 1747, and 1393, 1394 or 1471 for a view that is not insertable. */
 export function insertTarget(
   context: BindContext,
   { table: name, partitions: names }: Pick<ast.Insert, 'table' | 'partitions'>,
@@ -57,7 +60,7 @@ export function insertTarget(
   const table = environment.catalog.table(database, name.name.name);
   if (table === undefined) throw missingTable(environment, database, name.name.name, verb);
   refuseMerged(table);
-  // MySQL speaks of an INSERT here whatever the statement is.
+  // MySQL's errors for views say INSERT regardless of the statement.
   if (table.view !== undefined) {
     if (names.length > 0) throw sqlErrors.partitionClauseOnNonpartitioned();
     return viewTarget(environment, { database, table }, columns ?? []);
@@ -128,7 +131,7 @@ function areDistinct(columns: readonly ViewColumn[]): boolean {
   );
 }
 
-/** The view's columns of the one table that gets the rows. */
+/** Returns the view's columns that belong to the base table that receives the rows. */
 function targetColumns(
   { database, view, tables, isJoin }: MergedView,
   columns: readonly ViewColumn[],
@@ -144,7 +147,7 @@ function targetColumns(
   return columns.filter((column) => column.target === target);
 }
 
-/** The table with the view's names; what the view does not show has none. */
+/** Returns the table with the view's names. Columns that the view omits cannot be referenced. */
 function renamed(table: TableInfo, name: string, columns: readonly ViewColumn[]): TableInfo {
   const names = new Map(columns.map((column) => [column.offset, column.name]));
   return {

@@ -1,7 +1,7 @@
 /**
- * Derived tables whose rows are computed before the query around them reads any: those that MySQL cannot merge into it. It
- * only shows where computing them does more than answer values (variables that are set, SLEEP); the others stay part of the
- * whole plan.
+ * Decides which derived tables are materialized before the outer query reads them. MySQL materializes all that it
+ * cannot merge. That is observable only if the query has side effects (variable assignments, SLEEP), so all others stay
+ * part of the outer plan.
  */
 
 import type * as ast from '../../parser/index.ts';

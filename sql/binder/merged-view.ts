@@ -1,4 +1,6 @@
-/** A view in a statement that writes: its tables stand in the plan as if the statement had named them itself. */
+/**
+ * An updatable view in a DML statement. Its base tables appear in the plan as if the statement had named them directly.
+ */
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
 import { rewrite, touches, uidsOf } from '../plan/expressions.ts';
@@ -10,26 +12,26 @@ import type { FromScope, Relation } from './scope.ts';
 export interface MergedView {
   readonly database: string;
   readonly view: TableInfo;
-  /** The tables below, those of views in it included. */
+  /** The base tables, including those of nested views. */
   readonly tables: readonly DataSource[];
   /** Its FROM names more than one table or view. */
   readonly isJoin: boolean;
-  /** What its rows fulfil, over the tables' columns, with the conditions of the views below. */
+  /** The WHERE conditions of this view and its nested views, over the base table columns. */
   readonly conditions: readonly Expression[];
-  /** Those that WITH CHECK OPTION, here or below, wants of changed rows. */
+  /** The conditions that changed rows must satisfy because of WITH CHECK OPTION on this view or a nested one. */
   readonly checked: readonly Expression[];
-  /** What its definer must be allowed to do; what is written through the view is added. */
+  /** The privileges required of the definer. Writes through the view add to them. */
   readonly needs: Need[];
 }
 
-/** A condition that rows changed through a view must fulfil, over the columns of their table by offset. */
+/** A WITH CHECK OPTION condition. It references base table columns by offset. */
 export interface ViewCheck {
   readonly database: string;
   readonly view: string;
   readonly condition: Expression;
 }
 
-/** A column that a statement writes: that of a table, by whatever name the statement knows it. */
+/** A base table column that a statement writes. */
 export interface WrittenColumn {
   readonly target: DataSource;
   readonly offset: number;
@@ -40,7 +42,7 @@ export function sourcesOf(plan: LogicalPlan): DataSource[] {
   return childrenOf(plan).flatMap(sourcesOf);
 }
 
-/** The tables that FROM names itself; those inside its derived tables and views are not among them. */
+/** Returns the tables that FROM names directly, excluding those inside derived tables and views. */
 export function tablesOf(plan: LogicalPlan, scope: FromScope): Map<Relation, DataSource> {
   const tables = new Map<Relation, DataSource>();
   for (const source of sourcesOf(plan)) {
@@ -60,7 +62,7 @@ export function columnIn(tables: readonly DataSource[], uid: number): WrittenCol
   return undefined;
 }
 
-/** The columns `changed`, and those that the plan computes from them. */
+/** Adds to `changed` the columns that the plan computes from it, and returns it. */
 export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<number> {
   for (const child of childrenOf(plan)) changingWith(child, changed);
   if (plan.kind === 'projection') {
@@ -78,8 +80,8 @@ export function changingWith(plan: LogicalPlan, changed: Set<number>): Set<numbe
 }
 
 /**
- * Undefined where a condition needs more than a row of `target`. `changing`: all that an UPDATE may change; a condition over
- * other columns held for the row before, and so it does afterwards.
+ * Returns a view's checks for `target`, or undefined if one needs columns of another table. `changing` holds the
+ * columns that an UPDATE may change. A condition over other columns held before the update and so needs no check.
  */
 export function viewChecks(
   { database, view, checked }: MergedView,

@@ -1,11 +1,14 @@
-/** Hints of a SELECT: INDEX, NO_INDEX, JOIN_FIXED_ORDER, and READ_FROM_STORAGE, which chooses between rows and columns. */
+/**
+ * Applies the optimizer hints of a SELECT: INDEX, NO_INDEX, JOIN_FIXED_ORDER, and READ_FROM_STORAGE, which chooses
+ * between the row store and a columnar replica.
+ */
 
 import type { Hint } from '../../parser/index.ts';
 import type { DataSource, IndexHints, LogicalPlan } from '../plan/logical-plan.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 
-/** `from`: what the FROM clause became; derived tables have hints of their own. */
+/** `from` is the plan of the FROM clause. Derived tables are not affected, because they have their own hints. */
 export function obeyHints(from: LogicalPlan, hints: readonly Hint[], context: BindContext): LogicalPlan {
   const isFixed = hints.some(({ name }) => name === 'JOIN_FIXED_ORDER');
   const ofTables = hints.flatMap(tableHint);
@@ -31,7 +34,7 @@ interface TableHint {
   readonly indexes: readonly string[];
 }
 
-/** `INDEX(t a, b)` */
+/** Parses a hint such as `INDEX(t a, b)`. */
 function tableHint({ name, argument }: Hint): readonly TableHint[] {
   if (name !== 'INDEX' && name !== 'NO_INDEX') return [];
   const [alias = '', ...indexes] = argument
@@ -42,7 +45,7 @@ function tableHint({ name, argument }: Hint): readonly TableHint[] {
   return indexes.length === 0 ? [] : [{ alias, isWanted: name === 'INDEX', indexes }];
 }
 
-/** `TIFLASH[t, s], TIKV[u]` */
+/** Parses a hint argument such as `TIFLASH[t, s], TIKV[u]`. */
 function engineHint({ name, argument }: Hint): readonly (readonly [alias: string, engine: string])[] {
   if (name !== 'READ_FROM_STORAGE') return [];
   const parts = argument

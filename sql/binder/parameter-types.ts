@@ -1,7 +1,7 @@
 /**
- * What PREPARE tells of the types of `?` markers: drivers take signedness and class of their parameters from there. A
- * marker has the type of what it is compared or computed with, or of the column it is for; its first use counts. Values
- * keep the types they are bound with.
+ * Infers the types of `?` placeholders for the PREPARE response, from which client libraries take the signedness and
+ * class of their parameters. A placeholder gets the type of the other operand or of its target column, and its first
+ * use wins. At execution, values keep the types that they are sent with.
  */
 
 import { asNullable, type Expression, type FieldType, fieldTypes, resolveCast } from '../../engine/index.ts';
@@ -15,12 +15,12 @@ const ARITHMETIC: ReadonlySet<string> = new Set(['+', '-', '*', '/', '%', 'div',
 const SIGNED_DIGITS = 21;
 const DOUBLE: FieldType = { ...fieldTypes.double(), length: 23 };
 
-/** Every integer, whatever its size. */
+/** Every integer type is reported as BIGINT. */
 function integer(unsigned: boolean): FieldType {
   return fieldTypes.bigint({ unsigned, length: SIGNED_DIGITS });
 }
 
-/** The widest type of the class: a parameter may be any value that fits there. */
+/** Returns the widest type of the same class, because a parameter may be any value of that class. */
 function widest(type: FieldType): FieldType | undefined {
   switch (type.class) {
     case 'int':
@@ -55,7 +55,7 @@ function describe(context: BindContext, expression: Expression, type: FieldType 
   context.environment.describeMarker?.(expression.index, asNullable(type));
 }
 
-/** The arguments of a call. */
+/** Infers the types of placeholders among the arguments of a comparison or arithmetic operator. */
 export function describeOperands(context: BindContext, name: string, args: readonly Expression[]): void {
   const isArithmetic = ARITHMETIC.has(name);
   if (!isArithmetic && !COMPARISONS.has(name)) return;
@@ -65,7 +65,10 @@ export function describeOperands(context: BindContext, name: string, args: reado
   for (const arg of args) describe(context, arg, type);
 }
 
-/** Functions of dates and times that take a marker for one, whatever is bound to it: the types of their arguments. */
+/**
+ * The argument types of the date and time functions that convert a placeholder to a temporal type, whatever value is
+ * sent.
+ */
 const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly (FieldType | undefined)[]>> = {
   date_add: [fieldTypes.datetime(6)],
   date_sub: [fieldTypes.datetime(6)],
@@ -78,7 +81,7 @@ const TEMPORAL_ARGUMENTS: Readonly<Record<string, readonly (FieldType | undefine
 };
 const DAYS = /^(day|week|month|quarter|year|year_month)$/;
 
-/** The arguments as the function takes them. */
+/** Casts placeholder arguments to the temporal types that the function expects. */
 export function temporalOperands(name: string, args: readonly Expression[]): readonly Expression[] {
   const types = TEMPORAL_ARGUMENTS[name];
   if (types === undefined || !args.some(isMarker)) return args;
@@ -86,21 +89,21 @@ export function temporalOperands(name: string, args: readonly Expression[]): rea
   return args.map((arg, i) => {
     const type = types[i];
     if (type === undefined || !isMarker(arg)) return arg;
-    // A date and some days are a date, also where it came as text.
+    // A date plus a number of days is a date, even if it was sent as a string.
     const mayBeDate =
       type.class === 'datetime' && addsDays && (arg.type.class === 'string' || arg.type.name === 'date');
     return mayBeDate ? arg : resolveCast(arg, type);
   });
 }
 
-/** Hands `value` on, which a column of `type` is to take. */
+/** Returns `value`. If it is a placeholder, infers its type from the target column's `type`. */
 export function valueFor(context: BindContext, type: FieldType | undefined, value: Expression): Expression {
   if (value.kind === 'parameter' && context.environment.describeMarker !== undefined)
     describe(context, value, type && widest(type));
   return value;
 }
 
-/** Hands a number of rows on. */
+/** Returns the row count `value`. If it is a placeholder, infers an unsigned integer type. */
 export function countOfRows(context: BindContext, value: Expression): Expression {
   describe(context, value, integer(true));
   return value;

@@ -1,4 +1,4 @@
-/** The syntax trees of stored programs, parsed when they are first needed. */
+/** Parses stored programs on first use and caches their ASTs. */
 
 import { SoftMap } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
@@ -8,13 +8,13 @@ import type { ProgramInfo } from '../statement/program-info.ts';
 
 export interface ParsedProgram {
   readonly statement: CreateProgram;
-  /** UTF-8; what the spans of the tree refer to. */
+  /** The UTF-8 source that the AST's spans refer to. */
   readonly source: Buffer;
 }
 
 const parsed = new SoftMap<ProgramInfo, ParsedProgram>();
 
-/** Those flags of a stored sql_mode that change how text is read. */
+/** Returns the parser flags of a stored sql_mode. */
 export function readingMode(sqlMode: string): ParserMode {
   const has = (name: string): boolean => sqlMode.split(',').includes(name);
   return {
@@ -27,7 +27,10 @@ export function readingMode(sqlMode: string): ParserMode {
   };
 }
 
-/** What stands between the name and the body does not matter to whoever runs the program, but for parameters. */
+/**
+ * Returns the program's AST. Of the CREATE statement's header, only what execution needs, such as the parameters, is
+ * reconstructed.
+ */
 export function parsedProgram(program: ProgramInfo): ParsedProgram {
   const known = parsed.get(program);
   if (known !== undefined) return known;

@@ -1,6 +1,7 @@
 /**
- * The tables that a statement may write with all that its triggers and functions do, as MySQL locks them: those it names, then
- * those of one program after the other, whether the rows get there or not. The binlog describes all of them.
+ * Computes MySQL's prelocking set: the tables that a statement may write, including through its triggers and stored
+ * functions. The order is MySQL's: first the statement's own tables, then those of each program, whether or not it ends
+ * up running. The binlog has a table map event for each.
  */
 
 import type { TableInfo } from '../../engine/index.ts';
@@ -12,7 +13,7 @@ import { parsedProgram } from './parsed-program.ts';
 type Event = 'INSERT' | 'UPDATE' | 'DELETE';
 type Written = Map<TableInfo, Set<Event>>;
 
-/** Undefined where no program has a part in it. */
+/** Returns the table ids, or undefined if no stored program is involved. */
 export function lockedTables(
   statement: object,
   database: string | null,
@@ -33,14 +34,14 @@ class LockedTables {
     this.#schema = schema;
   }
 
-  /** What one program, or the statement itself, says: each table once. */
+  /** Adds the tables that one program, or the statement itself, writes. Each is added once. */
   add(tree: object, database: string): void {
     const written: Written = new Map();
     this.#visit(tree, database, written);
     this.#tables.push(...written);
   }
 
-  /** With what follows from them. Tables come before routines, which may bring other tables. */
+  /** Computes the transitive closure. Tables are processed before routines, which may add further tables. */
   ids(): readonly number[] | undefined {
     for (let table = 0, routine = 0; table < this.#tables.length || routine < this.#routines.length; ) {
       const next = this.#tables[table];
@@ -90,7 +91,7 @@ class LockedTables {
   }
 }
 
-/** Of a procedure, or of a function. */
+/** A call of a procedure or a function. */
 type Call = { readonly procedure: TableName } | { readonly schema: Identifier | undefined; readonly name: string };
 
 function baseTables(node: unknown): BaseTable[] {
@@ -105,7 +106,7 @@ function isNamed({ table, alias }: BaseTable, name: Identifier): boolean {
   return (alias ?? table.name).name.toLowerCase() === name.name.toLowerCase();
 }
 
-/** Where a column does not say whose it is, all of them may be meant. */
+/** Returns the tables that an UPDATE writes. An unqualified column may belong to any of them. */
 function updated({ tables, assignments }: Update): TableName[] {
   const owners = assignments.map(({ column }: { readonly column: ColumnReference }) => column.table);
   return baseTables(tables)

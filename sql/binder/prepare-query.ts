@@ -1,4 +1,7 @@
-/** A query from AST to physical plan: bind, optimise, choose. Pure; what executes the plan is `sql/executor`. */
+/**
+ * Turns a query's AST into a physical plan: binding, logical optimization and physical planning. It does no I/O.
+ * `sql/executor` runs the plan.
+ */
 
 import { runToCompletion, type Steps } from '../../base/index.ts';
 import type { QueryBody, QueryExpression, Select } from '../../parser/index.ts';
@@ -17,7 +20,7 @@ import { bindQuery } from './bind-query.ts';
 import { bindView } from './bind-view.ts';
 import { type BoundQuery, newBlock, type OutputColumn } from './block.ts';
 
-/** A subquery that is computed before the plan, its value put into parameter `slot`. */
+/** A subquery that is evaluated before the plan. Its value is stored in parameter `slot`. */
 export interface PhysicalInitialSubquery {
   readonly slot: number;
   readonly mode: 'scalar' | 'exists';
@@ -28,12 +31,12 @@ export interface PreparedPlan {
   readonly plan: PhysicalPlan;
   /** In the order of evaluation: later ones may use earlier ones. */
   readonly initial: readonly PhysicalInitialSubquery[];
-  /** Parameters in all, those of the statement included. */
+  /** The total number of parameter slots, including the statement's own. */
   readonly slotCount: number;
 }
 
 export interface PreparedQuery extends PreparedPlan {
-  /** Of the hint MAX_EXECUTION_TIME. */
+  /** The value of the MAX_EXECUTION_TIME hint. */
   readonly maxExecutionTimeMs: number | undefined;
   readonly hasLimit: boolean;
   readonly output: readonly OutputColumn[];
@@ -67,14 +70,14 @@ export function* prepareInSteps(query: QueryExpression, environment: PlanEnviron
   };
 }
 
-/** The first SELECT of a statement: SQL_CALC_FOUND_ROWS stands there or nowhere. */
+/** Returns the first SELECT of a statement, the only one that may have SQL_CALC_FOUND_ROWS. */
 export function leadingSelect(body: QueryBody): Select | undefined {
   if (body.kind === 'query') return leadingSelect(body.body);
   if (body.kind === 'set-operation') return leadingSelect(body.left);
   return body.kind === 'select' ? body : undefined;
 }
 
-/** Undefined without a limit of the query's own; 0 is none. */
+/** Returns the MAX_EXECUTION_TIME hint, or undefined if it is absent or 0. */
 function timeLimit(select: Select | undefined): number | undefined {
   const hint = select?.hints.find(({ name, argument }) => name === 'MAX_EXECUTION_TIME' && /^\d{1,10}$/.test(argument));
   return Number(hint?.argument ?? 0) || undefined;
@@ -84,7 +87,7 @@ function hasLimit(query: QueryExpression): boolean {
   return query.limit !== undefined || (query.body.kind === 'query' && hasLimit(query.body));
 }
 
-/** Marks the limit that ends the statement; above it are at most projections. */
+/** Marks the statement's final LIMIT for FOUND_ROWS(). Only projections can be above it. */
 function withFoundRows(plan: LogicalPlan, found: FoundRowsOf): LogicalPlan {
   if (plan.kind === 'limit') return { ...plan, found };
   return plan.kind === 'projection' ? mapChildren(plan, (child) => withFoundRows(child, found)) : plan;
@@ -96,7 +99,7 @@ const keepPlan = (plan: PhysicalPlan): PhysicalPlan => plan;
 export function* planLogical(logical: LogicalPlan, context: BindContext): Steps<PreparedPlan> {
   const ctes = new Map<CteDefinition, PhysicalPlan>();
   const build = { nextSlot: () => context.nextSlot(), ctes, outer: new Map<number, number>() };
-  // Stores know the names of months and days in English only.
+  // The stores have only English month and day names, so other locales disable pushdown.
   const { environment } = context;
   const pushes = environment.pushDown === true && environment.variable('session', 'lc_time_names').value === 'en_US';
   const place = pushes ? pushDown(context) : keepPlan;

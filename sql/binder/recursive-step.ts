@@ -1,10 +1,13 @@
-/** What the recursive part of a common table expression may be: it sees the rows of one round only, so it may not need all. */
+/**
+ * Validates the recursive part of a common table expression. It sees only the rows of the previous iteration, so
+ * constructs that need all rows are rejected.
+ */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import { hasAggregate } from './ast-walk.ts';
 
-/** How often the tree names the table. */
+/** Counts the references to the table in an AST. */
 export function mentionsOf(node: unknown, name: string): number {
   if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return 0;
   const isIt = 'kind' in node && node.kind === 'table' && 'table' in node && isNamed(node as ast.BaseTable, name);
@@ -28,7 +31,7 @@ export function checkRecursiveStep(step: ast.QueryBody, name: string): void {
   if (places.includes('optional')) throw sqlErrors.cteRecursiveForbiddenJoinOrder(name);
 }
 
-/** Where FROM itself has the table: `optional` on the side that an outer join fills with NULL. */
+/** Lists the direct references to the table in FROM. `optional` means the NULL-extended side of an outer join. */
 function placesOf(reference: ast.TableReference, name: string, isOptional: boolean): ('optional' | 'required')[] {
   if (reference.kind === 'table') return isNamed(reference, name) ? [isOptional ? 'optional' : 'required'] : [];
   if (reference.kind !== 'join') return [];

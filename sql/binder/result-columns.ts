@@ -1,4 +1,4 @@
-/** What the protocol says about result columns: names, origins and key flags. */
+/** Builds the protocol metadata of result columns: names, origins and key flags. */
 
 import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
 import type { ResultColumn } from '../statement/result.ts';
@@ -25,7 +25,9 @@ export function originOf(database: string, table: TableInfo, column: ColumnInfo)
 
 const BIGINT_WIDTH = 20;
 
-/** BIGINT(2) holds numbers of any size: what is computed from them must not take the 2 for their digits. */
+/**
+ * Widens a type such as BIGINT(2), so that type inference does not mistake the display width for the number of digits.
+ */
 export function valueType(type: FieldType): FieldType {
   const isNarrow = type.name === 'bigint' && type.length > 0 && type.length < BIGINT_WIDTH && !type.zerofill;
   return isNarrow ? { ...type, length: BIGINT_WIDTH } : type;
@@ -50,7 +52,10 @@ function flagsOf(table: TableInfo, column: ColumnInfo): number {
   return flags;
 }
 
-/** TIMESTAMP columns that take the current time by themselves; DATETIME columns that do so are not marked. */
+/**
+ * Returns the flags of a TIMESTAMP column that is initialized or updated automatically. Such DATETIME columns have no
+ * flags.
+ */
 function timestampFlags({ default: value, onUpdateNow }: ColumnInfo): number {
   const startsNow = value.kind === 'expression' && value.text.startsWith('CURRENT_TIMESTAMP');
   return (startsNow || onUpdateNow ? columnFlag.timestamp : 0) | (onUpdateNow ? columnFlag.onUpdateNow : 0);

@@ -7,7 +7,7 @@ import type { LogicalPlan, RowLock } from '../plan/logical-plan.ts';
 import { mapChildren } from '../plan/plan-walk.ts';
 import type { Relation } from './scope.ts';
 
-/** How the rows of a table are locked; the last clause that means it decides. */
+/** Returns the row lock for a table. The last locking clause that applies to it wins. */
 export function rowLock(alias: string, clauses: readonly ast.LockingClause[] | undefined): RowLock | undefined {
   const clause = clauses?.findLast(
     ({ tables }) => tables.length === 0 || tables.some((table) => table.name.name === alias),
@@ -23,7 +23,7 @@ export function checkLockedNames(relations: readonly Relation[], clauses: readon
   }
 }
 
-/** Marks all sources, and adds their tables to `locked`. */
+/** Sets the lock on all data sources of the plan, and adds their tables to `locked`. */
 export function lockSources(plan: LogicalPlan, lock: RowLock, locked: Map<number, 'read' | 'write'>): LogicalPlan {
   if (plan.kind !== 'data-source') return mapChildren(plan, (child) => lockSources(child, lock, locked));
   const { table } = plan;

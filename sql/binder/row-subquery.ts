@@ -1,6 +1,6 @@
 /**
- * Values of ON DUPLICATE KEY UPDATE with subqueries that depend on the row. Each is a query of its own, over parameters that are
- * set from the row before it runs; its answer is a parameter, too.
+ * Binds ON DUPLICATE KEY UPDATE values that contain subqueries correlated with the row. Each value becomes a separate
+ * query whose parameters are set from the row before it runs, and whose result is read as a parameter.
  */
 
 import type { Expression } from '../../engine/index.ts';
@@ -10,13 +10,16 @@ import { freeUids, mapExpressions } from '../plan/plan-walk.ts';
 import type { BindContext } from './bind-context.ts';
 
 export interface RowSubquery {
-  /** Where its answer goes. It is planned among the initial subqueries, under this slot. */
+  /** The parameter slot of the result. The query is planned as the initial subquery with this slot. */
   readonly slot: number;
-  /** The parameter of each position of the row that it reads. */
+  /** Maps each row position that the query reads to its parameter slot. */
   readonly inputs: ReadonlyMap<number, number>;
 }
 
-/** `value` is over the outputs of `applies`, and over the row, whose uids are positions that no column of theirs has. */
+/**
+ * `value` references the outputs of `applies` and the row. The row's uids are its positions, which no subquery column
+ * uses.
+ */
 export function asRowSubquery(
   context: BindContext,
   value: Expression,

@@ -1,6 +1,7 @@
 /**
- * sql_safe_updates: UPDATE and DELETE without LIMIT have to find their rows by a key. What counts is whether a key could
- * be used, not whether the plan uses one: the statement must not be refused because a table is small.
+ * Implements sql_safe_updates: an UPDATE or DELETE without LIMIT must have an indexable condition. The check is whether
+ * an index could be used, not whether the plan uses one, so a statement is never rejected just because its table is
+ * small.
  */
 
 import { type Expression, type IndexInfo, sqlErrors } from '../../engine/index.ts';
@@ -8,7 +9,7 @@ import { touches, uidsOf } from '../plan/expressions.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from '../plan/logical-plan.ts';
 import type { BindContext } from './bind-context.ts';
 
-/** Comparisons of a column that a range of a key can stand for, negated ones included. */
+/** The comparisons that can become an index range, including negated ones. */
 const RANGES: ReadonlySet<string> = new Set([
   '=',
   '<=>',
@@ -43,7 +44,7 @@ export function checkSafeUpdate(
 
 interface Conditions {
   readonly conditions: readonly Expression[];
-  /** `IN (SELECT …)` and its like: the comparison that decides a column of the plan, by its uid. */
+  /** For `IN (SELECT …)` and similar predicates, the comparison that computes a plan column, by uid. */
   readonly quantified: ReadonlyMap<number, Expression>;
 }
 
@@ -62,7 +63,7 @@ function conditionsOf(plan: LogicalPlan): Conditions {
   return { conditions, quantified };
 }
 
-/** Which keys of one table a condition gives a range of. */
+/** Finds the indexes of one table on which a condition gives a range. */
 class KeyFinder {
   readonly #target: DataSource;
   readonly #own: ReadonlySet<number>;
@@ -88,7 +89,7 @@ class KeyFinder {
     return RANGES.has(name) ? this.#compared(args) : NONE;
   }
 
-  /** A column on one side, something that the row does not decide on all others. */
+  /** Handles a comparison between a column and operands that do not depend on the row. */
   #compared(args: readonly Expression[]): Keys {
     const [first, ...others] = args;
     if (!others.some((other) => touches(other, this.#own))) return this.#ledBy(first);

@@ -1,6 +1,6 @@
 /**
- * Name resolution. A scope is what one SELECT block sees of its FROM clause; scopes of enclosing blocks hang behind it.
- * Column names compare without regard to case, table aliases and database names with it, but for information_schema.
+ * Name resolution. A scope holds the columns that a query block's FROM clause makes visible. Column names are
+ * case-insensitive. Table aliases and database names are case-sensitive, except for information_schema.
  */
 
 import type { Coercibility, FieldType } from '../../engine/index.ts';
@@ -14,9 +14,9 @@ export interface ColumnOrigin {
   readonly table: string;
   readonly column: string;
   readonly flags: number;
-  /** The column of a stored table that a view shows. */
+  /** For a view column, the underlying base table column. */
   readonly stored?: Pick<ColumnOrigin, 'database' | 'table' | 'column'> | undefined;
-  /** The display width of an integer column, where one was declared that is no width of its values. */
+  /** The declared display width of an integer column, if it differs from the width of its value type. */
   readonly width: number | undefined;
 }
 
@@ -26,7 +26,7 @@ export interface ScopeColumn {
   readonly name: string;
   readonly relation: Relation;
   readonly origin: ColumnOrigin | undefined;
-  /** Of what a view or a derived table computes for it. */
+  /** The coercibility of the expression that a view or derived table computes for the column. */
   readonly coercibility?: Coercibility | undefined;
   /** Not part of `*` (invisible columns, the hidden row id). */
   readonly hidden: boolean;
@@ -37,11 +37,11 @@ export interface Relation {
   readonly alias: string;
   /** Empty for derived tables and common table expressions. */
   readonly database: string;
-  /** The table or view whose privileges its columns are under; undefined for what the statement itself made. */
+  /** The table or view on which column privileges are checked. Undefined for derived tables and CTEs. */
   readonly guarded?: GuardedTable | undefined;
 }
 
-/** MySQL's words for the part of a statement in its messages. */
+/** The clause names that MySQL uses in error messages. */
 export type ClauseName =
   | 'field list'
   | 'where clause'
@@ -54,12 +54,12 @@ export type ClauseName =
   | 'window order by'
   | 'a table function argument';
 
-/** A column that no name leads to, but the expression whose values it holds. */
+/** The hidden column of a functional index. It is matched by its expression and has no usable name. */
 export interface IndexedExpression {
-  /** As the schema keeps it. */
+  /** The expression's SQL text as stored in the schema. */
   readonly text: string;
   readonly column: ScopeColumn;
-  /** The column holds the elements of that expression instead; where it is in its table. */
+  /** For a multi-valued index, whose column holds the elements of the array, the column's offset in its table. */
   readonly arrayOffset?: number;
 }
 
@@ -68,10 +68,13 @@ const NO_EXPRESSIONS: readonly IndexedExpression[] = [];
 /** The columns of a FROM clause (or of one side of a join). */
 export class FromScope {
   readonly columns: readonly ScopeColumn[];
-  /** What an unqualified name and `*` see, in order: NATURAL and USING joins show their common columns once, first. */
+  /**
+   * The columns visible to an unqualified name and to `*`, in order. The common columns of NATURAL and USING joins come
+   * first, and only once.
+   */
   readonly visible: readonly ScopeColumn[];
   readonly relations: readonly Relation[];
-  /** Not those of a side that an outer join fills with NULL: there the expression may be something else. */
+  /** Excludes the NULL-extended side of an outer join, where the expression may differ from the indexed column. */
   readonly indexed: readonly IndexedExpression[];
 
   constructor(
@@ -101,7 +104,7 @@ export class FromScope {
     );
   }
 
-  /** The column a reference means; undefined when there is none, 1052 when there are several. */
+  /** Resolves a column reference. Returns undefined if there is no match, and throws 1052 if there are several. */
   find(reference: ColumnReference, clause: ClauseName): ScopeColumn | undefined {
     const name = reference.name.name.toLowerCase();
     const table = reference.table?.name;
@@ -123,7 +126,7 @@ export class FromScope {
     return twins.some(({ uid }) => uid !== twins[0]?.uid);
   }
 
-  /** The same scope with some of its columns only. */
+  /** Returns the scope restricted to the given columns. */
   among(uids: ReadonlySet<number>): FromScope {
     const isKept = (column: ScopeColumn): boolean => uids.has(column.uid);
     return new FromScope(this.columns.filter(isKept), this.visible.filter(isKept), this.relations);
@@ -141,7 +144,7 @@ function matchesTable(relation: Relation, schema: string | undefined, table: str
   return relation.alias === table && (schema === undefined || isDatabase(relation, schema));
 }
 
-/** The one name of a database that may be written in any case. */
+/** information_schema is the only database name that is case-insensitive here. */
 function isDatabase({ database }: Relation, name: string): boolean {
   return database === name || (database === 'information_schema' && name.toLowerCase() === database);
 }

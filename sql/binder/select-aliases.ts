@@ -1,4 +1,4 @@
-/** The names of a select list, as GROUP BY, HAVING, ORDER BY and subqueries know its expressions. */
+/** The aliases of a select list, through which GROUP BY, HAVING, ORDER BY and subqueries reference its expressions. */
 
 import { type Expression, type SqlWarning, sqlErrors } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
@@ -6,13 +6,15 @@ import { sameExpression } from '../plan/expressions.ts';
 import type { ClauseName } from './scope.ts';
 
 export class SelectAliases {
-  /** The items of the list whose names are not known yet. */
+  /** The select list. The items from `#next` on are not bound yet. */
   #coming: readonly ast.SelectItem[] = [];
   #next = 0;
   /** By lower-case name; several where the name stands for different expressions. */
   readonly #named = new Map<string, Expression[]>();
 
-  /** Those that are no columns of FROM, though they may be columns of a plan: aggregates, subqueries. */
+  /**
+   * The expressions that are not FROM columns, although they may be plan columns, such as aggregates and subqueries.
+   */
   readonly #computed = new Set<Expression>();
 
   add(name: string, expression: Expression, isComputed: boolean): void {
@@ -23,13 +25,13 @@ export class SelectAliases {
     else if (!known.some((other) => sameExpression(other, expression))) known.push(expression);
   }
 
-  /** From the item at `next` on the list is still to be bound. */
+  /** Records that the items from `next` on are not bound yet. */
   comes(items: readonly ast.SelectItem[], next: number): void {
     this.#coming = items;
     this.#next = next;
   }
 
-  /** Throws 1247 for a name that only a later item will have. */
+  /** Throws 1247 for a forward reference to a later item. */
   refuseComing(name: string): void {
     const isNamed = this.#coming
       .slice(this.#next)
@@ -37,7 +39,7 @@ export class SelectAliases {
     if (isNamed) throw sqlErrors.illegalReference(name, 'forward reference in item list');
   }
 
-  /** Warns where a column is taken though something else is selected under its name. */
+  /** Warns if a name resolved to a column although the select list has a different expression under that name. */
   warnOfAnother(column: Expression, name: string, clause: ClauseName, warnings: SqlWarning[]): void {
     const found = this.#named.get(name.toLowerCase()) ?? [];
     if (found.length === 0 || found.some((other) => sameExpression(other, column))) return;
@@ -45,7 +47,10 @@ export class SelectAliases {
     warnings.push({ level: 'Warning', errno, message });
   }
 
-  /** The first one that is computed, else the only column. Throws 1052 for a name of several columns. */
+  /**
+   * Returns the first computed expression with that name, or else the only column. Throws 1052 if several columns have
+   * the name.
+   */
   find(name: string, clause: ClauseName): Expression | undefined {
     let column: Expression | undefined;
     for (const expression of this.#named.get(name.toLowerCase()) ?? []) {

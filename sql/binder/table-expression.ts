@@ -1,4 +1,4 @@
-/** Expressions over one row of a table: defaults, generated columns, checks. Columns are table column offsets. */
+/** Binds expressions over one table row: defaults, generated columns and checks. They reference columns by offset. */
 
 import type { ColumnInfo, Expression } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
@@ -10,7 +10,7 @@ import { newBlock } from './block.ts';
 import { newBindContext } from './prepare-query.ts';
 import { type ClauseName, FromScope } from './scope.ts';
 
-/** Throws 1054 for a name that is no column of the table. */
+/** Throws 1054 for an unknown column. */
 export function bindRowExpression(
   node: ast.Expression,
   tableName: string,
@@ -42,7 +42,7 @@ export function bindRowExpression(
   return binder.bind(node);
 }
 
-/** The same from the text that the schema keeps. */
+/** Like `bindRowExpression`, but from the SQL text stored in the schema. */
 export function bindRowText(
   text: string,
   tableName: string,
@@ -52,7 +52,7 @@ export function bindRowText(
   return bindRowExpression(parseExpression(text), tableName, columns, environment);
 }
 
-/** What the rules of tables ask of the planner. */
+/** Returns the binder that the table layer uses for defaults, generated columns and checks. */
 export function rowBinder(environment: PlanEnvironment): RowBinder {
   return (table, text) => bindRowText(text, table.name, table.columns, environment);
 }

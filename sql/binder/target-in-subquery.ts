@@ -1,4 +1,7 @@
-/** Errors 1093 and 1443: a subquery of a write reads the table that is written. Derived tables may, because they are copied first. */
+/**
+ * Raises errors 1093 and 1443 when a subquery of a DML statement reads the target table. Derived tables are allowed to,
+ * because they are materialized first.
+ */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
@@ -16,15 +19,15 @@ type Named = Pick<ast.BaseTable, 'table' | 'alias'>;
 
 export interface Write {
   readonly operation: 'UPDATE' | 'DELETE' | 'INSERT';
-  /** Messages speak of it: the table that the statement names first. */
+  /** The first table that the statement names, which error messages mention. */
   readonly named: Named | undefined;
   readonly targets: readonly { readonly database: string; readonly table: Pick<TableInfo, 'name'> }[];
 }
 
-/** Views in views. */
+/** The maximum nesting depth of views. */
 const MAX_DEPTH = 32;
 
-/** `nodes`: the expressions of the write, whose subqueries are searched. */
+/** Searches the subqueries in `nodes`, the statement's expressions. */
 export function checkTargetNotRead(nodes: readonly unknown[], write: Write, environment: PlanEnvironment): void {
   const visit = (value: unknown, insideQuery: boolean): void => {
     if (Array.isArray(value)) {
@@ -51,14 +54,14 @@ function checkTable(read: ast.BaseTable, write: Write, environment: PlanEnvironm
   throw sqlErrors.viewPreventsUpdate(aliasOf(readView ? read : named), operation, aliasOf(named));
 }
 
-/** Whether rows of a table that is written come out of the table, or through the view. */
+/** Returns whether `place` is a target table, or a mergeable view that reads one. */
 function reaches(place: Place, write: Write, environment: PlanEnvironment, depth: number): boolean {
   const isTarget = ({ database, table }: Write['targets'][number]): boolean =>
     table.name === place.name && database === place.database;
   if (write.targets.some(isTarget)) return true;
   const view = environment.catalog.table(place.database, place.name)?.view;
   if (view === undefined || depth >= MAX_DEPTH) return false;
-  // Other views are copied first, too.
+  // Views that are not mergeable are materialized first, so they are allowed.
   return tablesIn(mergeableSelect(view)?.from ?? []).some(({ schema, name }) =>
     reaches({ database: schema?.name ?? place.database, name: name.name }, write, environment, depth + 1),
   );

@@ -1,12 +1,15 @@
-/** Which views can be written through, by the text of their SELECT. */
+/** Decides from a view's SELECT whether the view is updatable. */
 
 import type { TableInfo, ViewInfo } from '../../engine/index.ts';
 import { parse, type QueryExpression, type Select, type TableName, type TableReference } from '../../parser/index.ts';
 
-/** Views in views. */
+/** The maximum nesting depth of views. */
 const MAX_DEPTH = 32;
 
-/** The SELECT whose rows are rows of its tables; undefined for a view that groups, combines or cuts them. */
+/**
+ * Returns the view's SELECT if its rows correspond one to one to base table rows. Returns undefined if it uses
+ * grouping, set operations, LIMIT or the like.
+ */
 export function mergeableSelect(view: ViewInfo): Select | undefined {
   if (view.algorithm === 'TEMPTABLE') return undefined;
   const statement = parse(view.select, {});
@@ -29,7 +32,7 @@ function hasOuterJoin(reference: TableReference): boolean {
   return type === 'left' || type === 'right' || hasOuterJoin(left) || hasOuterJoin(right);
 }
 
-/** Whether a column of some table can be changed through the view. `find` answers tables and views. */
+/** Returns whether some base table column can be changed through the view. `find` looks up tables and views. */
 export function isUpdatable(
   view: ViewInfo,
   database: string,
@@ -53,7 +56,7 @@ export function tablesIn(references: readonly TableReference[]): readonly TableN
   });
 }
 
-/** An aggregate or a window function; those of subqueries are their own business. */
+/** Returns whether the expression has an aggregate or window function outside its subqueries. */
 function combinesRows(value: unknown): boolean {
   if (value === null || typeof value !== 'object' || value instanceof Uint8Array) return false;
   if ('kind' in value && value.kind === 'query') return false;

@@ -1,6 +1,6 @@
 /**
- * INSERT … SELECT … ON DUPLICATE KEY UPDATE may read columns of the query's tables that its select list does not have. They
- * are added to that list, behind the columns that are inserted.
+ * INSERT … SELECT … ON DUPLICATE KEY UPDATE may read source columns that are not in the select list. This module
+ * appends them to the list, after the inserted columns.
  */
 
 import type { FieldType } from '../../engine/index.ts';
@@ -12,7 +12,9 @@ export interface UpsertSource {
   readonly added: readonly ast.ColumnReference[];
 }
 
-/** `isOwn`: whether a name means the table that is written. Rows of groups and of several queries have no such columns. */
+/**
+ * `isOwn` returns whether a name refers to the target table. Grouped queries and set operations get no extra columns.
+ */
 export function upsertSource(
   query: ast.QueryExpression,
   assignments: readonly ast.Assignment[],
@@ -48,7 +50,7 @@ function hasAggregate(node: unknown): boolean {
   return kind !== 'query' && Object.values(node).some(hasAggregate);
 }
 
-/** Names in an expression; those in its subqueries are looked up there. */
+/** Returns the column references of an expression, excluding those in subqueries. */
 function referencesOf(node: unknown): ast.ColumnReference[] {
   if (Array.isArray(node)) return node.flatMap(referencesOf);
   if (node === null || typeof node !== 'object' || node instanceof Uint8Array) return [];
@@ -58,7 +60,7 @@ function referencesOf(node: unknown): ast.ColumnReference[] {
   return Object.values(node).flatMap(referencesOf);
 }
 
-/** The added columns, the first of them as uid `base`. */
+/** Returns the scope of the appended columns, with uids starting at `base`. */
 export function addedScope(
   added: readonly ast.ColumnReference[],
   types: readonly FieldType[],

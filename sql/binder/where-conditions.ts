@@ -1,4 +1,4 @@
-/** The conditions of a WHERE clause, one by one. */
+/** Splits a WHERE clause into its conjuncts. */
 
 import { type ConstantExpression, DateTime, type Expression } from '../../engine/index.ts';
 import { conjuncts } from '../plan/expressions.ts';

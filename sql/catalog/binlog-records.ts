@@ -1,51 +1,57 @@
 /**
- * What the binlog finds in the KV beside rows and schema. All of it is committed like rows are, so that it has its place in
- * the log: its beginning, whatever changes how files are written, and what transactions tell of themselves.
+ * The binlog's metadata records in the KV store: the start of the log, its settings, and per-transaction records
+ * (`BinlogNote`). They are committed like rows, so each has a definite position in the log.
  */
 
 import { encodeUint64, type Key, type KeyRange, keyOf, prefixRange, type Ts } from '../../base/index.ts';
 import type { StatementOrder, Transaction } from '../../tikv-lite/index.ts';
 import type { ChangeNotes, NotedSession, StatementNote, TransactionNote } from '../statement/binlog-metadata.ts';
 
-/** A `BinlogStart`. */
+/** Holds a `BinlogStart`. */
 export const binlogStartKey: Key = keyOf('mshoal:binlog:start');
-/** `BinlogSettings`, from its commit on. */
+/** Holds the `BinlogSettings`, which apply from their commit onwards. */
 export const binlogSettingsKey: Key = keyOf('mshoal:binlog:settings');
-/** Each commit of it begins a new file (FLUSH BINARY LOGS). */
+/** Each commit to this key starts a new binlog file (FLUSH BINARY LOGS). */
 export const binlogRotationKey: Key = keyOf('mshoal:binlog:rotation');
 
 export interface BinlogStart {
-  /** The source of the GTIDs that Shoal gives. */
+  /** The source UUID of the GTIDs that Shoal assigns. */
   readonly uuid: string;
-  /** Everything committed after this timestamp is in the log: the start_ts of the transaction that wrote the record, in digits. */
+  /**
+   * The log contains everything committed after this timestamp. It is the start_ts, in decimal, of the transaction that
+   * wrote this record.
+   */
   readonly after: string;
-  /** How many GTIDs stand for what is older than the log; 0 where nothing is. */
+  /** The number of GTIDs that represent data older than the log, or 0 if there is none. */
   readonly purged: number;
-  /** RESET BINARY LOGS makes a new start, with files from this number on. */
+  /** The number of the first file. RESET BINARY LOGS writes a new start record. */
   readonly firstFile: number;
-  /** Nobody followed the store for a while: the log ends with what its files hold, and another one begins behind it. */
+  /**
+   * The change feed had no subscriber for a while, so this log ends with its current files and a new one starts after
+   * it.
+   */
   readonly hasEnded?: boolean | undefined;
-  /** GTIDs of others that are older than the log. */
+  /** GTIDs from other sources that predate the log. */
   readonly adopted?: string | undefined;
-  /** In force where it begins; absent in logs of earlier versions. */
+  /** The settings in effect at the start. Absent in logs written by earlier versions. */
   readonly settings?: BinlogSettings | undefined;
 }
 
 export const DEFAULT_EXPIRY_SECONDS = 2_592_000;
 export const DEFAULT_SLOT_BYTES = 107_374_182_400;
 
-/** A log beside the cluster's, for readers who need another form of it, or a part. */
+/** An additional binlog, for readers that need another event format or a subset of the tables. */
 export interface SideLog {
-  /** What its files are called, in front of their numbers. */
+  /** The base name of its files. */
   readonly name: string;
   readonly start: BinlogStart;
-  /** It has the rows of these tables: `index` of `count` parts. */
+  /** The tables are divided into `count` shards, and this log has the rows of shard `index`. */
   readonly part?: { readonly index: number; readonly count: number } | undefined;
-  /** The source of the GTIDs that the parts have in common. */
+  /** The source UUID of the GTIDs that all shards share. */
   readonly syncUuid?: string | undefined;
 }
 
-/** The side log in a form that MariaDB reads. */
+/** The name of the side log in MariaDB's format. */
 export const MARIADB_LOG = 'mariadb';
 
 export interface BinlogSettings {
@@ -54,38 +60,46 @@ export interface BinlogSettings {
   readonly serverVersion: string;
   readonly maxFileBytes: number;
   readonly rowMetadata: 'minimal' | 'full';
-  /** Files go so long after they were last written, 0: never; MySQL's 30 days by default. No byte of the log depends on it. */
+  /**
+   * Files are deleted this long after their last write. 0 means never, and the default is MySQL's 30 days. The contents
+   * of the log do not depend on it.
+   */
   readonly expireSeconds?: number | undefined;
-  /** GTIDs of transactions that came with a dump (SET GLOBAL gtid_purged): the log counts them as its own past. */
+  /** GTIDs of transactions restored from a dump (SET GLOBAL gtid_purged). The log treats them as executed. */
   readonly adopted?: string | undefined;
   /** binlog_expire_logs_auto_purge is OFF. */
   readonly keepsExpired?: boolean | undefined;
-  /** Accounts whose readers have a slot, separated by commas; `binlog-slots.ts`. */
+  /** The comma-separated accounts that have a replication slot. See `binlog-slots.ts`. */
   readonly slots?: string | undefined;
-  /** What one of them may keep that would be gone otherwise. */
+  /** The maximum size of the otherwise expired files that one slot may retain. */
   readonly slotMaxBytes?: number | undefined;
   readonly sides?: readonly SideLog[] | undefined;
-  /** How transactions become events, which all who write the log have to know: see `EVENT_FORMAT`. */
+  /** The event format version, which every binlog writer must support. See `EVENT_FORMAT`. */
   readonly eventFormat?: number | undefined;
 }
 
 /**
- * 6: with the `LoggedForm` of DDL jobs, and tables without transactions in statements of their own.
- * 5: as MySQL 9.7 writes them. 4: but for partial images, and branches that are rolled back behind XA PREPARE. 3: and for rows in partitions. 2: and for those of stored programs. Absent, as in logs of
- * earlier versions: BEGIN says the same for all sessions, CREATE TABLE … SELECT is two transactions, XA transactions are ordinary ones.
+ * The current event format version. Each version brings more events in line with MySQL 9.7:
+ * - Absent (logs of earlier versions): BEGIN is the same for all sessions, CREATE TABLE … SELECT is two transactions,
+ *   and XA transactions are logged as ordinary ones.
+ * - 2: events match MySQL's, apart from the cases below.
+ * - 3: stored programs.
+ * - 4: rows of partitioned tables.
+ * - 5: partial row images, and XA transactions that are rolled back after XA PREPARE.
+ * - 6: DDL is logged in its `LoggedForm`, and non-transactional tables get separate statements.
  */
 export const EVENT_FORMAT = 6;
 /** From this format on, statements are normalized for MySQL replicas. */
 export const REPLICA_FORMAT = 6;
-/** From this format on, it knows which columns a statement writes. */
+/** From this format on, the log records which columns a statement writes. */
 export const WRITES_FORMAT = 5;
 export const PARTITION_FORMAT = 4;
-/** From this one on it knows stored programs. */
+/** From this format on, the log covers stored programs. */
 export const PROGRAM_FORMAT = 3;
-/** From this one on what is no program's is as MySQL has it. */
+/** From this format on, events that do not involve stored programs match MySQL's. */
 export const EXACT_FORMAT = 2;
 
-/** How both are stored. */
+/** Encodes either record as JSON. */
 export function encodeBinlogRecord(record: BinlogStart | BinlogSettings): Uint8Array {
   return Buffer.from(JSON.stringify(record));
 }
@@ -99,19 +113,22 @@ export function decodeBinlogSettings(value: Uint8Array): BinlogSettings {
 }
 
 const NOTES = 'mshoal:binlog:notes:';
-/** Of all transactions. */
+/** The key range of the metadata records of all transactions. */
 export const binlogNotes: KeyRange = prefixRange(keyOf(NOTES));
 const TS_BYTES = 8;
-/** Stands in the keys of images in the place of a kind's first letter. */
+/** The key tag of row images. Other records use the first letter of their kind. */
 const IMAGE = 'i';
 
 /**
- * What a transaction tells of itself where rows do not: committed with them, removed when it has been read. `order` says
- * where it belongs among the rows; a note for a statement has the first order of that statement, one for the whole
- * transaction 0.
+ * A metadata record with information that the binlog needs and the changed rows lack. It is committed with the
+ * transaction and deleted after the binlog has read it. Its `order` positions it among the row changes: a statement's
+ * record has the statement's first order, and a record for the whole transaction has 0.
  */
 export type BinlogNote =
-  /** What the change at `order` left behind, where a later one of the same transaction has changed the key again. */
+  /**
+   * The intermediate row image after the change at `order`. It is needed when the transaction changes the same key
+   * again.
+   */
   | { readonly kind: 'image'; readonly key: Key; readonly value: Uint8Array | undefined }
   | StatementNote
   | TextNote
@@ -119,37 +136,42 @@ export type BinlogNote =
   | XaNote
   | TransactionNote;
 
-/** What the session of the transaction has set, where no kind stands for it. With the first of its changes. */
+/**
+ * The session's settings, if they are not interned (`session-kinds.ts`). Written with the transaction's first change.
+ */
 export interface SessionNote {
   readonly kind: 'begin';
   readonly settings: NotedSession['settings'];
 }
 
-/** The transaction is a branch of a distributed one. */
+/** Marks an XA transaction. */
 export interface XaNote {
   readonly kind: 'xa';
-  /** Bytes as characters. */
+  /** One character per byte. */
   readonly gtrid: string;
   readonly bqual: string;
   readonly formatId: number;
   readonly isOnePhase: boolean;
-  /** Behind XA PREPARE: its changes are told by images alone, those of order 0 being what was there before. */
+  /**
+   * It was rolled back after XA PREPARE. Its changes are described by images alone, and those of order 0 are the
+   * original values.
+   */
   readonly isRolledBack?: boolean | undefined;
-  /** What its session has set when it ends. */
+  /** The session's settings when the transaction ended. */
   readonly settings: NotedSession['settings'];
-  /** GTID_NEXT of its end, where it was prepared under another. */
+  /** The GTID_NEXT of the commit or rollback, if it differs from that of the prepare. */
   readonly endedAs?: string | undefined;
 }
 
-/** A statement that is written down as text: SAVEPOINT, what changes accounts, ANALYZE, FLUSH and so on. */
+/** A statement that is logged as SQL text, such as SAVEPOINT, account management, ANALYZE and FLUSH. */
 export interface TextNote {
   readonly kind: 'query';
   readonly text: string;
   readonly database: string | undefined;
-  /** As `DdlJob` has them. */
+  /** Session variables, in the same form as in `DdlJob`. */
   readonly variables?: Readonly<Record<string, string | number | null>> | undefined;
   readonly connectionId?: number | undefined;
-  /** It makes a table, and the transaction fills that. */
+  /** The statement creates a table that the same transaction fills (CREATE TABLE … SELECT). */
   readonly opensTransaction?: boolean | undefined;
 }
 
@@ -158,7 +180,9 @@ export interface PlacedNote {
   readonly order: StatementOrder;
 }
 
-/** Several notes at one place are told apart by `kind`, images also by their key. */
+/**
+ * Returns a record's key. Records at the same position are distinguished by `kind`, and images also by their row key.
+ */
 export function binlogNoteKey({ startTs, order }: PlacedNote, note: BinlogNote): Key {
   const name = note.kind === 'image' ? `${IMAGE}${note.key}` : (note.kind[0] as string);
   return `${NOTES}${encodeUint64(startTs)}${encodeUint64(BigInt(order))}${name}` as Key;
@@ -168,7 +192,10 @@ export function writeBinlogNote(transaction: Transaction, order: StatementOrder,
   transaction.put(binlogNoteKey({ startTs: transaction.startTs, order }, note), encodeBinlogNote(note));
 }
 
-/** For a transaction that has nothing but this for the binlog; undefined where that does not hear of it. */
+/**
+ * Returns a function that logs `text` as the only content of a transaction, or undefined if the transaction is not
+ * logged.
+ */
 export function tellText(
   notes: ChangeNotes | undefined,
   text: TextNote,
@@ -181,29 +208,32 @@ export function tellText(
   };
 }
 
-/** All notes of one transaction. */
+/** Returns the key range of one transaction's records. */
 export function binlogNotesOf(startTs: Ts): KeyRange {
   return prefixRange(`${NOTES}${encodeUint64(startTs)}` as Key);
 }
 
-/** The same note of another transaction. */
+/** Returns the key that the same record would have in the transaction `startTs`. */
 export function movedNoteKey(key: Key, startTs: Ts): Key {
   return `${NOTES}${encodeUint64(startTs)}${key.slice(NOTES.length + TS_BYTES)}` as Key;
 }
 
-/** Where a note belongs; undefined for any other key. */
+/** Decodes the transaction and order from a record's key. Returns undefined for any other key. */
 export function placeOfBinlogNote(key: Key): PlacedNote | undefined {
   if (!key.startsWith(NOTES)) return undefined;
   const numbers = Buffer.from(key.slice(NOTES.length, NOTES.length + 2 * TS_BYTES), 'latin1');
   return { startTs: numbers.readBigUInt64BE(0) as Ts, order: Number(numbers.readBigUInt64BE(TS_BYTES)) };
 }
 
-/** Of the key of a note: it tells what a change left behind. */
+/** Returns whether the record with this key is a row image. */
 export function isBinlogImage(noteKey: Key): boolean {
   return noteKey[NOTES.length + 2 * TS_BYTES] === IMAGE;
 }
 
-/** An image is its key behind the key's length, and the value behind a byte that says whether there is one; others are JSON. */
+/**
+ * An image is encoded as key length, key, a byte that says whether a value follows, and the value. Other records are
+ * JSON.
+ */
 export function encodeBinlogNote(note: BinlogNote): Uint8Array {
   if (note.kind !== 'image') return Buffer.from(JSON.stringify(note));
   const { key, value } = note;
@@ -215,7 +245,7 @@ export function encodeBinlogNote(note: BinlogNote): Uint8Array {
   return bytes;
 }
 
-/** `key` is the one under which it was found. */
+/** `key` is the record's own KV key. */
 export function decodeBinlogNote(key: Key, value: Uint8Array): BinlogNote {
   const bytes = Buffer.from(value.buffer, value.byteOffset, value.byteLength);
   if (!isBinlogImage(key)) return JSON.parse(bytes.toString()) as BinlogNote;

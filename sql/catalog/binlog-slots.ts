@@ -1,6 +1,6 @@
 /**
- * Slots of the binary log: how far the consumers are for whom its files are kept, a record in the KV for each. A slot has the
- * name of the account that its consumer logs in as.
+ * Binlog replication slots. A slot is a KV record with a consumer's position, and binlog files are retained until the
+ * consumer has read them. It is named after the account that the consumer logs in as.
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../base/index.ts';
@@ -10,29 +10,31 @@ import type { LogFile, LogPosition } from '../statement/binary-log.ts';
 const PREFIX = 'mshoal:binlog:slot:';
 const SLOTS: KeyRange = prefixRange(keyOf(PREFIX));
 export const MAX_SLOTS = 64;
-/** As long as the name of an account may be. */
+/** The maximum length of a user name. */
 const MAX_NAME = 32;
-/** A consumer comes back to where it was when it last wrote that down. */
+/**
+ * A file counts as consumed only this long after it was sent, because a consumer resumes from its last saved position.
+ */
 const READ_AFTER_MS = 600_000;
 const SEEN_EVERY_MS = 60_000;
 
 export interface BinlogSlot extends LogPosition {
-  /** The first file that is kept for it. */
+  /** The oldest file that is retained for the consumer. */
   readonly keptFrom: string;
-  /** What it was sent, and since when, where that is a later file. */
+  /** If the consumer has moved on to a later file: that file, and when it was first sent. */
   readonly next?: { readonly file: string; readonly sinceMs: number } | undefined;
-  /** When the last event that it was sent was committed, in seconds since 1970; 0 before the first one. */
+  /** The commit time of the last event sent, in Unix seconds, or 0 before the first one. */
   readonly seconds: number;
-  /** When it was last connected, within a minute; 0: never. */
+  /** When the consumer was last connected, accurate to a minute, or 0 if never. */
   readonly seenMs: number;
 }
 
-/** Where its consumer is now. */
+/** The current position of a connected consumer. */
 export interface SlotReader extends LogPosition {
   readonly seconds: number;
 }
 
-/** Names as `binlog_slots` has them; undefined for what cannot be one. */
+/** Parses the value of `binlog_slots`. Returns undefined if it is invalid. */
 export function slotNames(text: string): readonly string[] | undefined {
   const names = text
     .split(',')
@@ -50,7 +52,7 @@ export function newSlot({ file, position }: LogPosition): BinlogSlot {
   return { file, position, keptFrom: file, seconds: 0, seenMs: 0 };
 }
 
-/** The slot itself where nothing has changed that is worth a write. */
+/** Advances a slot. Returns the same object if the change is not worth persisting. */
 export function moveSlot(slot: BinlogSlot, reader: SlotReader, nowMs: number): BinlogSlot {
   const { file, position, seconds } = reader;
   let { keptFrom, next } = slot;
@@ -67,12 +69,12 @@ export function moveSlot(slot: BinlogSlot, reader: SlotReader, nowMs: number): B
   return { file, position, keptFrom, next, seconds: seconds || slot.seconds, seenMs: nowMs };
 }
 
-/** The digits behind the dot. */
+/** Returns the numeric suffix of a binlog file name. */
 export function fileNumber(name: string): number {
   return Number(name.slice(name.lastIndexOf('.') + 1));
 }
 
-/** What the log holds behind the place. */
+/** Returns the number of binlog bytes after the position. */
 export function bytesBehind({ file, position }: LogPosition, files: readonly LogFile[]): number {
   const left = files.filter(({ name }) => fileNumber(name) >= fileNumber(file));
   const read = left[0]?.name === file ? position : 0;
@@ -90,7 +92,7 @@ export function decodeSlot(value: Uint8Array): BinlogSlot {
   return JSON.parse(Buffer.from(value).toString()) as BinlogSlot;
 }
 
-/** By name. */
+/** Returns all slots by name. */
 export async function readSlots(storage: Storage): Promise<ReadonlyMap<string, BinlogSlot>> {
   const scanner = storage.snapshot(await storage.currentTs()).scan(SLOTS, { limit: MAX_SLOTS });
   try {

@@ -1,30 +1,20 @@
 /**
- * The storage of a gateway that shares its cluster with others: what is read is read while the gateway knows that its
- * schema is the one others write under, and transactions commit only within such a time.
+ * A storage wrapper that enforces the schema lease of a gateway in a cluster. Reads and commits succeed only while the
+ * lease guarantees that the gateway's schema is compatible with the one that other gateways write under.
  */
 
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import type {
-  BulkWrite,
-  BulkWriteOptions,
-  CommitBound,
-  GarbageCollection,
-  ReadOptions,
-  Snapshot,
-  Storage,
-  Transaction,
-  TransactionOptions,
-} from '../../tikv-lite/index.ts';
+import type { BulkWrite, BulkWriteOptions, CommitBound, GarbageCollection, ReadOptions, Snapshot, Storage, Transaction, TransactionOptions } from '../../tikv-lite/index.ts';
 
 /** The schema lease, as `BoundedStorage` needs it. */
 export interface SchemaLease {
-  /** For transactions that begin now. */
+  /** The commit timestamp bound for transactions that begin now. */
   readonly commitBound: CommitBound;
-  /** The schema known here holds for reads at `ts`. */
+  /** Returns whether the local schema is valid for reads at `ts`. */
   covers(ts: Ts): boolean;
-  /** The schema known here holds for reads of the newest data that have ended by now. */
+  /** Returns whether the local schema is valid for reads of the latest data that have finished by now. */
   isRunning(): boolean;
-  /** Resolves when the lease reaches beyond `ts`; the schema may be another one by then. Rejects with 'unavailable'. */
+  /** Resolves when the lease extends past `ts`. The schema may have changed by then. Rejects with 'unavailable'. */
   extend(ts: Ts): Promise<void>;
 }
 
@@ -55,7 +45,9 @@ export class BoundedStorage implements Storage {
     return isPromise(ts) ? ts.then((late) => this.#covered(late)) : this.#covered(ts);
   }
 
-  /** What came of the time before the lease was lost is too old to read at: the schema has moved on. */
+  /**
+   * A timestamp outside the lease is discarded and fetched again after renewal, because the schema may have changed.
+   */
   #covered(ts: Ts): ValueOrPromise<Ts> {
     return this.#lease.covers(ts) ? ts : this.#lease.extend(ts).then(() => this.currentTs());
   }
@@ -72,7 +64,7 @@ export class BoundedStorage implements Storage {
     return this.#storage.beginBulkWrite(ts, { ...options, commitBound: this.#lease.commitBound });
   }
 
-  /** Answers within the lease; whether the schema moved meanwhile is the caller's to look at. */
+  /** Returns only while the lease is valid. The caller must check whether the schema changed meanwhile. */
   getLatest(key: Key, checkInterrupted?: () => void): ValueOrPromise<Uint8Array | undefined> {
     const value = this.#storage.getLatest(key, checkInterrupted);
     if (this.#lease.isRunning()) return isPromise(value) ? value.then((late) => this.#checked(late)) : value;

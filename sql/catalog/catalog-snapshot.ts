@@ -18,7 +18,7 @@ import type { VirtualSchema, VirtualTable } from './virtual-schema.ts';
 export interface CatalogDatabase {
   readonly info: DatabaseInfo;
   readonly tables: ReadonlyMap<string, TableInfo>;
-  /** By `programKey`; absent for none. */
+  /** Keyed by `programKey`. Absent if there are none. */
   readonly programs?: ReadonlyMap<string, ProgramInfo> | undefined;
 }
 
@@ -33,7 +33,10 @@ const NO_PROGRAMS: readonly ProgramInfo[] = [];
 
 export class CatalogSnapshot {
   readonly version: number;
-  /** The commit of this version, or a time after it at which it was seen: data at and above it may be in its form. */
+  /**
+   * The commit timestamp of this version, or a later time at which it was observed. Data from then on may use this
+   * schema.
+   */
   readonly since: Ts;
   readonly databases: ReadonlyMap<string, CatalogDatabase>;
   readonly virtualSchemas: ReadonlyMap<string, VirtualSchema>;
@@ -41,7 +44,10 @@ export class CatalogSnapshot {
   #byId: Map<number, TableInfo> | undefined;
   #triggers: Map<number, ProgramInfo[]> | undefined;
 
-  /** `virtualSchemas` by lower-case name. A database of the same name hides one: users may have had a `sys` of their own. */
+  /**
+   * `virtualSchemas` is keyed by lower-case name. A real database hides a virtual one of the same name, because users
+   * may have created their own `sys`.
+   */
   constructor(
     version: number,
     since: Ts,
@@ -57,7 +63,7 @@ export class CatalogSnapshot {
       : virtualSchemas;
   }
 
-  /** Without the temporary tables of a session: what views see. */
+  /** The schema without the session's temporary tables, as views see it. */
   get stored(): CatalogSnapshot {
     return this;
   }
@@ -75,7 +81,7 @@ export class CatalogSnapshot {
     return found?.isCaseSensitive === true && found.name !== name ? undefined : found;
   }
 
-  /** A stored table, or a view. */
+  /** Returns a stored table or a view. */
   table(database: string, name: string): TableInfo | undefined {
     const stored = this.databases.get(database);
     return stored === undefined ? this.virtualSchema(database)?.views?.get(name) : stored.tables.get(name);
@@ -86,13 +92,13 @@ export class CatalogSnapshot {
     return programs?.get(programKey(kind, name));
   }
 
-  /** Whether users have made some. */
+  /** Whether any user-defined stored program exists. */
   get hasPrograms(): boolean {
     for (const { programs } of this.databases.values()) if (programs !== undefined && programs.size > 0) return true;
     return false;
   }
 
-  /** In the order in which they fire. */
+  /** Returns the table's triggers in firing order. */
   triggersOf(table: TableInfo): readonly ProgramInfo[] {
     this.#triggers ??= this.#collectTriggers();
     return this.#triggers.get(identityOf(table)) ?? NO_PROGRAMS;
@@ -118,7 +124,7 @@ export class CatalogSnapshot {
     return this.virtualSchema(database)?.tables.get(name.toLowerCase());
   }
 
-  /** `id`: the table's, or that of a partition. */
+  /** `id` may be a table id or a partition id. */
   tableById(id: number): TableInfo | undefined {
     if (this.#byId === undefined) {
       this.#byId = new Map();
@@ -136,7 +142,7 @@ export class CatalogSnapshot {
     return undefined;
   }
 
-  /** The same with a table that nobody else sees yet. */
+  /** Returns a copy that includes a table that is not published yet. */
   withTable(database: string, table: TableInfo): CatalogSnapshot {
     const before = this.databases.get(database);
     if (before === undefined) throw sqlErrors.badDb(database);

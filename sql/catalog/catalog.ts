@@ -1,9 +1,9 @@
 /**
- * The catalog: the schema in the KV, its cached newest snapshot, and the way to change it.
+ * The catalog: the schema stored in the KV, a cache of its latest snapshot, and schema change transactions.
  *
- * A schema change is one transaction that also raises the schema version and leaves a diff, so that a reader sees whole
- * versions only. Changes of one node run one after the other; those of several nodes meet as write conflicts on the
- * version key and are redone on the newer schema.
+ * A schema change is one transaction that also increments the schema version and writes a diff, so readers see only
+ * complete versions. Changes on one node run serially. Concurrent changes on several nodes get a write conflict on the
+ * version key and are retried on the newer schema.
  */
 
 import {
@@ -63,19 +63,19 @@ import type { VirtualSchema } from './virtual-schema.ts';
 const CHANGE_ATTEMPTS = 32;
 const CHANGE_BYTES = 64 << 20;
 const SCAN_PAGE = 256;
-/** Schemas of the past that are kept for reads of the past. */
+/** The number of old schema versions that are cached for historical reads. */
 const MAX_PAST = 16;
 const MAX_WAIT_MS = 25;
-/** Somebody changes the table without a job that could be waited for. */
+/** The job id used when a table is being changed without a DDL job that could be waited for. */
 export const NO_JOB = 0;
 
-/** Another job has the table: the statement can begin again when that has ended. */
+/** Thrown when another DDL job is changing the table. The statement can be retried after that job ends. */
 export class TableIsChanging extends Error {
   override readonly name = 'TableIsChanging';
   readonly jobId: number;
 
   constructor(jobId: number) {
-    super(`schema change ${jobId} is at the table`);
+    super(`DDL job ${jobId} is changing the table`);
     this.jobId = jobId;
   }
 }
@@ -86,7 +86,7 @@ interface EditedDatabase {
   readonly programs: Map<string, ProgramInfo>;
 }
 
-/** New FULLTEXT indexes without entries; those that `before` has stay as they are. */
+/** Marks new FULLTEXT indexes as having no entries. Those that `before` already has are unchanged. */
 function withoutWords(table: TableInfo, before: TableInfo | undefined): TableInfo {
   const isOld = ({ id }: IndexInfo): boolean => before?.indexes.some((old) => old.id === id && old.hasWords) === true;
   if (table.indexes.every((index) => index.hasWords !== true || isOld(index))) return table;
@@ -96,7 +96,7 @@ function withoutWords(table: TableInfo, before: TableInfo | undefined): TableInf
   };
 }
 
-/** What a schema change may do; all of it happens at once when the change commits. */
+/** The edits of one schema change. They take effect atomically when the change commits. */
 export class SchemaEdit {
   /** The schema the change starts from. */
   readonly snapshot: CatalogSnapshot;
@@ -107,10 +107,10 @@ export class SchemaEdit {
   readonly #touchedTables = new Map<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>();
   #nextId: bigint;
 
-  /** The job that the change is part of, once it has an id. */
+  /** The id of the DDL job that the change belongs to, once it has one. */
   readonly #jobId: number | undefined;
 
-  /** False where a server of the cluster would leave the entries of FULLTEXT indexes out: then they have none. */
+  /** False if some gateway is too old to maintain FULLTEXT index entries. New FULLTEXT indexes then have none. */
   readonly #keepsWords: boolean;
 
   constructor(
@@ -142,26 +142,26 @@ export class SchemaEdit {
     return Number(this.#nextId);
   }
 
-  /** Ids up to `last` are taken by what the change brings along. */
+  /** Reserves all ids up to `last`, for objects that the change imports. */
   skipIds(last: bigint): void {
     if (last <= this.#nextId) return;
     this.#nextId = last;
     this.transaction.put(nextGlobalIdKey, encodeCounter(last));
   }
 
-  /** A fresh id that stays taken although the schema does not change otherwise. */
+  /** Allocates an id that stays reserved even if nothing else in the schema changes. */
   reserveId(): number {
     const id = this.allocateId();
     this.transaction.put(nextGlobalIdKey, encodeCounter(this.#nextId));
     return id;
   }
 
-  /** Has a range of user keys destroyed once no reader can want it any more; part of the change. */
+  /** Schedules a key range for deletion once no reader can need it. The record commits with the change. */
   discard(range: KeyRange): void {
     recordDiscarded(this.transaction, this.allocateId(), range);
   }
 
-  /** The same for all rows and index entries of a table. */
+  /** Schedules all rows and index entries of a table for deletion. */
   discardTable(table: TableInfo): void {
     for (const range of tableRanges(table)) this.discard(range);
   }
@@ -170,7 +170,7 @@ export class SchemaEdit {
     for (const range of indexRanges(table, index.id)) this.discard(range);
   }
 
-  /** What it changes, as it was before; nothing where only ids were taken or ranges discarded. */
+  /** The previous definitions of the changed objects. Empty if the change only allocated ids or discarded ranges. */
   get touched(): TouchedSchema {
     return { databases: this.#touchedDatabases, tables: this.#touchedTables };
   }
@@ -225,7 +225,9 @@ export class SchemaEdit {
     return this.#databases.get(database)?.tables.get(name);
   }
 
-  /** The history has it as a change of the database: whoever reads the past runs no programs. */
+  /**
+   * The schema history records this only as a change of the database, because historical reads run no stored programs.
+   */
   putProgram(database: DatabaseInfo, info: ProgramInfo): void {
     this.#touchDatabase(database);
     this.#entry(database.name).programs.set(nameKey(info.kind, info.name), info);
@@ -238,12 +240,12 @@ export class SchemaEdit {
     this.transaction.delete(programKey(info.id));
   }
 
-  /** Those of a database as the change has them by now. */
+  /** Returns a database's stored programs, including the edits so far. */
   programs(database: string): readonly ProgramInfo[] {
     return [...(this.#databases.get(database)?.programs.values() ?? [])];
   }
 
-  /** All databases with the change. */
+  /** Returns all databases, including the edits so far. */
   databases(): ReadonlyMap<string, CatalogDatabase> {
     return this.#databases;
   }
@@ -259,11 +261,14 @@ export class SchemaEdit {
   }
 }
 
-/** Is asked about changes before they commit, may refuse them, and has what it answers called behind the commit. */
+/**
+ * Keeps placement rules in step with the schema. It is called before a change commits and may reject it by throwing.
+ * The callback that it returns runs after the commit.
+ */
 export interface PlacementFollower {
   readonly isEffective: boolean;
   follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined>;
-  /** For tables, by their identities, that stay as they are while their policies change. */
+  /** Like `follow`, for unchanged tables (given by identity) whose placement policies change. */
   followPolicies(
     identities: ReadonlySet<number>,
     tables: readonly TableInfo[],
@@ -274,9 +279,9 @@ export interface PlacementFollower {
 export interface CatalogOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** When other gateways work on the same store. */
+  /** Present when other gateways share the store. */
   readonly sync?: SchemaSync | undefined;
-  /** Whether changes leave records of what was before, default true. */
+  /** Whether changes record the previous definitions. Defaults to true. */
   readonly keepsHistory?: boolean | undefined;
 }
 
@@ -285,9 +290,9 @@ export class Catalog {
   readonly ids: IdAllocator;
   /** Held by transactions that write and by schema changes. */
   readonly metadataLocks: MetadataLocks;
-  /** Those on all tables at once. */
+  /** The global read lock and the backup lock. */
   readonly serverLocks: ServerLocks;
-  /** Those that sessions keep. */
+  /** Explicit locks that sessions hold, such as those of LOCK TABLES. */
   readonly lockKeeper: LockKeeper;
   readonly discarded: DiscardedRanges;
   readonly unfinished: UnfinishedChanges;
@@ -295,27 +300,27 @@ export class Catalog {
   readonly statistics = new TableStatistics();
   readonly #virtualSchemas = new Map<string, VirtualSchema>();
   #snapshot: CatalogSnapshot;
-  /** By version. */
+  /** Old snapshots by schema version. */
   readonly #past = new Map<number, CatalogSnapshot>();
-  /** Below the bounds of `storage`: to find out whether they hold. */
+  /** The storage without lease checks, used to load the schema that the lease covers. */
   readonly #storage: Storage;
   #lastChange: Promise<unknown> = Promise.resolve();
   readonly #sync: SchemaSync | undefined;
   readonly clock: Clock;
   readonly #timers: Timers;
-  /** One change at a time per table. */
+  /** Serializes DDL per table. */
   readonly #definitions: MetadataLocks;
-  /** Jobs whose processes are gone, by id, on their way to be gone on with here. */
+  /** Orphaned DDL jobs that this server is about to resume, by id. */
   readonly resumed = new Map<number, DdlJob>();
-  /** Jobs that failed here and could not be taken back. */
+  /** Jobs that failed on this server and could not be rolled back. */
   readonly abandoned = new Set<number>();
-  /** Jobs under way are left for the next start. */
+  /** When set, running jobs stop and are resumed after the next start. */
   isClosing = false;
   readonly #openedMs: number;
   readonly #keepsHistory: boolean;
-  /** Called when the schema has become another one, before anybody plans for it. */
+  /** Called after the schema has changed, before any statement is planned with it. */
   onChange: (() => void) | undefined;
-  /** Where rows lie follows from the schema. */
+  /** Derives placement rules from the schema. */
   placement: PlacementFollower | undefined;
 
   private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
@@ -357,12 +362,12 @@ export class Catalog {
     return { metadataLocks: this.metadataLocks, serverLocks: this.serverLocks };
   }
 
-  /** Names this gateway among those of the cluster. */
+  /** This gateway's id in the cluster. */
   get gatewayId(): string {
     return this.#sync?.gatewayId ?? `server-${this.#openedMs}`;
   }
 
-  /** Whether somebody works at a job; one that its own server could not take back is nobody's. */
+  /** Returns whether a live server is running the job. An abandoned job is not running. */
   async isAtWork({ id, owner }: Pick<DdlJob, 'id' | 'owner'>): Promise<boolean> {
     if (owner === this.gatewayId) return !this.abandoned.has(id);
     const gateways = (await this.#sync?.gateways()) ?? [];
@@ -374,7 +379,7 @@ export class Catalog {
     return this.#snapshot;
   }
 
-  /** Adds the tables of a virtual schema (information_schema …); same name replaces. */
+  /** Registers a virtual schema such as information_schema, replacing any of the same name. */
   registerVirtualSchema(schema: VirtualSchema): void {
     this.#virtualSchemas.set(schema.name.toLowerCase(), schema);
     const { version, since, databases } = this.#snapshot;
@@ -394,7 +399,7 @@ export class Catalog {
     return this.#snapshot;
   }
 
-  /** The schema as it was at a timestamp, for reads of the past. Throws TransactionError 'snapshot-too-old'. */
+  /** Returns the schema as of a timestamp, for historical reads. Throws TransactionError 'snapshot-too-old'. */
   async snapshotAt(ts: Ts): Promise<CatalogSnapshot> {
     const reader = this.storage.snapshot(ts);
     const version = Number(parseCounter(await reader.get(schemaVersionKey)));
@@ -407,56 +412,56 @@ export class Catalog {
     return past;
   }
 
-  /** Runs `change` while nobody writes the tables, here or elsewhere, and nobody else changes them. */
+  /** Runs `change` with exclusive access to the tables: no writes on any gateway, and no other DDL. */
   withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     return this.withDefinitions(tableIds, wait, () => this.withoutWriters(tableIds, wait, change));
   }
 
-  /** Runs `change` while nobody else on this server changes the schema of the tables; they are written meanwhile. */
+  /** Runs `change` while no other DDL on this server can touch the tables. Writes continue. */
   withDefinitions<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     return this.#definitions.withExclusive(tableIds, wait, change);
   }
 
-  /** Within `withDefinitions`: runs `change` while no transaction of any server is open that wrote the tables. */
+  /** Runs `change` while no gateway has an open transaction that wrote the tables. Call it inside `withDefinitions`. */
   withoutWriters<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     return (this.#sync ?? this.metadataLocks).withExclusive(tableIds, wait, change);
   }
 
-  /** Whether the schema may change in steps: every server of the cluster knows the states in between. */
+  /** Returns whether every gateway supports the intermediate schema states of this kind of online DDL. */
   async allKnowStates(kind: JobWork['kind']): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(kind === 'index' ? 1 : 2));
   }
 
-  /** Whether every server of the cluster runs stored programs: one that does not would leave triggers out. */
+  /** Returns whether every gateway supports stored programs. One that does not would skip triggers. */
   async allKnowPrograms(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_PROGRAMS));
   }
 
-  /** The same for columns whose keys are in the order of a language. */
+  /** Returns whether every gateway supports index keys in language-specific collation order. */
   async allKnowLanguages(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_LANGUAGES));
   }
 
-  /** The same for multi-valued indexes. */
+  /** Returns whether every gateway supports multi-valued indexes. */
   async allKnowArrays(): Promise<boolean> {
     return this.#sync === undefined || (await this.#sync.allKnowStates(KNOWS_ARRAYS));
   }
 
-  /** The same for partitions: a server that does not know them looks for their rows in vain. So does one that writes the log. */
+  /** Returns whether every gateway and the binlog format support partitions. An older one would not find their rows. */
   async allKnowPartitions(): Promise<boolean> {
     if (this.#sync !== undefined && !(await this.#sync.allKnowStates(KNOWS_PARTITIONS))) return false;
     const settings = await this.storage.getLatest(binlogSettingsKey);
     return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= PARTITION_FORMAT;
   }
 
-  /** Other servers may work with an older schema for a moment. */
+  /** True if other gateways share the store and so may briefly use an older schema. */
   get isShared(): boolean {
     return this.#sync !== undefined;
   }
 
   /**
-   * Resolves when no transaction of any server is open that wrote the table under a schema older than the newest here.
-   * `keepWaiting` is called every now and then; what it throws ends the wait.
+   * Resolves when no gateway has an open transaction that wrote the table under an older schema version. `keepWaiting`
+   * is called periodically and can abort the wait by throwing.
    */
   async untilWritersFollow(tableId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const { version } = this.#snapshot;
@@ -471,7 +476,7 @@ export class Catalog {
     await this.#sync?.untilWritten(tableId, version, keepWaiting);
   }
 
-  /** Resolves when a job has ended, or after a moment where there is none to wait for. */
+  /** Resolves when the job has ended. For `NO_JOB`, it resolves after a short pause. */
   async untilJobEnds(jobId: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     do {
       await keepWaiting();
@@ -481,8 +486,9 @@ export class Catalog {
   }
 
   /**
-   * For the first change of a job that goes on beside writers: no other server has the table to itself, and none gets it
-   * between this look and the commit. Nor has anybody but the session with the lock `own` locked it.
+   * Called in the first change of an online DDL job. Verifies that no other gateway has an exclusive claim on the
+   * table, and makes the commit conflict with a concurrent claim. The table must also have no LOCK TABLES lock other
+   * than `own`.
    */
   async enterTable(schema: SchemaEdit, tableId: number, own: string | undefined): Promise<void> {
     if (this.metadataLocks.isLocked(tableId, own)) throw new TableIsChanging(NO_JOB);
@@ -501,9 +507,9 @@ export class Catalog {
   }
 
   /**
-   * Runs one schema change and answers what `edit` answers. `edit` may run more than once (another node was faster) and
-   * must do nothing outside the SchemaEdit. Throws what `edit` throws; then nothing happened. `note` is the job that the
-   * change is part of.
+   * Runs one schema change and returns the result of `edit`. `edit` is rerun after a conflict with another node, so it
+   * must have no effects outside the SchemaEdit. If it throws, nothing is changed. `note` records the DDL job that the
+   * change belongs to.
    */
   change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobNote): Promise<T> {
     const turn = this.#lastChange.then(() => this.#changeWithRetry(edit, note));
@@ -511,7 +517,7 @@ export class Catalog {
     return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
   }
 
-  /** A change is over when every gateway knows it. */
+  /** Waits until every gateway has loaded the change. */
   async #published<T>(change: Promise<T>, sync: SchemaSync): Promise<T> {
     const answer = await change;
     await sync.published(this.#snapshot.version);
@@ -595,7 +601,7 @@ export class Catalog {
     };
   }
 
-  /** Gives reserved ids back; the storage itself belongs to the caller. */
+  /** Returns unused reserved ids. The storage stays open, because the caller owns it. */
   async close(): Promise<void> {
     await this.unfinished.close();
     await this.#lastChange;
@@ -621,8 +627,8 @@ async function scanAll(reader: Reader, range: KeyRange): Promise<readonly KvPair
 }
 
 /**
- * The databases as of a commit timestamp, for those who follow the store from there on and have no catalog. Undefined where
- * the schema's history does not reach so far.
+ * Returns the databases as of a commit timestamp, for CDC subscribers that have no catalog. Returns undefined if the
+ * schema history does not go back that far.
  */
 export async function databasesAt(
   storage: Storage,
@@ -652,7 +658,7 @@ async function readDatabases(reader: Reader): Promise<Map<string, CatalogDatabas
   return databases;
 }
 
-/** By the ids of their databases. */
+/** Returns the stored programs by database id. */
 async function readPrograms(reader: Reader): Promise<ReadonlyMap<number, ReadonlyMap<string, ProgramInfo>>> {
   const programs = new Map<number, Map<string, ProgramInfo>>();
   for (const { value } of await scanAll(reader, programsRange)) {

@@ -1,4 +1,7 @@
-/** Small changes of the session layer's own keys (accounts, persisted variables): one transaction, tried again on conflict. */
+/**
+ * Updates small metadata keys, such as accounts and persisted variables, in one transaction that is retried on
+ * conflict.
+ */
 
 import type { Key, ValueOrPromise } from '../../base/index.ts';
 import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
@@ -12,7 +15,7 @@ export interface KeyChange {
   readonly value: Uint8Array | undefined;
 }
 
-/** `tell` writes what the binlog is told of the change. Throws TransactionError. */
+/** `tell` writes the change's binlog metadata in the same transaction. Throws TransactionError. */
 export function changeKeys(
   storage: Storage,
   changes: readonly KeyChange[],
@@ -27,7 +30,10 @@ export function changeKeys(
   });
 }
 
-/** `change` may run several times. Keys that it writes are as it has read them. Throws TransactionError. */
+/**
+ * Runs `change` in an optimistic transaction, and reruns it if a key that it writes has changed concurrently. Throws
+ * TransactionError.
+ */
 export async function inTransaction(
   storage: Storage,
   change: (transaction: Transaction) => ValueOrPromise<void>,

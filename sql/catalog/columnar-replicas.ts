@@ -1,6 +1,6 @@
 /**
- * SET TIFLASH REPLICA: how many columnar copies a table shall have. It stands among the table's options, which members of any
- * version keep as they are.
+ * The number of columnar replicas of a table (SET TIFLASH REPLICA). It is stored in the table options, which cluster
+ * members of every version preserve.
  */
 
 import type { TableInfo } from '../../engine/index.ts';
@@ -11,7 +11,7 @@ export function columnarReplicasOf({ options }: Pick<TableInfo, 'options'>): num
   return Number(options[OPTION] ?? 0);
 }
 
-/** The options with `count` copies; none leaves no trace. */
+/** Returns the options with `count` replicas. A count of 0 removes the option. */
 export function withColumnarReplicas(options: TableInfo['options'], count: number): TableInfo['options'] {
   const { [OPTION]: _, ...others } = options;
   return count === 0 ? others : { ...others, [OPTION]: String(count) };

@@ -1,4 +1,4 @@
-/** Constants of the schema (defaults) as text and back, in the form TiDB's meta holds them. */
+/** Converts schema constants (column defaults) to and from the string form of TiDB's metadata. */
 
 import {
   canonicalInt,
@@ -16,7 +16,7 @@ export function datumToText(value: Datum, type: FieldType): string | null {
   return value === null ? null : textFunction(type)(value);
 }
 
-/** The value of a text made by `datumToText` for the same type. */
+/** The inverse of `datumToText` for the same type. */
 export function datumFromText(text: string | null, type: FieldType): Datum {
   if (text === null) return null;
   switch (type.class) {

@@ -1,6 +1,6 @@
 /**
- * A schema change as the KV remembers it: the statement as it was written, what it was understood under, what became of it.
- * The record commits with the change of the schema. Names of types and states are TiDB's.
+ * The stored record of a DDL job: the original statement, its session settings, and its state. The record commits
+ * atomically with the schema change. Job types and states use TiDB's names.
  */
 
 import type { TableId } from '../../base/index.ts';
@@ -8,23 +8,23 @@ import type { SchemaState } from '../../engine/index.ts';
 
 export type JobState = 'queueing' | 'running' | 'cancelling' | 'rollingback' | 'synced' | 'cancelled' | 'rollback done';
 
-/** What whoever goes on with a job has to know beyond the schema. */
+/** The checkpoint from which a job can be resumed. */
 export interface JobWork {
   readonly kind: 'index' | 'copy';
-  /** The table before the change, as it is stored. */
+  /** The table definition before the change, in its stored form. */
   readonly before: unknown;
-  /** Records below this key (in hex) are done. */
+  /** Rows below this key (in hex) have been processed. */
   readonly position?: string | undefined;
-  /** The key range that the rows are copied to, and the one for notes of rows that changed meanwhile. */
+  /** The ids of the shadow table and of the change log, which lists the rows modified during the copy. */
   readonly copyId?: TableId | undefined;
   readonly notesId?: TableId | undefined;
-  /** Where the handles of copied rows are found by their old ones, when they change. */
+  /** The id of the map from old to new row handles, if the handles change. */
   readonly handlesId?: TableId | undefined;
 }
 
-/** What the binlog has in place of a statement that a MySQL replica could not run as it was written. */
+/** What the binlog contains instead of a statement that a MySQL replica could not run as written. */
 export interface LoggedForm {
-  /** Empty where the statement means nothing to a replica. */
+  /** Empty if the statement has no effect on a replica. */
   readonly statements: readonly string[];
   /** The statements leave the table empty, and all of its rows follow as row events. */
   readonly hasRows?: boolean | undefined;
@@ -32,7 +32,7 @@ export interface LoggedForm {
   readonly usesClock?: boolean | undefined;
   /** The sql_mode for the statements, where it is not the session's. */
   readonly sqlMode?: string | undefined;
-  /** The account, as `user@host`, that stands for the current user on a replica. */
+  /** The account, as `user@host`, that a replica uses for CURRENT_USER. */
   readonly invoker?: string | undefined;
 }
 
@@ -48,24 +48,24 @@ export interface DdlJob {
   readonly tableId: number;
   readonly table: string;
   readonly query: string;
-  /** Absent: the binlog has `query`. */
+  /** If absent, `query` is logged. */
   readonly logged?: LoggedForm | undefined;
-  /** By name: the system variables that the statement's meaning depends on, `database` and `timestamp` among them. */
+  /** The system variables that affect the statement's meaning, by name. They include `database` and `timestamp`. */
   readonly session: Readonly<Record<string, string | number | null>>;
-  /** Schema versions: the last one without anything of the change, the newest one with it. */
+  /** The last schema version before the job, and the latest version that the job created. */
   readonly versionBefore: number;
   readonly versionAfter: number;
   readonly rowCount: number;
   readonly error?: { readonly errno: number; readonly message: string } | undefined;
-  /** Milliseconds since the epoch; 0 before it ended. */
+  /** Unix times in milliseconds. `endMs` is 0 until the job ends. */
   readonly createMs: number;
   readonly startMs: number;
   readonly endMs: number;
-  /** The gateway that works at it. */
+  /** The id of the gateway that runs the job. */
   readonly owner: string;
-  /** Whose statement it is. */
+  /** The connection that issued the statement. */
   readonly connectionId: number;
-  /** Of a job that takes more than one change, until it has ended. */
+  /** Present while a multi-step job is running. */
   readonly work?: JobWork | undefined;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Key ranges of dropped tables and indexes. The transaction that drops one records it, and it is destroyed once the GC safe
- * point has passed that commit. A record stays until its range is gone, so a crash only delays the work.
+ * Deferred deletion of the key ranges of dropped tables and indexes, like TiDB's delete-range queue. The dropping
+ * transaction records the range, and it is destroyed once the GC safe point passes that commit. The record is deleted
+ * last, so a crash only delays the work.
  */
 
 import {
@@ -23,7 +24,7 @@ const PAGE = 64;
 interface RecordJson {
   readonly start: string;
   readonly end: string | null;
-  /** Earlier versions of Shoal destroy the range by this time. */
+  /** Earlier versions of Shoal use this time to decide when to destroy the range. */
   readonly atMs: number;
 }
 
@@ -44,7 +45,7 @@ export class DiscardedRanges {
 
   constructor(storage: Storage) {
     this.#storage = storage;
-    // What fails is tried again in the next round, since its record is still there.
+    // After a failure the record remains, so the next GC round retries.
     this.#unregister = storage.garbage?.afterRound(async (safePoint) => {
       const collecting = this.collect(earlierTs(safePoint, STALE_SCHEMA_MS));
       this.#collecting = collecting.catch(() => undefined);
@@ -56,7 +57,7 @@ export class DiscardedRanges {
   async collect(upTo?: Ts): Promise<void> {
     const now = await this.#storage.currentTs();
     const scanner = this.#storage.snapshot(now).scan(discardedRanges, {});
-    // A record is written once, so a read below the safe point still tells whether it was committed by then.
+    // A record is written only once, so a read below the safe point still shows whether it was committed by then.
     const past = this.#storage.snapshot(upTo ?? now, { isWaitedFor: true });
     try {
       for (let page = await scanner.next(PAGE); page.length > 0; page = await scanner.next(PAGE)) {

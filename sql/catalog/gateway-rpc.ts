@@ -1,16 +1,17 @@
 /**
- * Questions from one gateway to another, through the KV: the asker writes a record that the other sees when it looks for
- * news, and which it replaces by its answer. Slow (tenths of a second) and for rare things only: KILL of a connection of
- * another gateway, lists of the connections of all.
+ * RPC between gateways through the KV store. The caller writes a request record. The target finds it when it polls, and
+ * replaces it with a response record. A call takes tenths of a second, so it suits only rare operations, such as KILL
+ * on another gateway and the cluster-wide process list.
  *
- * A question lives until its asker has the answer or gives up; those of a gateway that is gone go with its other records.
+ * The records exist until the caller gets the response or times out. Those of a dead gateway are deleted with its
+ * registration.
  */
 
 import { type Env, type Key, type KeyRange, keyOf, pause, prefixRange } from '../../base/index.ts';
 import type { Storage, Transaction } from '../../tikv-lite/index.ts';
 import { smallTransaction } from './small-transaction.ts';
 
-/** Below the records that every gateway reads when it looks for news. */
+/** Inside the key range that every gateway polls. */
 export const QUESTION_PREFIX = 'mshoal:gateway:q:';
 const ANSWER_PREFIX = 'mshoal:gateway-answer:';
 const POLL_MS = 25;
@@ -37,7 +38,7 @@ export function decodeQuestion(value: Uint8Array): Question {
   return JSON.parse(Buffer.from(value).toString()) as Question;
 }
 
-/** Removes what a gateway that is gone asked, was asked and was answered. */
+/** Deletes the requests from and to a removed gateway, and the responses addressed to it. */
 export async function forgetMail(
   transaction: Transaction,
   gatewayId: string,
@@ -69,12 +70,12 @@ export class GatewayMail {
     this.#gatewayId = gatewayId;
   }
 
-  /** How questions of others are answered; what it answers is plain JSON. */
+  /** Sets the handler for requests from other gateways. It must return plain JSON. */
   serve(answer: (body: unknown) => unknown): void {
     this.#answer = answer;
   }
 
-  /** Undefined when no answer came in time. */
+  /** Sends a request and returns the response, or undefined on timeout. */
   async ask(to: string, body: unknown, timeoutMs: number): Promise<unknown> {
     const { clock } = this.#env;
     const id = `${this.#gatewayId}:${++this.#questions}`;
@@ -95,12 +96,12 @@ export class GatewayMail {
     return answer === undefined ? undefined : (JSON.parse(Buffer.from(answer).toString()) as unknown);
   }
 
-  /** What a look has found; answered in the background, each once. */
+  /** Handles the requests found by a poll. Each is handled once, in the background. */
   receive(questions: readonly Question[]): void {
     for (const question of questions) {
       if (question.to !== this.#gatewayId || this.#answering.has(question.id)) continue;
       this.#answering.add(question.id);
-      // Without an answer the asker gives up, or the next look finds the question again.
+      // After a failure, the caller times out or the next poll finds the request again.
       void this.#reply(question)
         .catch(() => undefined)
         .finally(() => this.#answering.delete(question.id));

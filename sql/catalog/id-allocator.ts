@@ -1,11 +1,11 @@
 /**
- * AUTO_INCREMENT values and hidden row ids. The KV holds, per table, the highest value that may have been handed out; a
- * node reserves ranges of it, so ids are consecutive while one node runs and never repeat after a crash. A clean close
- * gives the unused rest back.
+ * Allocates AUTO_INCREMENT values and hidden row ids. For each table, the KV holds the highest value that may have been
+ * allocated. A node reserves ranges, so its ids are consecutive while it runs and never repeat after a crash. A clean
+ * shutdown returns the unused part.
  *
- * So does the next start after a crash, where no other node takes ids from the same counters: beside a counter stands from
- * which id on (`openFrom`) every committed row is still in its table. Then the largest id in the table tells where to go on
- * (`sql/table/resume-ids.ts`). A row with a younger id that goes moves that mark first.
+ * If no other node shares the counters, unused ids are also recovered after a crash. A mark (`openFrom`) stored with
+ * the counter guarantees that no committed row with an id at or above it has been deleted, so allocation can resume
+ * after the largest id in the table (`sql/table/resume-ids.ts`). Deleting such a row advances the mark first.
  */
 
 import type { Key, ValueOrPromise } from '../../base/index.ts';
@@ -18,11 +18,11 @@ import { openCounterKey } from './meta-keys.ts';
 const FIRST_STEP = 1_000;
 const MAX_STEP = 1_000_000;
 const RESERVATION_ATTEMPTS = 64;
-/** How often the mark of a reserved range moves; where rows come and go all the time a crash may cost ids. */
+/** The maximum number of times a range's mark is advanced. After that the mark is dropped, and a crash may skip ids. */
 const MAX_MARKS = 16;
 const TRANSACTION_BYTES = 1 << 20;
 
-/** Which ids a session wants (auto_increment_increment and auto_increment_offset), and where its column ends. */
+/** The session's auto_increment_increment and auto_increment_offset, and the largest value of the column. */
 export interface IdSeries {
   readonly increment: bigint;
   readonly offset: bigint;
@@ -32,29 +32,29 @@ export interface IdSeries {
 const EVERY_ID: IdSeries = { increment: 1n, offset: 1n, max: 2n ** 64n - 1n };
 
 interface Range {
-  /** No id below it is handed out any more, and `last` is the last one reserved. */
+  /** The lowest id that can still be allocated. `last` is the last one reserved. */
   next: bigint;
   last: bigint;
-  /** From here to `last` all ids are this node's. */
+  /** All ids from `first` to `last` are reserved by this node. */
   first: bigint;
   step: bigint;
   reserving: Promise<void> | undefined;
-  /** The mark beside the counter; undefined for none. */
+  /** The crash recovery mark, or undefined if there is none. */
   openFrom: bigint | undefined;
   marks: number;
-  /** A statement gave an id beyond what was reserved. */
+  /** A statement has supplied an explicit id beyond the reserved range. */
   isGiven: boolean;
 }
 
-/** So many ids (`ahead`) behind one that a statement gave, or behind the last one that anybody has. */
+/** A request for `ahead` ids after `behind` (an explicit id) or after the stored counter, whichever is larger. */
 interface Reservation {
   readonly behind: bigint;
   readonly ahead: bigint;
-  /** By users, who would miss ids that a crash loses. */
+  /** The ids are visible to users, who would notice a gap after a crash. */
   readonly isSeen: boolean;
 }
 
-/** What is written beside a counter: it holds as long as the counter has the value `last`. */
+/** The mark stored with a counter. It is valid while the counter equals `last`. */
 export interface OpenCounter {
   readonly openFrom: bigint;
   readonly last: bigint;
@@ -76,14 +76,14 @@ export class IdAllocator {
   }
 
   /**
-   * The next id of a series; synchronous while the reserved range lasts. Values start at 1. Behind the end of its column a
-   * series stands still at the largest value.
+   * Returns the next id of a series, synchronously while the reserved range lasts. Ids start at 1. Once the column's
+   * maximum is reached, that value is returned repeatedly.
    */
   allocate(key: Key, series?: IdSeries): ValueOrPromise<bigint> {
     return this.#allocate(key, series ?? EVERY_ID, series !== undefined);
   }
 
-  /** `isSeen`: by users, who would miss ids that a crash loses. */
+  /** `isSeen` means that the ids are visible to users, who would notice a gap after a crash. */
   #allocate(key: Key, series: IdSeries, isSeen: boolean): ValueOrPromise<bigint> {
     const range = this.#rangeOf(key);
     const id = nextOf(series, range.next);
@@ -97,8 +97,8 @@ export class IdAllocator {
   }
 
   /**
-   * Makes later values larger than `used`, which a statement gave explicitly. Who gives one often gives thousands, as dumps do:
-   * from the second on, ids behind it are reserved, too.
+   * Makes later ids larger than `used`, which a statement supplied explicitly. Dumps supply thousands of explicit ids,
+   * so from the second one on a range after it is reserved as well.
    */
   rebase(key: Key, used: bigint): ValueOrPromise<void> {
     const range = this.#rangeOf(key);
@@ -113,18 +113,24 @@ export class IdAllocator {
     return this.#reserve(key, range, { behind: used, ahead, isSeen: true });
   }
 
-  /** Where the allocator stands, for `giveBack`. */
+  /** Returns the allocator's position, for `giveBack`. */
   mark(key: Key): bigint {
     return this.#ranges.get(key)?.next ?? 0n;
   }
 
-  /** The id taken since `mark` was not used; the next row gets it, unless another one was faster: `after` is the mark now. */
+  /**
+   * Returns an unused id by moving the position from `after` back to `mark`. Does nothing if another id was allocated
+   * meanwhile.
+   */
   giveBack(key: Key, mark: bigint, after: bigint): void {
     const range = this.#ranges.get(key);
     if (range !== undefined && range.next === after && mark >= range.first) range.next = mark;
   }
 
-  /** Before the row with this id goes; the largest of several. Nothing to wait for but now and then. */
+  /**
+   * Must be called before a row is deleted, with its id or the largest of several. It is asynchronous only when the
+   * mark must advance.
+   */
   release(key: Key, id: bigint): ValueOrPromise<void> {
     const range = this.#ranges.get(key);
     if (range?.openFrom === undefined || id < range.openFrom) return;
@@ -152,7 +158,7 @@ export class IdAllocator {
     this.#ranges.delete(key);
   }
 
-  /** Gives unused values back. */
+  /** Returns the unused reserved ids to the store. */
   async close(): Promise<void> {
     for (const [key, range] of this.#ranges) {
       if (range.next > range.last && range.openFrom === undefined) continue;
@@ -199,7 +205,7 @@ export class IdAllocator {
     if (ahead > 0n) range.step = range.step * 2n > BigInt(MAX_STEP) ? BigInt(MAX_STEP) : range.step * 2n;
   }
 
-  /** `range.openFrom`, as `update` leaves it, is written beside the new value. */
+  /** Updates the stored counter, and stores `range.openFrom` with it. `update` may change that field. */
   async #change(
     key: Key,
     range: { readonly openFrom: bigint | undefined },
@@ -246,12 +252,12 @@ function nextOf({ increment, offset, max }: IdSeries, from: bigint): bigint {
   return id < max ? id : max;
 }
 
-/** Where the series goes on. MySQL overlooks an offset beyond the increment here, though not in `nextOf`. */
+/** Returns the position after `id`. MySQL ignores an offset larger than the increment here, but not in `nextOf`. */
 function behind({ increment, offset }: IdSeries, id: bigint): bigint {
   return offset <= increment ? id + increment : (id / increment + 1n) * increment;
 }
 
-/** A given id as a counter sees it; AUTO_INCREMENT columns may be floating point numbers. */
+/** Converts an explicit id to an integer. AUTO_INCREMENT columns may have a floating-point type. */
 export function wholeId(id: Datum): bigint {
   return typeof id === 'bigint' ? id : BigInt(Math.trunc(Number(id)));
 }

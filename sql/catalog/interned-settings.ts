@@ -1,6 +1,7 @@
 /**
- * What sessions have set, as the binlog tells it with their transactions. Those of a cluster are of a few kinds: each kind gets a number,
- * with a record in the KV that never changes, and the changes of a transaction carry that number (`Transaction.beginStatement`).
+ * Interns the session settings that the binlog logs with each transaction. A cluster has few distinct combinations
+ * ("kinds"). Each gets a number and an immutable KV record, and a transaction's changes carry only the number
+ * (`Transaction.beginStatement`).
  */
 
 import { type Key, type KeyRange, keyOf, prefixRange } from '../../base/index.ts';
@@ -10,17 +11,20 @@ import { inTransaction } from './change-keys.ts';
 const PREFIX = 'mshoal:binlog:session:';
 const KINDS: KeyRange = prefixRange(keyOf(PREFIX));
 
-/** System variables by name, as `DdlJob.session` has them. */
+/** System variables by name, in the same form as `DdlJob.session`. */
 export type SessionSettings = Readonly<Record<string, string | number | null>>;
 
-/** Among them, though no variable: the collation of the client, where it is neither the connection's nor its character set's own. */
+/**
+ * A pseudo-variable for the client's collation, if it is neither the connection collation nor the default of the client
+ * character set.
+ */
 export const CLIENT_COLLATION = 'client_collation';
 
 function kindKey(number: number): Key {
   return keyOf(`${PREFIX}${String(number).padStart(3, '0')}`);
 }
 
-/** Undefined for any other key. */
+/** Returns the number in the key of an interned settings record, or undefined for any other key. */
 export function sessionKindOfKey(key: Key): number | undefined {
   return key.startsWith(PREFIX) ? Number(key.slice(PREFIX.length)) : undefined;
 }
@@ -29,7 +33,7 @@ export function decodeSessionKind(value: Uint8Array): SessionSettings {
   return JSON.parse(Buffer.from(value).toString()) as SessionSettings;
 }
 
-/** By number. */
+/** Returns all interned settings by number. */
 export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<number, SessionSettings>> {
   const scanner = reader.scan(KINDS, { limit: MAX_SESSION_KIND });
   try {
@@ -43,7 +47,7 @@ export async function readSessionKinds(reader: Reader): Promise<ReadonlyMap<numb
 /** Sessions with the same settings share the object. */
 export class SessionKind {
   readonly settings: SessionSettings;
-  /** 0 while it has none: then a note tells the settings. */
+  /** 0 until a number is assigned. Until then, each transaction writes the settings in a binlog metadata record. */
   number = 0;
 
   constructor(settings: SessionSettings) {
@@ -51,14 +55,14 @@ export class SessionKind {
   }
 }
 
-/** More than this many at once are not remembered. */
+/** The cache is cleared when it reaches this size. */
 const MAX_KNOWN = 4096;
 
 export class SessionKinds {
   readonly #storage: Storage;
   readonly #known = new Map<string, SessionKind>();
   #numbering: Promise<void> = Promise.resolve();
-  /** That of the log, as it was looked up last. */
+  /** The binlog's event format, as last read. */
   eventFormat = 1;
 
   constructor(storage: Storage) {
@@ -77,12 +81,15 @@ export class SessionKinds {
     return kind;
   }
 
-  /** Resolves when no number is on its way. */
+  /** Resolves when no number assignment is pending. */
   settled(): Promise<void> {
     return this.#numbering;
   }
 
-  /** In the background. Where that fails, or there are too many kinds, notes go on telling the settings. */
+  /**
+   * Assigns a number in the background. If that fails or the numbers are exhausted, transactions keep writing the full
+   * settings.
+   */
   #number(kind: SessionKind, name: string): void {
     const numbered = async (): Promise<void> => {
       let number = 0;

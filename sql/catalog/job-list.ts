@@ -1,4 +1,4 @@
-/** The jobs of the cluster as anybody may read them, and the way to ask for the end of one. */
+/** Lists and cancels the DDL jobs of the cluster. */
 
 import type { KeyRange } from '../../base/index.ts';
 import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
@@ -9,7 +9,7 @@ const PAGE = 256;
 const ATTEMPTS = 16;
 const TRANSACTION_BYTES = 16 << 20;
 
-/** Those under way first, then the others; in both the newest first. */
+/** Returns running jobs, then finished ones, each newest first. */
 export async function listJobs(storage: Storage): Promise<readonly DdlJob[]> {
   const running = await runningJobsOf(storage);
   return [...running.toReversed(), ...(await read(storage, endedJobs, true))];
@@ -33,7 +33,7 @@ async function read(storage: Storage, range: KeyRange, reverse: boolean): Promis
   }
 }
 
-/** Asks whoever works at the job to take it back. Answers what TiDB does: 'successful' or an error. */
+/** Asks the job's owner to roll it back. Returns TiDB's result string: 'successful' or an error message. */
 export async function cancelJob(storage: Storage, id: number): Promise<string> {
   for (let attempt = 1; ; attempt++) {
     const transaction = storage.begin(await storage.currentTs(), {

@@ -1,6 +1,6 @@
 /**
- * The record of a statement that changes the schema, written with each of its changes: all of them are one job. A statement
- * that needs one change only is over when the record appears.
+ * Writes the DDL job record of a statement along with each of its schema changes. If the statement needs only one
+ * change, the job is already finished when the record first appears.
  */
 
 import { type DatabaseInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -12,10 +12,10 @@ import type { TouchedSchema } from './schema-history.ts';
 
 const RECORD_BYTES = 16 << 20;
 
-/** What is known of a job before it begins. */
+/** The fields of a job that are known before it starts. */
 export type Statement = Pick<DdlJob, 'type' | 'query' | 'session' | 'createMs' | 'owner' | 'connectionId'>;
 
-/** What a change or a report says of the job. */
+/** The fields of a job that a schema change or a progress report updates. */
 export type JobProgress = Partial<Pick<DdlJob, 'state' | 'schemaState' | 'rowCount' | 'error' | 'work'>>;
 
 /** A change of the schema that is about to commit. */
@@ -25,7 +25,7 @@ export interface PendingChange {
   readonly version: number;
   readonly nowMs: number;
   readonly touched: TouchedSchema;
-  /** Databases and tables with the change. */
+  /** Looks up a database as it will be after the change. `table` does the same for tables. */
   database(id: number): DatabaseInfo | undefined;
   table(id: number): TableInfo | undefined;
   allocateId(): number;
@@ -47,7 +47,9 @@ export class JobNote {
     return this.#statement.query;
   }
 
-  /** Sets what the binlog has in place of the statement's text. Call it before the change that makes the job public. */
+  /**
+   * Sets what the binlog contains instead of the statement's text. Call it before the change that makes the job public.
+   */
   logAs(logged: LoggedForm | undefined): void {
     this.#logged = logged;
   }
@@ -56,7 +58,7 @@ export class JobNote {
     return this.#logged;
   }
 
-  /** For the binlog, where the statement has changed nothing. Undefined where there is nothing to log. */
+  /** The binlog record for a statement that changed nothing, or undefined if there is nothing to log. */
   get text(): TextNote | undefined {
     const { query, session: variables, connectionId } = this.#statement;
     const text = this.#logged === undefined ? query : this.#logged.statements[0];
@@ -65,36 +67,41 @@ export class JobNote {
     return { kind: 'query', text, database: database == null ? undefined : String(database), variables, connectionId };
   }
 
-  /** The record of another statement that this one leads to. */
+  /** Returns a recorder for a follow-up statement of this one. */
   leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobNote {
     return new JobNote({ ...this.#statement, ...statement });
   }
 
-  /** As it was committed last. */
+  /** The job as last committed. */
   get job(): DdlJob | undefined {
     return this.#job;
   }
 
-  /** Goes on with a job whose process is gone; this one is its owner by now. */
+  /** Continues an orphaned job. This server must already be its owner. */
   adopt(job: DdlJob): void {
     this.#job = job;
     const { state, schemaState, rowCount, work } = job;
     this.#progress = { state, schemaState, rowCount, work };
   }
 
-  /** The id for what the first change leaves in the schema; once per attempt of the change. */
+  /**
+   * Returns the job id, so that the first change can store it in the schema. Call it once per attempt of the change.
+   */
   idFor(schema: { allocateId(): number }): number {
     if (this.#job !== undefined) return this.#job.id;
     this.#ownId = schema.allocateId();
     return this.#ownId;
   }
 
-  /** What the next change says of the job. */
+  /** Sets the progress that the next schema change will record. */
   reach(progress: JobProgress): void {
     this.#progress = { ...this.#progress, ...progress };
   }
 
-  /** Puts the record into the transaction of a change; answers the job's id. May be repeated until `committed`. Throws 8214. */
+  /**
+   * Writes the job record in the transaction of a schema change and returns the job id. It may be repeated until
+   * `committed` is called. Throws 8214 if the job was cancelled.
+   */
   async write(change: PendingChange): Promise<number> {
     const { transaction, version, versionBefore, nowMs } = change;
     const known = this.#job;
@@ -122,7 +129,7 @@ export class JobNote {
     this.#job = this.#pending;
   }
 
-  /** Writes down how far a running job is. Throws 8214 when its end was asked for. */
+  /** Persists the progress of a running job. Throws 8214 if the job was cancelled. */
   async report(storage: Storage, progress: JobProgress): Promise<void> {
     this.reach(progress);
     const known = this.#job;
@@ -148,12 +155,12 @@ export class JobNote {
   }
 }
 
-/** Somebody else goes on with the job, will do so, or has ended it. */
+/** Thrown when this server no longer owns the job. Another server has resumed or finished it, or will do so. */
 export class JobLost extends Error {
   override readonly name = 'JobLost';
 }
 
-/** Throws it on; where the job was lost, as what tells a client that the outcome is not known here. */
+/** Rethrows the error. `JobLost` becomes a SQL error that says the outcome is unknown. */
 export function explainLostJob(error: unknown): never {
   if (!(error instanceof JobLost)) throw error;
   throw sqlErrors.errorDuringCommit(149, `${error.message}: see ADMIN SHOW DDL JOBS`);
@@ -162,12 +169,12 @@ export function explainLostJob(error: unknown): never {
 async function checkOwner(transaction: Transaction, job: DdlJob, next: JobState): Promise<void> {
   const stored = await transaction.get(runningJobKey(job.id));
   const current = stored && decodeJob(stored);
-  if (current?.owner !== job.owner) throw new JobLost(`job ${job.id} is no longer at this server`);
+  if (current?.owner !== job.owner) throw new JobLost(`job ${job.id} is no longer owned by this server`);
   const goesBack = next === 'rollingback' || next === 'rollback done' || next === 'cancelled';
   if (current.state === 'cancelling' && !goesBack) throw sqlErrors.cancelledDdlJob();
 }
 
-/** Where the record lies tells whether the job has ended. */
+/** Writes a job record. Running and finished jobs are stored in different key ranges. */
 export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | undefined): void {
   const key = hasEnded(job) ? endedJobKey(job.id) : runningJobKey(job.id);
   if (before !== undefined && hasEnded(before) !== hasEnded(job)) {
@@ -176,7 +183,7 @@ export function putJob(transaction: Transaction, job: DdlJob, before: DdlJob | u
   transaction.put(key, encodeJob(job));
 }
 
-/** What the job is about: the first table that it touches, or the database. Renamed tables go by their new names. */
+/** Returns the object that the job changes: its database, or else its first table. A renamed table has its new name. */
 function subjectOf(change: PendingChange): Pick<DdlJob, 'databaseId' | 'database' | 'tableId' | 'table'> {
   const { databases, tables } = change.touched;
   const [databaseId = 0] = databases.keys();

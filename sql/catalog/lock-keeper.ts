@@ -1,10 +1,10 @@
 /**
- * Locks that sessions keep for as long as they like: LOCK TABLES, FLUSH TABLES … WITH READ LOCK, LOCK INSTANCE FOR BACKUP.
- * They hold on all gateways. A gateway lists its locks in its record; the others heed them as if they had been taken there,
- * and say so in theirs once nobody is in the way. A lock is granted when all have said so, and ends with the gateway's lease.
+ * Explicit session locks: LOCK TABLES, FLUSH TABLES … WITH READ LOCK and LOCK INSTANCE FOR BACKUP. They apply on all
+ * gateways. A gateway lists its locks in its gateway record. The others acquire them locally and then acknowledge them
+ * in their own records. A lock is granted once all have acknowledged it, and it expires with the gateway's lease.
  *
- * A lock on tables waits as a schema change does: it holds writers back for a moment at a time, so that transactions that
- * wrote one table and want another can end.
+ * Like DDL, a waiting table lock blocks new writers only for short periods, so that transactions that wrote one table
+ * and need another can finish.
  */
 
 import { type Clock, pause, type Timers } from '../../base/index.ts';
@@ -23,9 +23,9 @@ export type LockWish = Omit<LockRecord, 'name'>;
 export interface KeptLock {
   readonly name: string;
   readonly tables: ReadonlySet<number>;
-  /** Addresses of gateways that do not heed it. */
+  /** The addresses of gateways that are too old to enforce the lock. */
   readonly heedless: readonly string[];
-  /** Once. */
+  /** Must be called only once. */
   release(): Promise<void>;
 }
 
@@ -36,19 +36,19 @@ export interface LocalLocks {
 
 /** The other gateways. */
 export interface SharedLocks {
-  /** Lists a lock for the others to see. */
+  /** Publishes a lock to the other gateways. */
   announce(lock: LockRecord): Promise<void>;
   withdraw(name: string): Promise<void>;
-  /** Resolves when all others heed the lock; rejects with 1205. */
+  /** Resolves when all other gateways have acknowledged the lock. Rejects with 1205 on timeout. */
   untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void>;
-  /** Where gateways of earlier versions serve: they heed no locks. */
+  /** Returns the addresses of gateways that are too old to enforce locks. */
   heedless(): Promise<readonly string[]>;
   readonly gatewayId: string;
-  /** Called when others no longer heed what this gateway had locked. */
+  /** Registers a callback for when the other gateways stop enforcing this gateway's locks. */
   onLost(lost: () => void): void;
 }
 
-/** Takes all of a lock on this server, or queues for it. */
+/** Acquires, or queues for, every part of a lock on this server. */
 export function claimAll({ metadataLocks, serverLocks }: LocalLocks, lock: LockRecord): ExclusiveClaim {
   const { name, server, read = [], write = [] } = lock;
   const claims = [
@@ -74,7 +74,7 @@ export interface LockKeeperOptions extends LocalLocks {
 
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
-  /** What is to be called when a lock is lost. */
+  /** The held locks, each with the callback for its loss. */
   readonly #kept = new Map<KeptLock, () => void>();
   #count = 0;
 
@@ -85,7 +85,7 @@ export class LockKeeper {
     });
   }
 
-  /** Rejects with 1205. `lost` is called when the lock ends although it was not given back. */
+  /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
   async take(wish: LockWish, patience: Patience, lost: () => void): Promise<KeptLock> {
     const { clock, timers } = this.#options;
     const deadlineMs = clock.monotonicMs() + patience.timeoutMs;

@@ -1,11 +1,11 @@
 /**
- * Tables that MySQL's MERGE engine would make of others: `ENGINE=MERGE UNION=(a, b)`. It takes tables of MyISAM, which nobody
- * has here, so that they can be defined and dropped, but not opened, as there.
+ * MERGE tables (`ENGINE=MERGE UNION=(a, b)`). They require MyISAM tables, which Shoal does not have. As in MySQL in
+ * that case, they can be created and dropped but not opened.
  */
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 
-/** Under `TableInfo.options`: the tables that were named. */
+/** The key in `TableInfo.options` that holds the UNION list. */
 export const UNION_OPTION = 'union';
 
 /** Throws 1168. */

@@ -1,6 +1,6 @@
 /**
- * DBInfo and TableInfo as JSON in TiDB's field names, so that its tools can read our schema. What TiDB has no field for
- * stands below `shoal`.
+ * Encodes database and table definitions as JSON with TiDB's field names, so that TiDB tools can read the schema.
+ * Fields that TiDB lacks are stored under `shoal`.
  */
 
 import type { ColumnId, DatabaseId, IndexId, TableId } from '../../base/index.ts';
@@ -97,26 +97,26 @@ interface TableJson {
   readonly shoal: {
     readonly createTime: number;
     readonly options: Readonly<Record<string, string>>;
-    /** Ids of the columns that hold expressions of indexes; `hidden` alone is an invisible column. */
+    /** The ids of the hidden columns of functional indexes. A column that is only `hidden` is an INVISIBLE column. */
     readonly expressions?: readonly number[];
     /** By column id: the types of the elements of multi-valued indexes. */
     readonly elements?: Readonly<Record<string, TypeJson>>;
-    /** By column id: declared types that are kept as bytes. */
+    /** By column id: the declared types of columns that are stored as bytes. */
     readonly declaredTypes?: Readonly<Record<string, string>>;
     /** By column id: the reference systems of spatial columns. */
     readonly srids?: Readonly<Record<string, number>>;
-    /** Ids of the columns whose definitions name their collation. */
+    /** The ids of the columns with an explicit collation. */
     readonly collated?: readonly number[];
-    /** Ids of the indexes that came with foreign keys. */
+    /** The ids of the indexes that were created implicitly for foreign keys. */
     readonly implied?: readonly number[];
-    /** Ids of the FULLTEXT indexes that rows have entries in. */
+    /** The ids of the FULLTEXT indexes that have stored entries. */
     readonly words?: readonly number[];
-    /** Ids of those that are made with the ngram parser. */
+    /** The ids of the FULLTEXT indexes that use the ngram parser. */
     readonly ngrams?: readonly number[];
     /** Ids of the indexes whose definitions say USING BTREE. */
     readonly btree?: readonly number[];
     readonly filledFrom?: number;
-    /** Absent: the table's id. */
+    /** Defaults to the table's id. */
     readonly identity?: number;
     readonly job?: number;
     readonly notesId?: number;

@@ -1,6 +1,6 @@
 /**
- * Keys of the schema in the KV: TiDB's `m` space, a hash and string structure over ordered keys.
- * key = 'm' ‖ memcomparable(name) ‖ u64(type) ‖ memcomparable(field) for hash fields.
+ * The KV keys of schema metadata. The layout is TiDB's `m` key space, which maps strings and hashes to ordered keys. A
+ * hash field has the key 'm' ‖ memcomparable(name) ‖ u64(type) ‖ memcomparable(field).
  */
 
 import type { Key, KeyRange } from '../../base/index.ts';
@@ -26,7 +26,7 @@ export const nextGlobalIdKey: Key = stringKey('NextGlobalID');
 export const schemaVersionKey: Key = stringKey('SchemaVersionKey');
 export const databasesRange: KeyRange = prefixRange(hashPrefix('DBs'));
 
-/** What each version changed. */
+/** The schema diff of each version. */
 export const schemaDiffs: KeyRange = { start: stringKey('Diff:'), end: stringKey('Diff;') };
 
 export function schemaDiffKey(version: number): Key {
@@ -41,12 +41,12 @@ export function databaseKey(databaseId: number): Key {
   return hashKey('DBs', `DB:${databaseId}`);
 }
 
-/** Everything of one database: its tables and their allocators. */
+/** Returns the range of one database's metadata: its tables and their id counters. */
 export function databaseRange(databaseId: number): KeyRange {
   return prefixRange(hashPrefix(`DB:${databaseId}`));
 }
 
-/** The table infos of one database. */
+/** Returns the range of one database's table definitions. */
 export function tablesRange(databaseId: number): KeyRange {
   const prefix = hashPrefix(`DB:${databaseId}`);
   const field = encodeBytes(keyOf('Table:'));
@@ -66,14 +66,14 @@ export function programKey(id: number): Key {
 
 /** TiDB's placement policies. */
 export const policiesRange: KeyRange = prefixRange(hashPrefix('Policies'));
-/** The id of the last one. */
+/** The last allocated policy id. */
 export const policyIdKey: Key = stringKey('PolicyGlobalID');
 
 export function policyKey(id: number): Key {
   return hashKey('Policies', `Policy:${id}`);
 }
 
-/** When an event was due last, in seconds. */
+/** The key of the time, in seconds, at which a scheduled event was last due. */
 export function eventTimeKey(id: number): Key {
   return hashKey('EventTimes', `Event:${id}`);
 }
@@ -95,7 +95,7 @@ export function discardedRangeKey(id: number): Key {
   return hashKey('DiscardedRanges', `Range:${id}`);
 }
 
-/** Copies of tables that ALTER TABLE is at, by the id of the copy. */
+/** The shadow tables of running ALTER TABLE copies, by shadow table id. */
 export const unfinishedCopies: KeyRange = prefixRange(hashPrefix('UnfinishedCopies'));
 
 export function unfinishedCopyKey(id: number): Key {
@@ -109,44 +109,44 @@ export function tableCountKey(tableId: number): Key {
   return hashKey('TableCounts', `Table:${tableId}`);
 }
 
-/** What was collected about the data of a table, by its identity. */
+/** The key of a table's collected statistics, by table identity. */
 export function collectedKey(identity: number): Key {
   return hashKey('TableStatistics', `Table:${identity}`);
 }
 
-/** Counters whose ids were being handed out when a process went down. */
+/** The crash recovery marks of id counters that are in use. See `id-allocator.ts`. */
 export const openCounters: KeyRange = prefixRange(hashPrefix('OpenCounters'));
 
 export function openCounterKey(counter: Key): Key {
   return hashKey('OpenCounters', counter);
 }
 
-/** Schema changes that have ended, by the id of their job. */
+/** Finished DDL jobs, by job id. */
 export const endedJobs: KeyRange = prefixRange(hashPrefix('DDLJobHistory'));
 
 export function endedJobKey(id: number): Key {
   return hashKey('DDLJobHistory', orderedId(id));
 }
 
-/** Schema changes under way. */
+/** Running DDL jobs, by job id. */
 export const runningJobs: KeyRange = prefixRange(hashPrefix('DDLJobs'));
 
 export function runningJobKey(id: number): Key {
   return hashKey('DDLJobs', orderedId(id));
 }
 
-/** What a key of the schema tells of, for those who follow the KV. */
+/** A decoded schema metadata key, for CDC subscribers. */
 export type DefinitionKey =
   | { readonly kind: 'database'; readonly id: number }
   | { readonly kind: 'table'; readonly databaseId: number; readonly id: number }
-  /** Of a change of the schema that has ended. */
+  /** A finished DDL job. */
   | { readonly kind: 'job'; readonly id: number };
 
 const DATABASES = hashPrefix('DBs');
 const ENDED_JOBS = hashPrefix('DDLJobHistory');
 const DATABASE_HASH = `${META_PREFIX}DB:`;
 
-/** Undefined for every other key. */
+/** Decodes the key of a database, a table or a finished job. Returns undefined for any other key. */
 export function definitionOf(key: Key): DefinitionKey | undefined {
   if (key.startsWith(DATABASES)) return { kind: 'database', id: numberBehind('DB:', fieldAt(key, DATABASES.length)) };
   if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(fieldAt(key, ENDED_JOBS.length)) };
@@ -173,10 +173,10 @@ export function schemaTimeKey(version: number): Key {
   return hashKey('SchemaTimes', orderedId(version));
 }
 
-/** The oldest schema version that is remembered. */
+/** The oldest schema version that the history retains. */
 export const oldestVersionKey: Key = stringKey('OldestSchemaVersion');
 
-/** Since when somebody needs the schema's history, by who it is. */
+/** For each consumer, the timestamp from which it needs the schema history. */
 export const historyNeeds: KeyRange = prefixRange(hashPrefix('HistoryNeeds'));
 
 export function historyNeedKey(name: string): Key {

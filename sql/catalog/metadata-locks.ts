@@ -1,39 +1,39 @@
 /**
- * Metadata locks (MySQL manual 8.11.4): a transaction that wrote a table, or locked rows of it, holds a shared lock on it
- * until it ends; a schema change takes it exclusively, so that no write made under the old schema commits beside the new one.
- * Other readers need none: they see versions, and a table's data goes away only after its readers.
+ * Metadata locks (MySQL manual 8.11.4). A transaction that writes a table or locks its rows holds a shared lock until
+ * it ends. DDL takes an exclusive lock, so that no write made under the old schema commits after the change. Plain
+ * readers need no lock: they read MVCC snapshots, and a table's data outlives its readers.
  *
- * Taking a free shared lock is synchronous. A schema change that waits goes first, but for a moment only: then it lets the
- * others pass until the transactions that were in its way have ended, and tries again.
+ * An uncontended shared lock is acquired synchronously. Waiting DDL has priority, but only briefly. It then lets others
+ * pass until the transactions that blocked it have ended, and retries.
  *
- * LOCK TABLES holds writers and schema changes back for as long as its session wants: locks for reading go together, one for
- * writing is its session's alone. They have names, by which what that session does itself passes.
+ * LOCK TABLES blocks writers and DDL until the session unlocks. READ locks are compatible with each other, and a WRITE
+ * lock is exclusive. These locks have names, so that the owning session can bypass its own lock.
  *
- * Each shared lock knows the schema version that its first write was made under. A change that is made for all writers in
- * steps (F1's states) takes no lock: it waits until nobody is left who wrote under an older version.
+ * Each shared lock records the schema version of its first write. Online DDL (the F1 state transitions) takes no lock.
+ * It waits until no open transaction has written under an older version.
  */
 
 import { type Clock, PassingMap, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { Patience } from './server-locks.ts';
 
-/** The longest delay a timer takes: lock_wait_timeout may ask for a year. */
+/** The maximum timer delay. lock_wait_timeout can be as long as a year. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
-/** How often whoever waits looks whether it was killed. */
+/** How often a waiter checks whether it was killed. */
 const LOOK_MS = 100;
-/** How long a waiting schema change holds others back at a time: at first, and at most. */
+/** The initial and maximum time for which waiting DDL blocks new lock requests in one attempt. */
 const FIRST_HOLD_MS = 50;
 const MAX_HOLD_MS = 400;
 
 export type TableLockMode = 'read' | 'write';
 
 interface TableLock {
-  /** With the schema versions under which they took the lock. */
+  /** The holders of shared locks, each with the schema version at which it acquired the lock. */
   readonly holders: PassingMap<object, number>;
-  /** Those of them that have only read FOR SHARE, which goes together with LOCK TABLES … READ. */
+  /** The holders that have only read FOR SHARE, which is compatible with LOCK TABLES … READ. */
   readonly readers: Set<object>;
   exclusive: boolean;
-  /** Of LOCK TABLES, by their names. */
+  /** The LOCK TABLES locks, by name. */
   readonly locks: Map<string, TableLockMode>;
   /** Schema changes that wait, first come first served. */
   readonly waiting: (() => void)[];
@@ -41,30 +41,30 @@ interface TableLock {
   readonly heldBack: (() => void)[];
 }
 
-/** How a schema change waits for its tables. */
+/** Options for waiting for an exclusive metadata lock. */
 export interface TableWait {
-  /** 1205 beyond. */
+  /** After this time the wait fails with 1205. */
   readonly timeoutMs: number;
-  /** Throws what ends the wait early. */
+  /** Aborts the wait by throwing. */
   readonly checkInterrupted?: (() => void) | undefined;
-  /** The lock that its own session holds and that is not in its way. */
+  /** The name of the session's own LOCK TABLES lock, which does not block it. */
   readonly own?: string | undefined;
 }
 
-/** An exclusive lock that is waited for without a promise. */
+/** A request for an exclusive lock. The caller polls `isGranted`. */
 export interface ExclusiveClaim {
   readonly isGranted: boolean;
-  /** Gives the lock, or the place in the queue, up. Once. */
+  /** Releases the lock or leaves the queue. Must be called only once. */
   release(): void;
 }
 
-/** Nobody is in the way of a change of the table's schema, made by the session with the lock `own`. */
+/** Returns whether DDL from the session that holds the lock `own` can proceed. */
 function isFree(lock: TableLock, own: string | undefined): boolean {
   if (lock.exclusive || lock.holders.size > 0) return false;
   return lock.locks.size === 0 || (own !== undefined && lock.locks.size === 1 && lock.locks.has(own));
 }
 
-/** No LOCK TABLES … WRITE holds the table. */
+/** Returns whether the table has no LOCK TABLES … WRITE lock. */
 function allowsReaders(lock: TableLock): boolean {
   return [...lock.locks.values()].every((mode) => mode === 'read');
 }
@@ -77,7 +77,7 @@ function isTimeout(error: unknown): boolean {
   return error instanceof SqlError && error.errno === sqlErrors.lockWaitTimeout().errno;
 }
 
-/** Waits for some transactions to end. */
+/** A wait for a set of transactions to end. */
 interface Departure {
   readonly awaited: Set<object>;
   readonly done: () => void;
@@ -86,7 +86,7 @@ interface Departure {
 export interface MetadataLocksOptions {
   readonly clock: Clock;
   readonly timers: Timers;
-  /** Of the schema that new statements are planned with. */
+  /** Returns the schema version that new statements are planned with. */
   readonly version: () => number;
 }
 
@@ -111,7 +111,9 @@ export class MetadataLocks {
     return false;
   }
 
-  /** The oldest versions under which tables were written by transactions that are still open, where that is not the newest. */
+  /**
+   * For each table that an open transaction wrote under an outdated schema version, returns the oldest such version.
+   */
   olderWrites(): Readonly<Record<string, number>> {
     const newest = this.#version();
     const older: Record<string, number> = {};
@@ -124,9 +126,10 @@ export class MetadataLocks {
   }
 
   /**
-   * Takes a shared lock for `owner` (a transaction), which keeps it until `release`; `timeoutMs` is asked only to wait. Undefined when it is granted at
-   * once; else a promise that settles when it was, or rejects with 1205 or what `checkInterrupted` throws. A lock that had to
-   * wait may find the table changed: the caller checks its schema version again.
+   * Acquires a shared lock for `owner`, a transaction, until `release`. Returns undefined if it is granted immediately.
+   * Otherwise calls `timeoutMs` and returns a promise that resolves when the lock is granted, or rejects with 1205 or
+   * the error from `checkInterrupted`. After a wait the table may have changed, so the caller must check the schema
+   * version again.
    */
   lockShared(
     tableId: number,
@@ -151,12 +154,12 @@ export class MetadataLocks {
     );
   }
 
-  /** Whether `owner` holds a shared lock on the table: it has written it, or was about to. */
+  /** Returns whether `owner` holds a shared lock on the table, that is, has written it or was about to. */
   holds(owner: object, tableId: number): boolean {
     return this.#held.get(owner)?.includes(tableId) === true;
   }
 
-  /** Hands the shared locks of `owner` on to one that has none. */
+  /** Transfers the shared locks of `owner` to `next`, which must have none. */
   passOn(owner: object, next: object): void {
     const tables = this.#held.get(owner);
     if (tables === undefined) return;
@@ -171,7 +174,7 @@ export class MetadataLocks {
     for (const { awaited } of this.#departures) if (awaited.delete(owner)) awaited.add(next);
   }
 
-  /** Gives up all shared locks of `owner`; called when its transaction ends, more than once is harmless. */
+  /** Releases all shared locks of `owner` when its transaction ends. It is idempotent. */
   release(owner: object): void {
     const tables = this.#held.get(owner);
     if (tables === undefined) return;
@@ -188,7 +191,7 @@ export class MetadataLocks {
     }
   }
 
-  /** Runs `change` while nobody else holds a lock on the tables. */
+  /** Runs `change` while holding exclusive locks on the tables. */
   async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     const sorted = [...new Set(tableIds)].sort((a, b) => a - b);
     const taken: number[] = [];
@@ -203,7 +206,7 @@ export class MetadataLocks {
     }
   }
 
-  /** Queues for the exclusive lock of a table and keeps it until `release`: for a schema change on another server. */
+  /** Queues for a table's exclusive lock on behalf of DDL on another gateway, and holds it until `release`. */
   claimExclusive(tableId: number, own?: string): ExclusiveClaim {
     return this.#claim(tableId, (lock) => {
       if (!isFree(lock, own)) return undefined;
@@ -214,7 +217,7 @@ export class MetadataLocks {
     });
   }
 
-  /** The same for a lock of LOCK TABLES with the name `name`. */
+  /** Queues for a LOCK TABLES lock with the given name, and holds it until `release`. */
   claimLock(tableId: number, mode: TableLockMode, name: string): ExclusiveClaim {
     return this.#claim(tableId, (lock) => {
       const isGranted =
@@ -229,12 +232,12 @@ export class MetadataLocks {
     });
   }
 
-  /** Some table is locked for writing. */
+  /** Whether any table has a LOCK TABLES … WRITE lock. */
   get keepsReadersAway(): boolean {
     return this.#lockedForWriting > 0;
   }
 
-  /** Whether LOCK TABLES of others than the session with the lock `own` keeps it from reading one of the tables. */
+  /** Returns whether none of the tables has a LOCK TABLES … WRITE lock other than `own`. */
   isReadable(tableIds: readonly number[], own: string | undefined): boolean {
     return tableIds.every((tableId) => this.#lockInTheWay(tableId, own) === undefined);
   }
@@ -245,7 +248,7 @@ export class MetadataLocks {
     return undefined;
   }
 
-  /** Resolves when they are readable; rejects with 1205. */
+  /** Resolves when the tables are readable. Rejects with 1205 on timeout. */
   async untilReadable(tableIds: readonly number[], own: string | undefined, patience: Patience): Promise<void> {
     const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
     for (const tableId of tableIds) {
@@ -261,13 +264,13 @@ export class MetadataLocks {
     }
   }
 
-  /** Whether LOCK TABLES keeps others than the session with the lock `own` from changing the table. */
+  /** Returns whether the table has a LOCK TABLES lock other than `own`. */
   isLocked(tableId: number, own: string | undefined): boolean {
     for (const name of this.#tables.get(tableId)?.locks.keys() ?? []) if (name !== own) return true;
     return false;
   }
 
-  /** `take` answers how to give the lock back, or undefined while somebody is in the way. */
+  /** `take` tries to acquire the lock. It returns a release function, or undefined if the lock is not available. */
   #claim(tableId: number, take: (lock: TableLock) => (() => void) | undefined): ExclusiveClaim {
     const lock = this.#lockOf(tableId);
     let giveBack: (() => void) | undefined;
@@ -300,7 +303,7 @@ export class MetadataLocks {
       const inTheWay = new Set(lock.holders.keys());
       const leftMs = deadlineMs - this.#clock.monotonicMs();
       try {
-        // Behind another schema change there is nobody to hold back who would not wait anyway.
+        // While other DDL holds the lock, everything else is blocked anyway, so the wait needs no time slice.
         await this.#wait(lock.waiting, lock.exclusive ? leftMs : Math.min(holdMs, leftMs), checkInterrupted);
       } catch (error) {
         this.#advance(tableId, lock);
@@ -353,12 +356,13 @@ export class MetadataLocks {
     else tables.push(tableId);
   }
 
-  /** Lets the next one go on after something was given up. */
+  /** Wakes the next waiters after a release. */
   #advance(tableId: number, lock: TableLock): void {
     if (lock.exclusive) return;
     if (hasWriters(lock) && lock.waiting.length > 0) return;
     if (lock.waiting.length > 0) {
-      // Who cannot have it yet queues up again, in the same order. A reader may wait to become a writer, and they for it.
+      // Waiters that still cannot get the lock queue again in the same order. Readers are woken too, because one may be
+      // waiting to upgrade to a writer while the waiters wait for it.
       for (const next of lock.waiting.splice(0)) next();
       if (lock.readers.size > 0) for (const resume of lock.heldBack.splice(0)) resume();
       return;

@@ -1,4 +1,6 @@
-/** Partitions in the JSON of a table: TiDB's names for what TiDB has, the rest beside them. */
+/**
+ * Encodes a table's partitioning as JSON. It uses TiDB's field names where they exist, and adds fields for the rest.
+ */
 
 import type { TableId } from '../../base/index.ts';
 import type {
@@ -39,7 +41,7 @@ interface DefinitionJson extends PartJson {
 export interface PartitioningJson extends RuleJson {
   readonly enable: true;
   readonly num: number;
-  /** Absent: 'names'. */
+  /** Defaults to 'names'. */
   readonly listing?: PartitionListing;
   readonly subpartition?: RuleJson & { readonly listing: PartitionListing };
   readonly definitions: readonly DefinitionJson[];

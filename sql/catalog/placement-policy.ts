@@ -1,4 +1,4 @@
-/** Placement policies: what they say, in TiDB's words, and how they lie in the KV, in TiDB's form. */
+/** Placement policies, with TiDB's option names and TiDB's KV encoding. */
 
 import { PLACEMENT_COUNTS, PLACEMENT_TEXTS, type PlacementOption } from '../../parser/index.ts';
 
@@ -14,7 +14,7 @@ export interface PlacementPolicy {
   readonly settings: PlacementSettings;
 }
 
-/** The version of what follows: JSON. */
+/** The format version byte that precedes the JSON. */
 const FORMAT = Buffer.of(0);
 const PUBLIC = 5;
 
@@ -52,7 +52,7 @@ const SHOWN: readonly PlacementOption['name'][] = [
   'SURVIVAL_PREFERENCES',
 ];
 
-/** `PRIMARY_REGION="a" FOLLOWERS=4` */
+/** Formats settings as SQL, for example `PRIMARY_REGION="a" FOLLOWERS=4`. */
 export function settingsText(settings: PlacementSettings): string {
   return SHOWN.flatMap((name) => {
     const value = settings[name];

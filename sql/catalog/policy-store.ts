@@ -1,4 +1,4 @@
-/** The placement policies of a cluster, as they lie in the KV beside the schema. There are few; nobody keeps them in memory. */
+/** Reads and writes the cluster's placement policies in the KV store. There are few, so they are not cached. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Reader, Storage } from '../../tikv-lite/index.ts';
@@ -7,7 +7,7 @@ import { encodeCounter, parseCounter } from './id-allocator.ts';
 import { policiesRange, policyIdKey, policyKey } from './meta-keys.ts';
 import { decodePolicy, encodePolicy, type PlacementPolicy } from './placement-policy.ts';
 
-/** By name in lower case, in the order of the names. */
+/** Keyed and sorted by lower-case name. */
 export type Policies = ReadonlyMap<string, PlacementPolicy>;
 
 const PAGE = 256;

@@ -1,4 +1,4 @@
-/** Locks that sessions of other gateways keep, heeded here: see `lock-keeper.ts`. */
+/** Enforces on this gateway the explicit locks that sessions of other gateways hold. See `lock-keeper.ts`. */
 
 import { claimAll, type LocalLocks } from './lock-keeper.ts';
 import type { ExclusiveClaim } from './metadata-locks.ts';
@@ -7,7 +7,7 @@ import type { GatewayRecord } from './schema-records.ts';
 export class ForeignLocks {
   readonly #claims = new Map<string, ExclusiveClaim>();
 
-  /** Claims what is new and gives back what is no longer locked. */
+  /** Requests newly listed locks, and releases those that are no longer listed. */
   follow(others: Iterable<GatewayRecord>, local: LocalLocks): void {
     const listed = new Set<string>();
     for (const { locks = [] } of others) {
@@ -19,7 +19,7 @@ export class ForeignLocks {
     for (const name of [...this.#claims.keys()]) if (!listed.has(name)) this.#giveBack(name);
   }
 
-  /** Those that nobody here is in the way of. */
+  /** Returns the names of the locks that have been granted on this gateway. */
   heeded(): readonly string[] {
     return [...this.#claims].filter(([, claim]) => claim.isGranted).map(([name]) => name);
   }

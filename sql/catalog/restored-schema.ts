@@ -1,6 +1,6 @@
 /**
- * A schema, its accounts and settings out of a copy of another cluster's keys, for a cluster that has none. Rows are there
- * already, below table ids that nobody knows yet: one change of the schema makes all of it visible.
+ * Restores the schema, accounts and settings from a backup's metadata keys into an empty cluster. The rows have already
+ * been written under table ids that the schema does not reference yet, so one schema change makes everything visible.
  */
 
 import { type Key, type KeyRange, type KvPair, keyOf, nextKey, prefixRange } from '../../base/index.ts';
@@ -25,14 +25,14 @@ import {
 } from './meta-keys.ts';
 
 const PAGE = 256;
-/** Everything of ours but rows. */
+/** The prefix of all metadata keys. */
 const META = 'm';
-/** What does not belong to the schema: accounts, variables, and what processes tell each other. */
+/** The prefix of metadata outside the schema: accounts, variables, and coordination between processes. */
 const SERVICE = 'mshoal:';
 const ACCOUNTS_VERSION: Key = keyOf('mshoal:accounts-version');
-/** Of these a restored cluster wants nothing else. */
+/** The only keys under that prefix that are restored. */
 const KEPT_SERVICE = ['mshoal:account:', 'mshoal:variable:'] as const;
-/** What happened to the schema of the other cluster: the new one begins a history of its own. */
+/** The schema history is not restored, because the new cluster starts its own. */
 const HISTORY = [endedJobs, historyNeeds, schemaDiffs, schemaTimes];
 
 export function isSchemaKey(key: Key): boolean {
@@ -49,15 +49,15 @@ function isWithin(key: Key, { start, end }: KeyRange): boolean {
   return key >= start && (end === undefined || key < end);
 }
 
-/** The last id that the other cluster gave to a table; undefined where `pairs` do not tell. */
+/** Returns the last object id that the source cluster allocated, or undefined if `pairs` does not contain it. */
 export function lastIdIn(pairs: readonly KvPair[]): bigint | undefined {
   const found = pairs.find(({ key }) => key === nextGlobalIdKey);
   return found && parseCounter(found.value);
 }
 
 /**
- * From now on tables get ids above `last`: whatever somebody creates meanwhile, rows can be put below the others. Answers
- * false, and does nothing, where databases are there already.
+ * Reserves all ids up to `last`, so that tables created during the restore cannot collide with restored ones. Returns
+ * false and does nothing if the cluster already has databases.
  */
 export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> {
   return catalog.change((schema) => {
@@ -67,7 +67,10 @@ export function reserveTables(catalog: Catalog, last: bigint): Promise<boolean> 
   });
 }
 
-/** `pairs`: all those for which `isSchemaKey` holds, in key order. Answers false, and does nothing, where databases are there. */
+/**
+ * Restores the schema. `pairs` must hold every key that satisfies `isSchemaKey`, in key order. Returns false and does
+ * nothing if the cluster already has databases.
+ */
 export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promise<boolean> {
   return catalog.change(async (schema) => {
     if (schema.snapshot.databases.size > 0) return false;
@@ -76,7 +79,10 @@ export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promi
   });
 }
 
-/** A log that is replayed has what events did, so they rest meanwhile, as on a replica. Answers their ids. */
+/**
+ * Disables all enabled events, as on a replica, because the binlog to be replayed already contains their effects.
+ * Returns their ids.
+ */
 export async function restEvents(catalog: Catalog): Promise<readonly number[]> {
   return changeEvents(catalog, ({ status }) => (status === 'ENABLED' ? 'REPLICA_SIDE_DISABLED' : status));
 }
@@ -129,7 +135,7 @@ async function putAll(schema: SchemaEdit, pairs: readonly KvPair[]): Promise<voi
   transaction.put(ACCOUNTS_VERSION, Buffer.from(String(transaction.startTs)));
 }
 
-/** The new cluster's own root would be one account more than there were. */
+/** Deletes a range. Without this, the new cluster's own root account would be added to the restored accounts. */
 async function clear(transaction: Transaction, range: KeyRange): Promise<void> {
   const scanner = transaction.scan(range, {});
   try {
@@ -140,7 +146,7 @@ async function clear(transaction: Transaction, range: KeyRange): Promise<void> {
   }
 }
 
-/** What was set of the log, without what it was itself. */
+/** Restores the user-configurable binlog settings, and keeps the identity of this cluster's own log. */
 async function putLogSettings(transaction: Transaction, restored: BinlogSettings): Promise<void> {
   const own = await transaction.get(binlogSettingsKey);
   if (own === undefined) return;
@@ -156,13 +162,13 @@ async function putLogSettings(transaction: Transaction, restored: BinlogSettings
   transaction.put(binlogSettingsKey, encodeBinlogRecord(settings));
 }
 
-/** What is set for good and not in the binary log, with a little that is: see `restoreSettings`. */
+/** The key ranges of persistent settings, most of which the binlog does not record. See `restoreSettings`. */
 export const settingRanges: readonly KeyRange[] = [
   prefixRange(keyOf('mshoal:variable:')),
   { start: binlogSettingsKey, end: nextKey(binlogSettingsKey) },
 ];
 
-/** Makes the settings those of another moment. `pairs`: all of `settingRanges`. */
+/** Replaces the persistent settings with `pairs`, which must hold all keys of `settingRanges`. */
 export function restoreSettings(storage: Storage, pairs: readonly KvPair[]): Promise<void> {
   return inTransaction(storage, async (transaction) => {
     await clear(transaction, settingRanges[0] as KeyRange);
@@ -173,7 +179,7 @@ export function restoreSettings(storage: Storage, pairs: readonly KvPair[]): Pro
   });
 }
 
-/** Why nothing can be restored into the cluster; undefined where it can. */
+/** Returns the reason why the cluster cannot be restored into, or undefined if it can. */
 export async function whyNotEmpty(
   catalog: Catalog,
   accounts: readonly { readonly user: string }[],
@@ -183,6 +189,6 @@ export async function whyNotEmpty(
   if (database !== undefined) return `it has a database, ${database}`;
   const account = accounts.find(({ user }) => user !== 'root');
   if (account !== undefined) return `it has an account, ${account.user}`;
-  // Gateways may remember ids of tables that had the same numbers.
+  // Gateways may have cached data for earlier tables with the same ids.
   return catalog.isShared && catalog.snapshot().version > 0 ? 'it had databases before' : undefined;
 }

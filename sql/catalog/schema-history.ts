@@ -1,9 +1,9 @@
 /**
- * What the schema was before: each version leaves a record of what it changed, with the definitions from before the change
- * (nothing where there was none). From the newest schema backwards these lead to the definitions as of any commit timestamp,
- * and to the job that brought each version about.
+ * The schema history. Each version stores a diff with the previous definitions of the objects it changed, and the id of
+ * its DDL job. Undoing diffs from the latest schema gives the definitions as of any commit timestamp.
  *
- * Kept are `KEPT_VERSIONS`, and whatever somebody has said to need (`need`), which a binlog does as far as it has not read.
+ * The last `KEPT_VERSIONS` versions are retained, plus any that a consumer has pinned with `need`. The binlog pins what
+ * it has not read yet.
  */
 
 import { defined, type Key, type KvPair, NO_TS, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
@@ -24,35 +24,38 @@ import {
 } from './meta-keys.ts';
 
 const KEPT_VERSIONS = 4096;
-/** Versions that a change forgets at most, so that a long history goes in small steps. */
+/** The maximum number of old versions that one change prunes, so that a long history is deleted in small steps. */
 const FORGOTTEN_AT_ONCE = 4;
 const MAX_NEEDS = 64;
-/** DROP DATABASE touches any number of tables: a record that is too long for one value of a cluster is cut into parts. */
+/**
+ * DROP DATABASE can touch any number of tables. A diff that exceeds the maximum value size is split into parts of this
+ * size.
+ */
 const PART_BYTES = 1 << 20;
-/** How long a commit timestamp waits for another change to be written with. */
+/** How long a commit timestamp waits to be written together with the next schema change. */
 const NOTE_MS = 500;
-/** How far back an opened catalog looks for versions whose commit timestamp a killed process did not write down. */
+/** How many recent versions are checked at startup for commit timestamps that a crashed process did not persist. */
 const MENDED_VERSIONS = 8;
 
 interface TableBefore {
   readonly databaseId: number;
   readonly id: number;
-  /** As it is stored; null: there was none. */
+  /** The previous definition in its stored form, or null if the table did not exist. */
   readonly before: unknown;
 }
 
-/** A schema version as it is stored. Versions of earlier programs have nothing but their number. */
+/** The stored diff of a schema version. Earlier releases stored only the version number. */
 export interface SchemaDiff {
   readonly version: number;
   readonly jobId?: number | undefined;
   readonly startTs?: string;
   readonly databases?: readonly { readonly id: number; readonly before: unknown }[];
   readonly tables?: readonly TableBefore[];
-  /** In the place of `tables`: the whole record is cut into so many further values. */
+  /** Present instead of `tables` when the diff is split. It is the number of additional values. */
   readonly parts?: number;
 }
 
-/** What a change touched, as it was before. */
+/** The previous definitions of the objects that a change touched. */
 export interface TouchedSchema {
   readonly databases: ReadonlyMap<number, DatabaseInfo | undefined>;
   readonly tables: ReadonlyMap<number, { readonly databaseId: number; readonly before: TableInfo | undefined }>;
@@ -66,7 +69,7 @@ function fromJson(json: unknown): Buffer {
   return Buffer.from(JSON.stringify(json));
 }
 
-/** `mayCut`: everybody who reads the history knows parts. */
+/** Writes a version's diff. `mayCut` returns whether all readers of the history support split diffs. */
 export async function putDiff(
   transaction: Transaction,
   { version, jobId }: Pick<SchemaDiff, 'version' | 'jobId'>,
@@ -82,7 +85,7 @@ export async function putDiff(
       before: before === undefined ? null : toJson(encodeDatabase(before)),
     })),
   };
-  // Joined as bytes: as one tree and one text, the tables of a large database would fill the heap.
+  // The JSON is concatenated as bytes. For a large database, building one object and one string would exhaust the heap.
   const tables = [...touched.tables].flatMap(([id, { databaseId, before }], i) => [
     Buffer.from(`${i === 0 ? '' : ','}{"databaseId":${databaseId},"id":${id},"before":`),
     before === undefined ? Buffer.from('null') : encodeTable(before),
@@ -100,7 +103,7 @@ export async function putDiff(
     transaction.put(schemaDiffPartKey(version, part), whole.subarray(part * PART_BYTES, (part + 1) * PART_BYTES));
 }
 
-/** As it stands under the key of the version. */
+/** Reads the value under the version's own key, without any parts. */
 async function readHead(reader: Reader, version: number): Promise<SchemaDiff | undefined> {
   const value = await reader.get(schemaDiffKey(version));
   return value === undefined ? undefined : (toJson(value) as SchemaDiff);
@@ -112,19 +115,20 @@ async function readDiff(reader: Reader, version: number): Promise<SchemaDiff | u
   const parts: Uint8Array[] = [];
   while (parts.length < head.parts) {
     const part = await reader.get(schemaDiffPartKey(version, parts.length));
-    parts.push(defined(part, 'the parts of a schema version come and go together'));
+    parts.push(defined(part, 'a part of a split schema diff is missing'));
   }
   return toJson(Buffer.concat(parts)) as SchemaDiff;
 }
 
-/** Forgets versions that nobody needs any more, together with the jobs that ended in them. */
+/** Prunes versions that are no longer needed, together with the jobs that finished in them. */
 export async function forgetOldVersions(transaction: Transaction, newest: number): Promise<void> {
   const last = newest - KEPT_VERSIONS;
   if (last < 1) return;
   let oldest = Number(parseCounter(await transaction.get(oldestVersionKey))) || 1;
   const neededSince = await oldestNeed(transaction);
   for (let i = 0; i < FORGOTTEN_AT_ONCE && oldest <= last; i++, oldest++) {
-    // The definitions of a time are found by undoing all later versions: the one that follows that time is the first to stay.
+    // The schema at a time is found by undoing all later versions, so the first version after that time must be
+    // retained.
     const time = parseCounter(await transaction.get(schemaTimeKey(oldest)));
     if (neededSince !== undefined && time > neededSince) break;
     const { jobId, parts = 0 } = (await readHead(transaction, oldest)) ?? {};
@@ -164,8 +168,8 @@ export class SchemaHistory {
   }
 
   /**
-   * Has it written down when a version was committed, which no transaction knows of itself: with the next change, or in a
-   * moment. What is lost on the way is found out by `mend`.
+   * Queues a version's commit timestamp, which its own transaction cannot know, to be persisted with the next change or
+   * after a short delay. `mend` recovers timestamps that a crash loses.
    */
   committed(version: number, commitTs: Ts): void {
     this.#times.set(version, commitTs);
@@ -174,12 +178,12 @@ export class SchemaHistory {
     });
   }
 
-  /** Writes down in the transaction of a change when those before it were committed. */
+  /** Writes the queued commit timestamps of earlier versions in the transaction of a schema change. */
   putTimes(transaction: Transaction): void {
     for (const [version, time] of this.#times) transaction.put(schemaTimeKey(version), encodeCounter(time));
   }
 
-  /** The transaction that `putTimes` wrote to is durable. */
+  /** Call this after the transaction passed to `putTimes` has committed. */
   timesAreKept(): void {
     this.#times.clear();
   }
@@ -204,13 +208,16 @@ export class SchemaHistory {
     await this.#writeTimes();
   }
 
-  /** Keeps what happened after `since` until it is called with a later timestamp, or with undefined. */
+  /**
+   * Pins the history after `since` for the consumer `name`. Call it again to advance the pin, or with undefined to
+   * remove it.
+   */
   need(name: string, since: Ts | undefined): Promise<void> {
     const value = since === undefined ? undefined : encodeCounter(since);
     return changeKeys(this.#storage, [{ key: historyNeedKey(name), value }]);
   }
 
-  /** Finds the commit timestamps that are missing behind a process that was killed. */
+  /** Recovers the commit timestamps that a crashed process did not persist. */
   async mend(newest: number): Promise<void> {
     for (let version = newest; version > 0 && version > newest - MENDED_VERSIONS; version--) {
       const ts = await this.#storage.currentTs();
@@ -224,8 +231,8 @@ export class SchemaHistory {
   }
 
   /**
-   * The smallest timestamp at which `key` is there: that of its commit. It is not at `from`, and is at `to`. Written once, it
-   * has no older versions that garbage collection could have taken, so the past is read however long ago.
+   * Finds the commit timestamp of `key` by binary search. The key must be absent at `from` and present at `to`. It is
+   * written only once, so GC has removed none of its versions and reads below the safe point are valid.
    */
   async #firstSeen(key: Key, from: bigint, to: bigint): Promise<Ts> {
     let [absent, present] = [from, to];
@@ -238,14 +245,14 @@ export class SchemaHistory {
     return present as Ts;
   }
 
-  /** The commit timestamp of a version; NO_TS where it is not known. */
+  /** Returns the commit timestamp of a version, or NO_TS if it is unknown. */
   async timeOf(reader: Reader, version: number): Promise<Ts> {
     return parseCounter(await reader.get(schemaTimeKey(version))) as Ts;
   }
 
   /**
-   * The databases and tables as of a commit timestamp, from `newest` backwards; garbage collection takes nothing of it away.
-   * Undefined where the history does not reach so far.
+   * Returns the databases and tables as of a commit timestamp by undoing diffs from `newest`, so it does not depend on
+   * the GC safe point. Returns undefined if the history does not go back that far.
    */
   async databasesAt(ts: Ts, newest: CatalogSnapshot): Promise<ReadonlyMap<string, CatalogDatabase> | undefined> {
     await this.settled();
@@ -262,7 +269,7 @@ export class SchemaHistory {
   }
 }
 
-/** A schema on its way back, by ids. */
+/** A schema, indexed by id, on which diffs are undone one by one. */
 class PastSchema {
   readonly #databases = new Map<number, DatabaseInfo>();
   readonly #tables = new Map<number, TableInfo>();

@@ -1,7 +1,6 @@
 /**
- * What several SQL gateways on one cluster tell each other about schema changes, as records in the KV beside the schema:
- * one per gateway (its lease, the schema version it works with, the changes it makes way for), one per table that a
- * change is about to touch, and the questions they ask each other.
+ * The KV records through which SQL gateways coordinate schema changes. There is one per gateway (its lease, its schema
+ * version and the claims it has acknowledged), one per table that DDL has claimed, and one per pending gateway RPC.
  */
 
 import { type Key, type KeyRange, keyOf, keyToBytes, prefixRange, type Ts } from '../../base/index.ts';
@@ -13,80 +12,80 @@ import { schemaVersionKey } from './meta-keys.ts';
 const GATEWAY_PREFIX = 'mshoal:gateway:g:';
 const CLAIM_PREFIX = 'mshoal:gateway:t:';
 const RECORDS: KeyRange = prefixRange(keyOf('mshoal:gateway:'));
-/** The server id given out last. */
+/** The last allocated server id. */
 export const serverIdKey: Key = keyOf('mshoal:gateway-server-id');
 export const MAX_SERVER_ID = 2047;
-/** Changes with every claim, so that a look at one key tells whether there is news. */
+/** Changes with every claim, so that polling one key detects new claims. */
 export const claimNewsKey: Key = keyOf('mshoal:gateway-claims');
 const PAGE = 256;
 
 export interface GatewayRecord {
   readonly gatewayId: string;
-  /** 1 to 2047, of no other registered gateway: part of the ids of its connections. */
+  /** From 1 to 2047, and unique among registered gateways. It is part of each connection id. */
   readonly serverId: number;
   /** Where its clients connect, host:port. */
   readonly address: string;
-  /** False for a columnar node: it has no sessions that others could ask for. */
+  /** False for a columnar node, which has no client sessions. */
   readonly hasClients?: boolean | undefined;
-  /** When it registered; a gateway that was taken off the list comes back as another one. */
+  /** When it registered. A gateway that was evicted registers again with a new timestamp. */
   readonly registeredTs: Ts;
-  /** Commits of the gateway lie at or below; above it others may take it off the list. */
+  /** The gateway's commits are at or below this timestamp. After it, other gateways may evict it. */
   readonly leaseUntil: Ts;
   /** The schema version that all its new statements are planned with. */
   readonly schemaVersion: number;
-  /** Claims for which it holds its own writers back and has none left. */
+  /** The claims and locks that it has acknowledged: it blocks conflicting local writers and has none left. */
   readonly acknowledged: readonly string[];
   /**
-   * Which ways of changing the schema it knows: 1, the states of indexes; 2, notes of changed rows; 3, heeding `locks`; 4, stored
-   * programs; 5, entries of FULLTEXT indexes; 6, partitions; 7, keys in the order of a language; 8, multi-valued indexes.
-   * Absent: none of them.
+   * The gateway's feature level. Each level includes the previous ones: 1 online index states, 2 the change log of
+   * online copies, 3 enforcing `locks`, 4 stored programs, 5 FULLTEXT index entries, 6 partitions, 7 language-specific
+   * key order, 8 multi-valued indexes, 9 split schema diffs. Absent means 0.
    */
   readonly ways?: number | undefined;
-  /** Tables that open transactions of it wrote under older schema versions, with the oldest of these; by table id. */
+  /** For each table that an open transaction wrote under an outdated schema version, the oldest such version. */
   readonly olderWrites?: Readonly<Record<string, number>> | undefined;
-  /** What its sessions keep locked, or want to. */
+  /** The explicit locks that its sessions hold or are waiting for. */
   readonly locks?: readonly LockRecord[] | undefined;
 }
 
-/** A lock that a session keeps for as long as it likes. */
+/** An explicit lock that a session holds until it unlocks. */
 export interface LockRecord {
   /** Unique in the cluster. */
   readonly name: string;
-  /** Ids of tables that nobody may write, and of those that are the session's alone. */
+  /** The ids of the tables that are locked for READ and for WRITE. */
   readonly read?: readonly number[] | undefined;
   readonly write?: readonly number[] | undefined;
-  /** The whole server: against all changes, or against those of the schema. */
+  /** A server-wide lock: 'read' blocks all changes, and 'backup' blocks only DDL. */
   readonly server?: 'read' | 'backup' | undefined;
 }
 
-/** What this program knows. */
+/** The feature level of this release. */
 export const KNOWN_WAYS = 9;
-/** From this one on a gateway heeds the locks of others. */
+/** From this level on, a gateway enforces the locks of other gateways. */
 export const HEEDS_LOCKS = 3;
-/** From this one on a gateway runs stored programs. */
+/** From this level on, a gateway runs stored programs. */
 export const KNOWS_PROGRAMS = 4;
-/** From this one on a gateway writes the entries of FULLTEXT indexes. */
+/** From this level on, a gateway maintains FULLTEXT index entries. */
 export const KNOWS_WORDS = 5;
-/** From this one on a gateway finds rows in partitions. */
+/** From this level on, a gateway supports partitioned tables. */
 export const KNOWS_PARTITIONS = 6;
-/** From this one on a gateway writes keys in the order of their column's language. */
+/** From this level on, a gateway encodes index keys in language-specific collation order. */
 export const KNOWS_LANGUAGES = 7;
-/** From this one on a gateway writes the entries of multi-valued indexes. */
+/** From this level on, a gateway maintains multi-valued indexes. */
 export const KNOWS_ARRAYS = 8;
-/** From this one on a gateway reads schema versions that are stored in parts. */
+/** From this level on, a gateway reads schema diffs that are split into parts. */
 export const KNOWS_DIFF_PARTS = 9;
 
-/** A schema change has a table to itself, on all gateways that acknowledged. */
+/** An exclusive claim of a table by DDL. It is in effect on every gateway that has acknowledged it. */
 export interface ClaimRecord {
   readonly tableId: number;
   readonly claimId: string;
   readonly gatewayId: string;
-  /** The lock that the changing session keeps on the table. */
+  /** The name of the LOCK TABLES lock that the DDL's session holds on the table. */
   readonly own?: string | undefined;
 }
 
 export interface SchemaRecords {
-  /** The newest. */
+  /** The latest schema version. */
   readonly schemaVersion: number;
   readonly gateways: ReadonlyMap<string, GatewayRecord>;
   readonly claims: readonly ClaimRecord[];

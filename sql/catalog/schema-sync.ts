@@ -1,16 +1,16 @@
 /**
- * Schema changes among several SQL gateways on one cluster: a schema lease in the manner of F1 and TiDB, with TiDB's
- * metadata locks carried over gateways.
+ * Coordinates schema changes among SQL gateways, with a schema lease as in F1 and TiDB and metadata locks that span
+ * gateways.
  *
- * A gateway holds a lease: a record with a timestamp up to which its transactions may commit unasked (`CommitBound`). A
- * change that needs tables to itself claims them, waits until every gateway has acknowledged that none of its
- * transactions writes them and that new ones wait, then runs; every change waits until every gateway works with the new
- * version. A gateway that does not answer is waited for until its lease ran out, then taken off the list.
+ * Each gateway holds a lease: a record with a timestamp up to which its transactions may commit without further checks
+ * (`CommitBound`). DDL that needs exclusive access claims its tables, and waits until every gateway acknowledges that
+ * it has no writers on them and blocks new ones. Every schema change then waits until all gateways have loaded the new
+ * version. An unresponsive gateway is waited for until its lease expires, and is then evicted.
  *
- * Why nothing slips through: a commit at or below `leaseUntil` precedes whatever happens after the lease; a commit above
- * it first renews the record, which fails when somebody took it off the list, and then everything the gateway had begun
- * fails with error 8028. All comparisons are of the placement driver's timestamps, never of clocks, and taking off and
- * renewing write the same key, so that only one of them commits.
+ * This is safe because a commit at or below `leaseUntil` precedes everything that happens after the lease. A commit
+ * above it first renews the record. That fails if the gateway was evicted, and then all of its open transactions fail
+ * with error 8028. Only PD timestamps are compared, never clocks. Eviction and renewal write the same key, so only one
+ * of them can commit.
  */
 
 import {
@@ -51,42 +51,42 @@ import {
 import type { ServerLocks } from './server-locks.ts';
 import { smallTransaction } from './small-transaction.ts';
 
-/** How long a gateway that fell silent holds schema changes up. */
+/** The lease duration, which is how long an unresponsive gateway can delay schema changes. */
 export const SCHEMA_LEASE_MS = 10_000;
-/** How often a gateway looks at all that others tell. */
+/** How often a gateway polls all coordination records. */
 const LOOK_MS = 200;
-/** How often it looks whether the schema or the claims have changed, one key each, for a while after the last change. */
+/** For `ALERT_MS` after a change, a gateway also polls the schema version key and the claim key at this interval. */
 const GLANCE_MS = 20;
 const ALERT_MS = 10_000;
-/** How often a waiting schema change looks for answers. */
+/** How often a waiting schema change polls for acknowledgements. */
 const WAIT_MS = 10;
-/** How long a change that waits for writers keeps others from writing: at first, and at most. */
+/** The initial and maximum time for which waiting DDL blocks new writers in one attempt. */
 const FIRST_HOLD_MS = 250;
 const MAX_HOLD_MS = 1000;
 const RENEW_BELOW_MS = (SCHEMA_LEASE_MS * 2) / 3;
 /** How long a commit beyond the lease waits for its renewal. */
 const RENEWAL_WAIT_MS = 20_000;
 const RENEWAL_RETRY_MS = 100;
-/** How long a change goes on waiting for others while it cannot see them. */
+/** How long a schema change keeps waiting while the gateway records cannot be read. */
 const UNSEEN_LIMIT_MS = 60_000;
 
 export interface SchemaSyncHost {
   readonly metadataLocks: MetadataLocks;
   readonly serverLocks: ServerLocks;
-  /** The version of the newest schema here. */
+  /** Returns the latest schema version loaded on this gateway. */
   version(): number;
-  /** Reads the newest schema; answers its version. */
+  /** Loads the latest schema and returns its version. */
   reload(): Promise<number>;
-  /** Another gateway had the table to itself: what is cached of it may be wrong. */
+  /** Called after another gateway had exclusive access to the table, to invalidate cached state. */
   tableChanged(tableId: number): void;
 }
 
-/** The time between a registration and its loss. What began in it commits in it or not at all. */
+/** One period of registration. A transaction that began in it can commit only in it. */
 class Registration implements CommitBound {
   readonly registeredTs: Ts;
   allowedUntil: Ts = 1n as Ts;
   isLost = false;
-  /** Monotonic milliseconds: before it the lease is running by this machine's clock. */
+  /** The end of the lease on this machine's monotonic clock. */
   runsUntilMs = Number.NEGATIVE_INFINITY;
   readonly #renew: (registration: Registration, commitTs: Ts) => Promise<void>;
 
@@ -104,7 +104,7 @@ function renewalFailed(): TransactionError {
   return new TransactionError('unavailable', 'the schema lease cannot be renewed');
 }
 
-/** A table that another gateway claimed. */
+/** The local lock that is held for another gateway's claim. */
 interface MadeWay {
   readonly tableId: number;
   readonly lock: ExclusiveClaim;
@@ -112,7 +112,7 @@ interface MadeWay {
 
 interface ClaimWait extends TableWait {
   readonly deadlineMs: number;
-  /** How long writers are held back at a time. */
+  /** How long writers are blocked in one attempt. */
   readonly holdMs: number;
 }
 
@@ -131,26 +131,29 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   #registration: Registration;
   /** By claim id and table. */
   readonly #madeWay = new Map<string, MadeWay>();
-  /** What sessions of this gateway keep locked, and what those of others do. */
+  /** The explicit locks of this gateway's sessions. `#foreignLocks` has those of other gateways. */
   #locks = NO_LOCKS;
   readonly #foreignLocks = new ForeignLocks();
-  /** What the own record says. */
+  /** This gateway's record as last written. */
   #told: GatewayRecord | undefined;
   #turn: Promise<void> = Promise.resolve();
   readonly #looks: Rounds;
   readonly #glances: Rounds;
-  /** Changes come together: after one, the next is looked for more often. */
+  /** Schema changes come in bursts, so polling is faster until this time. */
   #alertUntilMs = Number.NEGATIVE_INFINITY;
-  /** As the last look found it. */
+  /** The value of the claim key at the last poll. */
   #claimNews: string | undefined;
   #isClosed = false;
   #claims = 0;
-  /** Claims that stand, or are being made; others of this gateway are to go. */
+  /** This gateway's active and pending claims. Any other stored claim of this gateway is stale and is deleted. */
   readonly #held = new Set<string>();
-  /** Changes under claims: they must not go on in another registration, which has lost their claims. */
+  /**
+   * The number of changes running under claims. Re-registration waits for them, because it does not carry their claims
+   * over.
+   */
   #running = 0;
 
-  /** `address`: where clients connect, host:port; or, without any, what it is called. */
+  /** `address` is the host:port that clients connect to, or a name for a node without clients. */
   constructor(env: Env, storage: Storage, address = '', hasClients = true) {
     this.#env = env;
     this.#storage = storage;
@@ -159,37 +162,37 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
     this.mail = new GatewayMail(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
-    // When the cluster cannot be reached, the lease runs down, and commits beyond it wait.
+    // If the cluster is unreachable, the lease expires and commits beyond it wait.
     this.#looks = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
     this.#glances = new Rounds({ timers: env.timers, intervalMs: GLANCE_MS, round: () => this.#glance() });
   }
 
-  /** For transactions that begin now. */
+  /** The commit bound for transactions that begin now. */
   get commitBound(): CommitBound {
     return this.#registration;
   }
 
-  /** 1 to 2047, of no other gateway on the cluster. */
+  /** From 1 to 2047, and unique among the cluster's gateways. */
   get serverId(): number {
     return this.#serverId;
   }
 
-  /** Names the present registration, in records that go with it. */
+  /** Identifies the current registration, in records that are valid only as long as it is. */
   get registeredTs(): Ts {
     return this.#registration.registeredTs;
   }
 
-  /** Whether it is on the list, as far as it knows; not after `close`. */
+  /** Whether this gateway believes that it is registered. False after `close`. */
   get isRegistered(): boolean {
     return !this.#registration.isLost;
   }
 
-  /** Called when this gateway was off the list for a time: what it held in the cluster is no longer its own. */
+  /** Registers a callback for when this gateway finds that it was evicted and so has lost its cluster-wide locks. */
   onLost(lost: () => void): void {
     this.#onLost.push(lost);
   }
 
-  /** The gateways on the list; this one among them. */
+  /** Returns the registered gateways, including this one. */
   async gateways(): Promise<readonly GatewayRecord[]> {
     const { records } = await this.#records();
     return [...records.gateways.values()];
@@ -203,7 +206,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return !this.#registration.isLost && this.#env.clock.monotonicMs() < this.#registration.runsUntilMs;
   }
 
-  /** A lost registration is followed by another one, with the schema of its time. */
+  /** Extends the lease past `ts`. After an eviction, it registers again and loads the current schema. */
   async extend(ts: Ts): Promise<void> {
     const deadlineMs = this.#env.clock.monotonicMs() + RENEWAL_WAIT_MS;
     while (!this.covers(ts)) {
@@ -212,7 +215,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     }
   }
 
-  /** Registers and loads the schema; before it is done no statement may run. */
+  /** Registers and loads the schema. No statement may run until it resolves. */
   async start(host: SchemaSyncHost): Promise<void> {
     this.#host = host;
     await this.#look();
@@ -220,7 +223,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#glances.start();
   }
 
-  /** A look at once where something has changed. */
+  /** Checks two keys cheaply, and runs a full poll at once if anything has changed. */
   async #glance(): Promise<void> {
     if (this.#env.clock.monotonicMs() > this.#alertUntilMs) return;
     const [version, news] = await Promise.all([
@@ -239,8 +242,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   /**
-   * Runs `change` while no transaction of any gateway writes the tables. Until then writers are held back for a moment at a
-   * time.
+   * Runs `change` while no transaction on any gateway writes the tables. While it waits, it blocks new writers only for
+   * short periods.
    */
   async withExclusive<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T> {
     if (tableIds.length === 0) return change();
@@ -290,7 +293,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     } finally {
       this.#running--;
       this.#held.delete(claimId);
-      // Where the others cannot be told now, a later look does it.
+      // If this fails, a later poll deletes the claim.
       await this.#unclaim(tableIds, claimId).catch(() => undefined);
     }
   }
@@ -301,7 +304,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     await this.#look();
   }
 
-  /** Where the others cannot be told now, a later look does it. */
+  /** Withdraws a lock. If the other gateways cannot be notified now, a later poll does it. */
   async withdraw(name: string): Promise<void> {
     const left = this.#locks.filter((lock) => lock.name !== name);
     this.#locks = left.length === 0 ? NO_LOCKS : left;
@@ -315,7 +318,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return (await this.gateways()).filter(({ ways = 0 }) => ways < HEEDS_LOCKS).map(({ address }) => address);
   }
 
-  /** Gateways of earlier versions heed none. */
+  /** Gateways that are too old to enforce locks are not waited for. */
   untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, ways = 0 }: GatewayRecord): boolean =>
       ways < HEEDS_LOCKS || acknowledged.includes(name);
@@ -327,14 +330,14 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     });
   }
 
-  /** Every gateway on the list knows the ways of changing the schema up to this one. */
+  /** Returns whether every registered gateway has at least this feature level. */
   async allKnowStates(way: number): Promise<boolean> {
     return (await this.gateways()).every(({ ways = 0 }) => ways >= way);
   }
 
   /**
-   * Resolves when every gateway works with `version` or a later one and has no open transaction left that wrote the table
-   * under an older one. `keepWaiting` is called every now and then, and what it throws ends the wait.
+   * Resolves when every gateway has loaded `version` or later and has no open transaction that wrote the table under an
+   * older version. `keepWaiting` is called periodically and can abort the wait by throwing.
    */
   untilWritten(tableId: number, version: number, keepWaiting: () => ValueOrPromise<void>): Promise<void> {
     const isDone = ({ schemaVersion, olderWrites }: GatewayRecord): boolean =>
@@ -348,7 +351,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     return this.#untilOthers(({ schemaVersion }) => schemaVersion >= version, Number.POSITIVE_INFINITY);
   }
 
-  /** Takes this gateway off the list. */
+  /** Deregisters this gateway. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#looks.close();
@@ -357,7 +360,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#registration.isLost = true;
     for (const key of [...this.#madeWay.keys()]) this.#takeBack(key);
     this.#foreignLocks.giveAllBack();
-    // Failing here costs others the rest of the lease.
+    // If this fails, other gateways wait until the lease expires.
     await this.#removeGateway(this.gatewayId, { onlyExpired: false }).catch(() => undefined);
   }
 
@@ -378,7 +381,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (registration.isLost) throw new TransactionError('schema-changed', 'the schema lease was lost');
   }
 
-  /** Sees what others did and tells them where this gateway stands; one look at a time. */
+  /** Polls the records of other gateways and updates this gateway's own. Polls run serially. */
   #look(leaseBeyond?: Ts): Promise<void> {
     const looked = this.#turn.then(() => this.#lookNow(leaseBeyond));
     this.#turn = looked.catch(() => undefined);
@@ -399,7 +402,10 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     if (isLow || leaseBeyond > own.leaseUntil || this.#hasNews()) await this.#tell();
   }
 
-  /** What was begun before can no longer commit: its tables may have changed while nobody waited for this gateway. */
+  /**
+   * Starts a new registration. Open transactions can no longer commit, because their tables may have changed while this
+   * gateway was evicted.
+   */
   async #register(): Promise<void> {
     this.#registration.isLost = true;
     if (this.#running > 0) return pause(this.#env.timers, RENEWAL_RETRY_MS);
@@ -424,7 +430,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     await this.#tell();
   }
 
-  /** Keeps the server id it had, if nobody else has it; the counter makes two that register at once meet. */
+  /** Keeps the previous server id if it is still free. Writing the counter makes concurrent registrations conflict. */
   async #takeServerId(transaction: Transaction): Promise<void> {
     const { gateways } = await readSchemaRecords(transaction);
     const taken = new Set([...gateways.values()].map(({ serverId }) => serverId));
@@ -436,7 +442,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     transaction.put(serverIdKey, encodeCounter(BigInt(last)));
   }
 
-  /** Loads a newer schema, then makes way for claims and takes back what is no longer claimed. */
+  /** Loads a newer schema if there is one, then locks newly claimed tables and unlocks those no longer claimed. */
   async #follow(records: SchemaRecords): Promise<void> {
     const host = this.#requireHost();
     if (records.schemaVersion !== host.version() || records.claims.length > 0) this.#beAlert();
@@ -507,7 +513,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     };
   }
 
-  /** Renews the own record unless somebody took it off the list. */
+  /** Renews this gateway's record, or registers again if it was evicted. */
   async #tell(): Promise<void> {
     const registration = this.#registration;
     let record: GatewayRecord | undefined;
@@ -526,11 +532,11 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     registration.runsUntilMs = toldMs + SCHEMA_LEASE_MS;
   }
 
-  // ---- others ---------------------------------------------------------------------------------------------------------
+  // ---- other gateways ----
 
   /**
-   * Looks fail while regions and placement drivers change hands. What is waited for may be committed already, and its client must
-   * not hear that it failed: only a cluster that cannot be read for long ends the wait.
+   * Waits until all other gateways are ready. Polls can fail during region or PD leader changes. The schema change may
+   * have committed already and must not be reported as failed, so only a long outage ends the wait.
    */
   async #untilOthers(
     isReady: (gateway: GatewayRecord) => boolean,
@@ -553,7 +559,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     }
   }
 
-  /** Whoever has lost its lease is taken off the list first. */
+  /** Evicts gateways with expired leases before it reports that the rest are ready. */
   async #areOthersReady(isReady: (gateway: GatewayRecord) => boolean): Promise<boolean> {
     for (;;) {
       const { ts, records } = await this.#records();
@@ -584,7 +590,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     });
   }
 
-  /** Writes the claims of all tables at once, when no other change has one of them. */
+  /** Writes the claims for all tables atomically, once no other change has claimed any of them. */
   async #claim(
     tableIds: readonly number[],
     claimId: string,
@@ -616,7 +622,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     });
   }
 
-  // ---- pieces ---------------------------------------------------------------------------------------------------------
+  // ---- helpers ----
 
   async #records(): Promise<{ readonly ts: Ts; readonly records: SchemaRecords }> {
     const ts = await this.#storage.currentTs();

@@ -1,28 +1,28 @@
 /**
- * Locks on a whole server: FLUSH TABLES WITH READ LOCK keeps commits and schema changes away, LOCK INSTANCE FOR BACKUP
- * schema changes only. A lock is granted when those under way have ended. Commits are short, schema changes may take
- * hours: so commits go on until the last schema change is over, and only then are held back, too.
+ * Server-wide locks. FLUSH TABLES WITH READ LOCK blocks commits and DDL, and LOCK INSTANCE FOR BACKUP blocks only DDL.
+ * A lock is granted when the running operations have ended. DDL may take hours, so commits are blocked only after the
+ * last running DDL has finished.
  *
- * A commit under no lock costs a look at one field and two additions.
+ * Without a lock, a commit costs one field read and two counter updates.
  */
 
 import type { Clock, Timers } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { ExclusiveClaim } from './metadata-locks.ts';
 
-/** How often those who wait look whether they were killed. */
+/** How often a waiter checks whether it was killed. */
 const LOOK_MS = 100;
 
 export type ServerLockMode = 'read' | 'backup';
 
-/** Somebody who may have to wait. */
+/** Options for a lock wait. */
 export interface Patience {
   readonly timeoutMs: number;
-  /** Throws what ends the wait early. */
+  /** Aborts the wait by throwing. */
   checkInterrupted(): void;
-  /** Told what it waits for, in the words of MySQL's process list; undefined once it goes on. */
+  /** Receives the process list state while waiting, and undefined when the wait ends. */
   waitsFor(stage: string | undefined): void;
-  /** The lock that its own session holds and that is not in its way. */
+  /** The name of the session's own lock, which does not block it. */
   readonly own?: string | undefined;
 }
 
@@ -37,11 +37,11 @@ const WAITING_FOR: Readonly<Record<ServerLockMode, string>> = {
 };
 
 export class ServerLocks {
-  /** Commits have to wait. */
+  /** True while commits are blocked. */
   isClosed = false;
   #commits = 0;
   #definitions = 0;
-  /** Granted or waited for, by the names of their holders. */
+  /** The names of the locks that are granted or requested. */
   readonly #locks: Readonly<Record<ServerLockMode, Set<string>>> = { read: new Set(), backup: new Set() };
   readonly #waiters = new Set<Waiter>();
   readonly #clock: Clock;
@@ -52,7 +52,10 @@ export class ServerLocks {
     this.#timers = timers;
   }
 
-  /** False: not now. Whoever came in calls `leaveCommit` when the commit is over, whatever became of it. */
+  /**
+   * Returns false if commits are blocked. After true, the caller must call `leaveCommit` whatever the outcome of the
+   * commit.
+   */
   enterCommit(): boolean {
     if (this.isClosed) return false;
     this.#commits++;
@@ -63,12 +66,15 @@ export class ServerLocks {
     this.#commits--;
   }
 
-  /** Resolves when commits are let in, rejects with 1205. `stage` is what the waiting one is said to wait for. */
+  /**
+   * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
+   * waiting.
+   */
   async untilOpen(patience: Patience, stage = WAITING_FOR.read): Promise<void> {
     await this.#untilFree(() => !this.isClosed, patience, stage);
   }
 
-  /** Runs a change of the schema or of accounts. Rejects with 1205 where it cannot begin in time. */
+  /** Runs DDL or an account change. Rejects with 1205 if it cannot start in time. */
   async define<T>(patience: Patience, change: () => Promise<T>): Promise<T> {
     const { own } = patience;
     const isInTheWay = (mode: ServerLockMode): boolean => {
@@ -91,7 +97,7 @@ export class ServerLocks {
     }
   }
 
-  /** Asks for a lock and keeps it, or the wish for it, until `release`. */
+  /** Requests a lock. The lock, or the pending request, lasts until `release`. */
   claim(mode: ServerLockMode, holder: string): ExclusiveClaim {
     const locks = this.#locks[mode];
     locks.add(holder);

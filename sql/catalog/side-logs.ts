@@ -1,25 +1,25 @@
-/** Which logs there are beside the cluster's: what makes one, and where it begins. */
+/** Configures the side logs, which are binlogs in addition to the main one: the MariaDB log and the sharded streams. */
 
 import { createHash } from 'node:crypto';
 import type { Ts } from '../../base/index.ts';
 import type { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SideLog } from './binlog-records.ts';
 
-/** Where a log would begin now: behind the start of a transaction, as of which the cluster's log has these GTIDs. */
+/** The starting point for a new side log: the timestamp `after`, and the main log's GTID set at that time. */
 export interface SidePlace {
   readonly uuid: string;
   readonly after: Ts;
   readonly executed: GtidSet;
 }
 
-/** A source of GTIDs for each log, the same wherever it is asked for. */
+/** Derives a deterministic GTID source UUID for a side log. */
 function uuidOf({ uuid, after }: SidePlace, name: string): string {
   const hex = createHash('sha256').update(`${uuid} ${after} ${name}`).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
 function sideLog(place: SidePlace, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
-  // One GTID stands for everything that is older.
+  // One purged GTID represents all older data.
   const purged = place.executed.isEmpty ? 0 : 1;
   return {
     name,
@@ -40,7 +40,7 @@ export function streamsOf({ sides = [] }: BinlogSettings): readonly SideLog[] {
   return sides.filter(({ part }) => part !== undefined);
 }
 
-/** `stream1` and so on; another number of them begins all anew. */
+/** Configures the logs `stream1` to `stream<count>`. Changing the count restarts all of them. */
 export function withStreams(settings: BinlogSettings, place: SidePlace, count: number): BinlogSettings {
   if (streamsOf(settings).length === count) return settings;
   const others = (settings.sides ?? []).filter(({ part }) => part === undefined);
@@ -53,7 +53,7 @@ export function withStreams(settings: BinlogSettings, place: SidePlace, count: n
   return { ...settings, sides: [...others, ...streams] };
 }
 
-/** All of them begin with the cluster's log, which begins anew. */
+/** Restarts all side logs together with the main log. */
 export function restarted(sides: readonly SideLog[] | undefined, after: string): readonly SideLog[] | undefined {
   return sides?.map((side) => ({ ...side, start: { ...side.start, after, purged: 0 } }));
 }

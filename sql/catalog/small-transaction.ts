@@ -1,4 +1,4 @@
-/** One small optimistic transaction, redone after conflicts: how gateways keep their records. */
+/** Runs a small optimistic transaction and retries it on conflicts. Gateways use it to maintain their records. */
 
 import { type Env, pause, type Ts } from '../../base/index.ts';
 import { type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
@@ -7,8 +7,8 @@ const MAX_BYTES = 16 << 20;
 const PAUSE_MS = 25;
 
 /**
- * `edit` may run more than once; it is told when (monotonic milliseconds) this machine asked for the start timestamp.
- * Answers the commit timestamp, undefined when nothing was written.
+ * `edit` may run more than once. It receives the monotonic time at which the start timestamp was requested. Returns the
+ * commit timestamp, or undefined if nothing was written.
  */
 export async function smallTransaction(
   env: Env,

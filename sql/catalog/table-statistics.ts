@@ -1,24 +1,24 @@
 /**
- * How many rows each table has, and how many changed since somebody looked at them all: counted by those who write, as they
- * go. What a rollback takes back stays counted as a change, so the next look comes sooner. Tables are named by the id of
- * their key range.
+ * Per-table row counts and modification counts since the last ANALYZE, maintained by writers. Rolled-back changes still
+ * count as modifications, which only makes the next automatic ANALYZE run earlier. Tables are identified by their
+ * physical table id.
  */
 
 const MAX_TABLES = 100_000;
 
 export interface TableChanges {
-  /** By how many rows the table grew. */
+  /** The net change in the row count. */
   readonly rows: number;
   /** Rows that were inserted, updated or deleted. */
   readonly changed: number;
 }
 
 interface Count {
-  /** False: `rows` is what came in addition to those that were there. */
+  /** If false, the base count is unknown and `rows` is only a delta. */
   isKnown: boolean;
   rows: number;
   changed: number;
-  /** Of these, what `takeChanges` has not answered yet. */
+  /** The part of these counts that `takeChanges` has not returned yet. */
   newRows: number;
   newChanges: number;
 }
@@ -28,17 +28,17 @@ export class TableStatistics {
   readonly #changed = new Set<number>();
   /** Called for the first change after `takeChanges`. */
   onChange: (() => void) | undefined;
-  /** A table that is not known is a new one, and was empty. */
+  /** If true, a table without an entry is new and therefore started empty. */
   knowsAll = true;
 
-  /** Undefined when nobody counted them. */
+  /** Returns the row count, or undefined if it is unknown. */
   rows(tableId: number): number | undefined {
     const count = this.#tables.get(tableId);
     if (count === undefined) return this.knowsAll ? 0 : undefined;
     return count.isKnown ? Math.max(0, count.rows) : undefined;
   }
 
-  /** Rows that changed since they were looked at. */
+  /** Returns the number of rows modified since the last ANALYZE. */
   changes(tableId: number): number {
     return this.#tables.get(tableId)?.changed ?? 0;
   }
@@ -73,7 +73,7 @@ export class TableStatistics {
     return count;
   }
 
-  /** What is kept of a table elsewhere, without the changes that `takeChanges` will answer. */
+  /** Loads a table's persisted counts, which exclude the local changes that `takeChanges` has yet to return. */
   load(tableId: number, rows: number | undefined, changed: number): void {
     const count = this.#countOf(tableId);
     if (count === undefined) return;
@@ -82,13 +82,13 @@ export class TableStatistics {
     count.changed = changed + count.newChanges;
   }
 
-  /** To be given to `recounted` after the rows were looked at. */
+  /** Returns the current counts, to be passed to `recounted` after the table has been scanned. */
   mark(tableId: number): TableChanges {
     const { rows = 0, changed = 0 } = this.#tables.get(tableId) ?? {};
     return { rows, changed };
   }
 
-  /** There were `rows` rows when `mark` was made. All that changed since is part of what `rows` and `changes` answer now. */
+  /** Records that the table had `rows` rows when `mark` was taken. Later changes are added on top. */
   recounted(tableId: number, rows: number, mark: TableChanges): void {
     const count = this.#countOf(tableId);
     if (count === undefined) return;
@@ -100,7 +100,7 @@ export class TableStatistics {
     this.#changed.delete(tableId);
   }
 
-  /** What changed since the last call, by table. */
+  /** Returns the changes since the last call, by table id. */
   takeChanges(): ReadonlyMap<number, TableChanges> {
     const taken = new Map<number, TableChanges>();
     for (const tableId of this.#changed) {

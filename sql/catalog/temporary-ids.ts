@@ -1,4 +1,4 @@
-/** Temporary tables are told from others by their ids, which begin behind all that a cluster will ever hand out. */
+/** Temporary tables are recognized by their ids, which start above any id that a cluster will allocate. */
 
 import type { TableInfo } from '../../engine/index.ts';
 

@@ -1,19 +1,18 @@
 /**
- * The schema for the consistent reads of a transaction whose snapshot is older than the newest schema. Names mean what
- * they mean now; what they lead to must be readable as of the snapshot:
+ * The schema for the consistent reads of a transaction whose snapshot is older than the latest schema. Names resolve in
+ * the latest schema, but the objects must be readable at the snapshot:
+ * - An index that was not public at the snapshot has no entries in it, so it is treated as absent ('none').
+ * - A table that was created since, or whose columns or partitions have changed, raises error 1412, as in InnoDB.
+ * - The exception is a table that the transaction has already read. MySQL would have blocked the DDL. Here the
+ *   transaction keeps reading the old definition, until it writes the changed table.
  *
- * - an index that was not public then has no entries for the snapshot, so it is as good as absent ('none');
- * - a table that was made since, or whose columns or partitions have changed since, is error 1412, as in InnoDB;
- * - unless the transaction read the table before. MySQL would have kept the change waiting for such a reader; here it
- *   goes on reading the table that it knows, until it writes the changed one.
- *
- * Locking reads and writes work on the newest data and take the newest schema as it is.
+ * Locking reads and writes use the latest data and the latest schema.
  */
 
 import { type IndexInfo, sqlErrors, storedIds, type TableInfo } from '../../engine/index.ts';
 import { CatalogSnapshot } from './catalog-snapshot.ts';
 
-/** A transaction, as far as its schema depends on it. */
+/** The state of a transaction that determines its schema. */
 export interface SchemaHistory {
   /** The newest schema when its snapshot was taken. */
   readonly pinned: CatalogSnapshot;
@@ -39,14 +38,15 @@ export class TransactionSchema extends CatalogSnapshot {
     const table = this.#newest.table(database, name);
     if (table === undefined || table.view !== undefined) return table;
     const old = pinned.tableById(table.id);
-    // Rows that a load brought since are none for the snapshot, as long as it has none of its own beside them.
+    // Rows that were bulk loaded since are invisible to the snapshot, so the old table serves unless the transaction
+    // has written the new one.
     const isFilledSince = before !== undefined && before.id === table.filledFrom && hasSameColumns(before, table);
     if (old === undefined && isFilledSince && !this.#history.hasWritten(table.id)) return before;
     if (old === undefined || !hasSameRows(old, table)) throw sqlErrors.tableDefChanged();
     return asOf(old, table);
   }
 
-  /** A table that the transaction read before; `named`: what has its name now. */
+  /** Resolves a table that the transaction has already read. `named` is the table that has its name now. */
   #known(before: TableInfo, named: TableInfo | undefined): TableInfo {
     const now = this.#newest.tableById(before.id);
     if (now !== undefined && hasSameRows(before, now)) return asOf(before, now);
@@ -64,7 +64,10 @@ function hasSameColumns(old: TableInfo, now: TableInfo): boolean {
   return now.columns.every(({ id }) => known.has(id));
 }
 
-/** What the snapshot sees of the table is still where `now` says; a partition that went, or was emptied, is not. */
+/**
+ * Returns whether the snapshot's rows are still readable through `now`. They are not if a partition was dropped or
+ * truncated.
+ */
 function hasSameRows(old: TableInfo, now: TableInfo): boolean {
   if (!hasSameColumns(old, now)) return false;
   if (old.partitioning === now.partitioning) return true;

@@ -19,7 +19,7 @@ export interface TypeJson {
   readonly Charset: string;
   readonly Collate: string;
   readonly Elems: readonly string[] | null;
-  /** Keys are in the order of the collation's language; absent where they are in that of its family. */
+  /** Index keys use the collation's language-specific order. If absent, they use the base order of its family. */
   readonly OwnOrder?: true;
 }
 
@@ -30,7 +30,7 @@ const ZEROFILL = 64;
 const BINARY = 128;
 const NO_DEFAULT_VALUE = 4096;
 
-/** MySQL's type number, and the name of the type's binary twin where the number stands for both. */
+/** MySQL's type numbers. Where a number also denotes a binary type, the third item is that type's name. */
 const codes: readonly (readonly [number, TypeName, TypeName | undefined, TypeClass])[] = [
   [1, 'tinyint', undefined, 'int'],
   [2, 'smallint', undefined, 'int'],
@@ -60,7 +60,7 @@ const codes: readonly (readonly [number, TypeName, TypeName | undefined, TypeCla
 
 export function encodeType(type: FieldType): TypeJson {
   const found = codes.find(([, name, binary]) => name === type.name || binary === type.name);
-  if (found === undefined) throw new Error(`type ${type.name} has no number`);
+  if (found === undefined) throw new Error(`type ${type.name} has no MySQL type number`);
   let flag = 0;
   if (!type.nullable) flag |= NOT_NULL;
   if (type.unsigned) flag |= UNSIGNED;

@@ -1,7 +1,7 @@
 /**
- * What a process leaves that dies in the middle of an ALTER TABLE: an index that is maintained but not filled, or the rows
- * of a copy that took nobody's place. Whoever changes a table has it to itself (`Catalog.withTables`), so what is there when
- * the table can be had is a leftover.
+ * Cleans up after a process that crashed during a blocking ALTER TABLE: an index that is maintained but not backfilled,
+ * or a shadow table that was never swapped in. Such DDL holds the table exclusively (`Catalog.withTables`), so anything
+ * unfinished that is found while holding that lock is left over.
  */
 
 import { type KeyRange, Rounds, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';
@@ -13,14 +13,14 @@ import { unfinishedCopies, unfinishedCopyKey } from './meta-keys.ts';
 import type { TableWait } from './metadata-locks.ts';
 
 const CHECK_MS = 60_000;
-/** A table that is being changed or written is looked at in the next round. */
+/** If the table's lock is not available within this time, it is retried in the next round. */
 const WAIT_MS = 1_000;
 const PAGE = 64;
 
 interface CopyJson {
-  /** Of the copy. */
+  /** The id of the shadow table. */
   readonly id: TableId;
-  /** Of the table that is copied. */
+  /** The id of the source table. */
   readonly of: number;
 }
 
@@ -31,7 +31,7 @@ interface Home {
   withTables<T>(tableIds: readonly number[], wait: TableWait, change: () => Promise<T>): Promise<T>;
 }
 
-/** Notes a copy before its first row is written. */
+/** Registers a shadow table before its first row is written, and returns its id. */
 export function beginCopy(schema: SchemaEdit, of: number): number {
   const id = schema.reserveId() as TableId;
   const record: CopyJson = { id, of };
@@ -39,7 +39,7 @@ export function beginCopy(schema: SchemaEdit, of: number): number {
   return id;
 }
 
-/** The copy has taken its table's place, or is gone. `ids`: those of `beginCopy`. */
+/** Unregisters shadow tables that were swapped in or deleted. `ids` come from `beginCopy`. */
 export function endCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
   for (const id of ids) schema.transaction.delete(unfinishedCopyKey(id));
 }
@@ -57,7 +57,7 @@ export class UnfinishedChanges {
     this.#rounds.startNow();
   }
 
-  /** Clears up behind changes that nobody is at any more. */
+  /** Cleans up after all interrupted changes. */
   async collect(): Promise<void> {
     const tables = [...this.#home.snapshot().databases.values()].flatMap((database) => [...database.tables.values()]);
     const ids = new Set([
@@ -70,13 +70,13 @@ export class UnfinishedChanges {
     }
   }
 
-  /** Whether something is left of a change, or one is under way that has the table to itself. */
+  /** Returns whether the table has leftovers. A running blocking change looks the same. */
   async hasLeftovers(tableId: number): Promise<boolean> {
     const table = this.#home.snapshot().tableById(tableId);
     return (table !== undefined && hasUnfinishedIndex(table)) || (await this.#copied()).includes(tableId);
   }
 
-  /** The same for one table, which the caller has to itself. */
+  /** Cleans up one table. The caller must hold it exclusively. */
   async settle(tableId: number): Promise<void> {
     if (!(await this.hasLeftovers(tableId))) return;
     const copies = (await this.#copies()).filter((copy) => copy.of === tableId);

@@ -1,11 +1,14 @@
-/** The port of what is computed instead of stored: information_schema, performance_schema, mysql, sys. */
+/** The interface of virtual schemas, whose rows are computed: information_schema, performance_schema, mysql and sys. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { DatabaseInfo, Datum, TableInfo } from '../../engine/index.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
-/** False where no row with this value in a column, named in capitals, is of use: it need not be made. */
+/**
+ * A pushed-down filter. It returns false if no row with this value in the column (named in upper case) can match, so
+ * the row need not be built.
+ */
 export type MayWant = (column: string, value: string) => boolean;
 
 export interface VirtualTable {
@@ -20,11 +23,11 @@ export interface VirtualTable {
 
 export interface VirtualSchema {
   readonly name: string;
-  /** Named as it is written, like databases of users; the others may be written in any case. */
+  /** Whether the name is case-sensitive, like that of a user database. */
   readonly isCaseSensitive?: boolean | undefined;
   /** By lower-case table name. */
   readonly tables: ReadonlyMap<string, VirtualTable>;
-  /** Views like those that users make, by name. */
+  /** Ordinary SQL views, by name. */
   readonly views?: ReadonlyMap<string, TableInfo> | undefined;
   /** By `programKey`. */
   readonly programs?: ReadonlyMap<string, ProgramInfo> | undefined;

@@ -11,9 +11,9 @@ import { inTransaction } from '../catalog/change-keys.ts';
 import { type ClockSample, ClockSkew, isSkewed, MAX_SKEW_MS, skewOf } from './clock-skew.ts';
 
 const PERIODS_KEY: Key = keyOf('mshoal:clock:skewed-periods');
-/** Beyond this many, the two oldest become one. */
+/** Beyond this many periods, the two oldest are merged. */
 const MAX_PERIODS = 32;
-/** An open period is stored this much longer than it has lasted, so that it is written about once a minute. */
+/** The stored end of an open period is this far in the future, so that it needs rewriting only about once a minute. */
 const AHEAD_MS = 60_000;
 
 export interface SkewedPeriod {
@@ -51,7 +51,7 @@ export function whyTimeIsUnreliable(periods: readonly SkewedPeriod[], timeMs: nu
 interface OpenPeriod {
   /** The first sample with skew. */
   readonly noticed: ClockSample;
-  /** Monotonic. */
+  /** The start of the skew on the monotonic clock. */
   readonly onsetMs: number;
   stored: SkewedPeriod | undefined;
 }
@@ -68,7 +68,7 @@ export class ClockHistory {
     this.skew = new ClockSkew(clock, storage);
   }
 
-  /** Takes a sample and stores what it shows. Throws TransactionError. */
+  /** Takes a clock sample and persists any skew that it shows. Throws TransactionError. */
   async observe(): Promise<void> {
     const sample = await this.skew.sample();
     const recorded = this.#observing.then(() => this.#record(sample));
@@ -115,8 +115,8 @@ export class ClockHistory {
 }
 
 /**
- * Takes the wall clock as it is now for the right one, and dates the earlier samples by the monotonic clock. Returns undefined
- * if the timestamps were right all along: the wall clock was wrong for a while and has been corrected.
+ * Computes the skewed period, assuming that the wall clock is correct now and dating earlier samples by the monotonic
+ * clock. Returns undefined if the timestamps were correct throughout and only the wall clock was temporarily wrong.
  */
 function periodOf({ noticed, onsetMs, stored }: OpenPeriod, now: ClockSample): SkewedPeriod | undefined {
   const wallAt = (monotonicMs: number): number => Math.floor(now.wallMs - (now.monotonicMs - monotonicMs));

@@ -1,13 +1,13 @@
 /**
- * Compares timestamps with the wall clock. They differ after a clock was set back, because timestamps never go back. A time
- * that a user names then no longer tells which commits came before it.
+ * Measures the skew between PD timestamps and the wall clock. They diverge after a clock is set back, because
+ * timestamps never decrease. A wall-clock time then no longer identifies which commits preceded it.
  */
 
 import { type Clock, physicalMsOf } from '../../base/index.ts';
 import { CATCH_UP_SHARE } from '../../pd/index.ts';
 import { type Storage, TransactionError } from '../../tikv-lite/index.ts';
 
-/** Less is normal: a PD that starts, or takes over, begins up to 3 seconds ahead. */
+/** Smaller skew is normal: a new PD leader starts up to 3 seconds ahead. */
 export const MAX_SKEW_MS = 5000;
 const MAX_STRETCHES = 16;
 const MAX_SAMPLE_MS = 2000;
@@ -34,7 +34,7 @@ function hasLeapt(before: ClockSample, after: ClockSample, clock: 'wallMs' | 'ti
 }
 
 interface Stretch {
-  /** Monotonic: the last sample before it, or the start of this process. */
+  /** The monotonic time of the last sample before the interval, or of the process start. */
   readonly afterMs: number;
   readonly first: ClockSample;
 }
@@ -46,7 +46,7 @@ export class ClockSkew {
   /** No clock has jumped since this sample, and the skew has stayed on the same side of the limit. */
   #steadySince: ClockSample | undefined;
   readonly #startedMs: number;
-  /** The stretches in which timestamps did not jump, oldest first. */
+  /** The intervals in which timestamps did not jump, oldest first. */
   readonly #stretches: Stretch[] = [];
 
   constructor(clock: Clock, storage: Pick<Storage, 'currentTs'>) {
@@ -60,12 +60,12 @@ export class ClockSkew {
     return this.#last === undefined ? 0 : skewOf(this.#last);
   }
 
-  /** The same, but 0 while it is within the normal range. */
+  /** Like `skewMs`, but 0 while the skew is within the normal range. */
   get largeSkewMs(): number {
     return this.#last !== undefined && isSkewed(this.#last) ? this.skewMs : 0;
   }
 
-  /** Estimates the physical time of a fresh timestamp, to measure how far a follower is behind. */
+  /** Estimates the physical time of a fresh timestamp, for measuring the lag of a CDC subscriber. */
   nowMs(): number {
     return this.#clock.nowMs() + this.largeSkewMs;
   }
@@ -76,11 +76,11 @@ export class ClockSkew {
       const askedMs = this.#clock.monotonicMs();
       const timestampMs = physicalMsOf(await this.#storage.currentTs());
       const monotonicMs = this.#clock.monotonicMs();
-      // A timestamp that was long on its way would look like skew.
+      // A delayed response would look like skew.
       if (monotonicMs - askedMs <= MAX_SAMPLE_MS)
         return this.#take({ monotonicMs, wallMs: this.#clock.nowMs(), timestampMs });
     }
-    throw new TransactionError('unavailable', 'timestamps take too long to compare them with the clock');
+    throw new TransactionError('unavailable', 'cannot measure clock skew: timestamp requests are too slow');
   }
 
   #take(sample: ClockSample): ClockSample {
@@ -96,8 +96,8 @@ export class ClockSkew {
   }
 
   /**
-   * Returns the monotonic time from which on timestamps were wrong, if the wall clock of `now` is right. It looks back no
-   * further than the skew is large, so that a clock that drifted for months does not discredit all of that time.
+   * Returns the monotonic time from which timestamps were wrong, assuming the wall clock of `now` is correct. It goes
+   * back by at most the size of the skew, so that months of slow drift do not invalidate that whole time.
    */
   onsetMs(now: ClockSample): number {
     let onsetMs = now.monotonicMs;

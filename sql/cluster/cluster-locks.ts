@@ -1,13 +1,14 @@
 /**
- * GET_LOCK among all gateways of a cluster. A lock is a record that names the gateway's registration and the connection; it
- * holds as long as the gateway is on the list of those that share the schema, so that locks of a gateway that is gone are
- * free when its lease has run out. Taking one commits inside the lease, and whoever takes one from a gateway that is gone
- * has seen that it is off the list: no two connections are told at the same time that a lock is theirs.
+ * Cluster-wide user-level locks (GET_LOCK). A lock is a KV record that names a gateway's registration and a connection.
+ * It is valid while that registration lasts, so the locks of a dead gateway are freed when its schema lease expires.
+ * Acquiring a lock commits within the lease, and taking over a lock requires seeing that its gateway was evicted, so
+ * two connections are never granted the same lock at once.
  *
- * Not a pessimistic transaction per lock, as in TiDB: a lock may be held for days, and would keep garbage for as long.
+ * TiDB uses a pessimistic transaction per lock instead. That would block GC for as long as the lock is held, which may
+ * be days.
  *
- * Connections of one gateway queue for a lock here; the first of them asks for the record. A gateway that lost its
- * registration has lost its locks: their connections are cut, as MySQL's are when the server goes.
+ * Connections on one gateway queue locally, and only the first competes for the record. A gateway that is evicted loses
+ * its locks and closes the connections that held them, as happens when a MySQL server goes down.
  */
 
 import { type Env, type Key, keyOf, pause, type Ts } from '../../base/index.ts';
@@ -17,13 +18,13 @@ import type { SchemaSync } from '../catalog/schema-sync.ts';
 import { smallTransaction } from '../catalog/small-transaction.ts';
 import type { UserLocks } from './user-locks.ts';
 
-/** How often a lock that another gateway holds is looked at. */
+/** How often a lock that another gateway holds is polled. */
 const POLL_MS = 50;
 const RETRY_MS = 1000;
 
 interface LockRecord {
   readonly gatewayId: string;
-  /** The gateway's registration, as text. */
+  /** The gateway's registration timestamp, in decimal. */
   readonly registeredTs: string;
   readonly connectionId: number;
 }
@@ -38,15 +39,15 @@ export interface ClusterLocksOptions {
   readonly storage: Storage;
   readonly gateways: Pick<SchemaSync, 'gatewayId' | 'registeredTs' | 'isRegistered' | 'onLost'>;
   readonly local: UserLocks;
-  /** Ends a connection whose locks are lost. */
+  /** Closes a connection whose locks were lost. */
   readonly cut: (connectionId: number) => void;
 }
 
 export class ClusterLocks {
   readonly #options: ClusterLocksOptions;
-  /** Names whose record is a connection's of this gateway, or is about to be. */
+  /** The locks whose record this gateway owns or is writing. */
   readonly #held = new Set<string>();
-  /** Names that a connection of this gateway is asking for, at the head of the queue here. */
+  /** The locks for which the first connection in the local queue is competing. */
   readonly #asking = new Set<string>();
 
   constructor(options: ClusterLocksOptions) {
@@ -54,7 +55,7 @@ export class ClusterLocks {
     options.gateways.onLost(() => this.#lost());
   }
 
-  /** 1 when the connection holds the lock, 0 after the timeout or when `signal` was given. */
+  /** Returns 1 if the lock was acquired, and 0 on timeout or abort. */
   async take(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<number> {
     const { env, local } = this.#options;
     const isOwn = local.holder(name) === connectionId;
@@ -84,7 +85,7 @@ export class ClusterLocks {
     return !signal.aborted;
   }
 
-  /** The place at the head of this gateway's queue. */
+  /** Waits until the connection is first in this gateway's queue. */
   #waitHere(name: string, connectionId: number, timeoutMs: number, signal: AbortSignal): Promise<boolean> {
     const { env, local } = this.#options;
     return new Promise((resolve) => {
@@ -101,7 +102,7 @@ export class ClusterLocks {
     });
   }
 
-  /** Writes the record; false when another gateway holds the lock. */
+  /** Writes the lock record. Returns false if another gateway holds the lock. */
   async #claim(name: string, connectionId: number): Promise<boolean> {
     const { env, storage } = this.#options;
     const key = lockKey(name);
@@ -123,7 +124,7 @@ export class ClusterLocks {
       });
     } catch (error) {
       this.#held.delete(name);
-      // The registration ended meanwhile, and what was written under it holds nothing.
+      // The registration was lost meanwhile, so a record written under it is void.
       if (error instanceof TransactionError && error.kind === 'schema-changed') return false;
       throw error;
     }
@@ -141,7 +142,7 @@ export class ClusterLocks {
     return storage.snapshot(await storage.currentTs());
   }
 
-  /** The connection that holds the lock, of whichever gateway. */
+  /** Returns the connection that holds the lock on any gateway, or null. */
   async holder(name: string): Promise<number | null> {
     return this.#holderIn(await this.#now(), name);
   }
@@ -156,7 +157,7 @@ export class ClusterLocks {
     return connectionId;
   }
 
-  /** 1, or 0 for another connection's lock, or null when nobody holds it. */
+  /** Returns 1 if the lock was released, 0 if another connection holds it, and null if it is free. */
   async release(name: string, connectionId: number): Promise<number | null> {
     const { local } = this.#options;
     if (local.holder(name) !== connectionId) return (await this.holder(name)) === null ? null : 0;
@@ -164,7 +165,7 @@ export class ClusterLocks {
     return local.release(name, connectionId);
   }
 
-  /** The number of locks given back, each as often as it was taken. */
+  /** Releases all locks of a connection and returns their number, counting repeated acquisitions. */
   async releaseAll(connectionId: number): Promise<number> {
     const { local } = this.#options;
     let released = 0;
@@ -176,7 +177,7 @@ export class ClusterLocks {
     return released;
   }
 
-  /** Removes the record; while that fails it is tried again in the background, for others wait for it. */
+  /** Deletes the lock record. A failure is retried in the background, because other connections may be waiting. */
   async #giveUp(name: string): Promise<void> {
     if (!this.#held.delete(name)) return;
     try {

@@ -1,10 +1,10 @@
 /**
- * The processes of a cluster as they tell of themselves, for information_schema.cluster_info and its like. Types are TiDB's
- * words, which its users ask for: `tidb` is a SQL gateway, `tikv` a store.
+ * The self-reported status of cluster processes, for information_schema.cluster_info and similar tables. The types use
+ * TiDB's names: `tidb` is a SQL gateway and `tikv` is a store.
  */
 
 export interface LoadFigure {
-  /** cpu, memory, process */
+  /** 'cpu', 'memory' or 'process'. */
   readonly device: string;
   readonly deviceName: string;
   readonly name: string;
@@ -13,20 +13,23 @@ export interface LoadFigure {
 
 export interface MemberReport {
   readonly type: 'tidb' | 'tikv' | 'tiflash' | 'pd' | 'binlog';
-  /** host:port where it serves. */
+  /** The host:port that it serves on. */
   readonly instance: string;
-  /** host:port of its status port; '' when that is not known. */
+  /** The host:port of its status server, or '' if unknown. */
   readonly statusAddress: string;
   readonly version: string;
-  /** 0 when it did not answer. */
+  /** 0 if the process did not respond. */
   readonly startedAtMs: number;
   readonly config: Readonly<Record<string, string>>;
   readonly load: readonly LoadFigure[];
 }
 
-/** How a server finds the others. */
+/** Collects the reports of the cluster's processes. */
 export interface ClusterMembers {
   own(): MemberReport;
-  /** All but the gateways, which find each other. One that does not answer is told of without what only it knows. */
+  /**
+   * Returns the reports of all processes except gateways, which query each other directly. An unresponsive process gets
+   * a partial report.
+   */
   others(): Promise<readonly MemberReport[]>;
 }

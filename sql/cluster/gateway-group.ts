@@ -1,6 +1,7 @@
 /**
- * The gateways of a cluster as clients see them: connection ids that are unique among all, KILL of any connection, the
- * connections and replicas of all. The ids are TiDB's of 32 bits: 11 bits server, 20 bits connection, a bit that is 0.
+ * Operations that span all gateways: globally unique connection ids, KILL of any connection, and the cluster-wide lists
+ * of connections and replicas. Connection ids use TiDB's 32-bit layout: 11 bits of server id, 20 bits of local id, and
+ * a zero bit.
  */
 
 import { type Timers, within } from '../../base/index.ts';
@@ -15,9 +16,9 @@ import type { ClusterMembers, MemberReport } from './cluster-members.ts';
 
 const SERVER_SHIFT = 2 ** 21;
 const MAX_LOCAL_ID = 2 ** 20 - 1;
-/** How long another gateway may take to answer. */
+/** The timeout for a response from another gateway. */
 const ANSWER_MS = 3000;
-/** How long a gateway that starts waits for what was set before. */
+/** How long a starting gateway waits for the global variables of the others. */
 const START_MS = 1000;
 const MAX_LISTED = 4096;
 const MAX_LISTED_CHARACTERS = 1024;
@@ -30,7 +31,7 @@ export interface ProcessEntry {
   readonly database: string | null;
   readonly command: string;
   readonly seconds: number;
-  /** Gateways of earlier versions do not say. */
+  /** Absent in responses from earlier versions. */
   readonly state?: string;
   readonly info: string | null;
 }
@@ -41,11 +42,11 @@ type Question =
   | { readonly kind: 'replicas' }
   | { readonly kind: 'reports' }
   | { readonly kind: 'slow-statements' }
-  /** SET GLOBAL elsewhere; the value as `variableText` has it. */
+  /** Propagates SET GLOBAL. The value is formatted by `variableText`. */
   | { readonly kind: 'set-global'; readonly name: string; readonly value: string }
-  /** What SET GLOBAL has set since the first gateway started: pairs of names and values. */
+  /** Requests the name and value of every variable set with SET GLOBAL since the first gateway started. */
   | { readonly kind: 'globals' }
-  /** A replica reads the binary log elsewhere from now on. */
+  /** Announces that a replica has reconnected to another gateway. */
   | { readonly kind: 'replica-moved'; readonly replica: ReplicaIdentity };
 
 export function processEntry(processes: ProcessList, process: Process): ProcessEntry {
@@ -61,13 +62,13 @@ export function processEntry(processes: ProcessList, process: Process): ProcessE
   };
 }
 
-/** What a gateway tells others of. */
+/** The local state that a gateway serves to other gateways. */
 export interface GatewayParts {
   readonly processes: ProcessList;
   readonly replicas: ReplicaList;
   readonly members: ClusterMembers | undefined;
   readonly logs: Pick<ServerLogs, 'slow'>;
-  /** Takes over what SET GLOBAL has set elsewhere. */
+  /** Applies a SET GLOBAL from another gateway. */
   readonly setGlobal: (name: string, value: string) => void;
 }
 
@@ -92,17 +93,17 @@ export class GatewayGroup {
     sync.mail.serve((body) => this.#answer(body as Question));
   }
 
-  /** Names this gateway in the records of the cluster. */
+  /** This gateway's id in the cluster's records. */
   get gatewayId(): string {
     return this.#sync.gatewayId;
   }
 
-  /** Where clients of a gateway connect; undefined when it is gone. */
+  /** Returns a gateway's client address, or undefined if it is no longer registered. */
   async addressOf(gatewayId: string): Promise<string | undefined> {
     return (await this.#sync.gateways()).find((gateway) => gateway.gatewayId === gatewayId)?.address;
   }
 
-  /** For the next connection: no other one of the cluster has it. */
+  /** Allocates a connection id that is unique in the cluster. */
   newConnectionId(): number {
     for (let tries = 0; tries <= MAX_LOCAL_ID; tries++) {
       this.#lastLocalId = (this.#lastLocalId % MAX_LOCAL_ID) + 1;
@@ -112,18 +113,21 @@ export class GatewayGroup {
     throw sqlErrors.conCountError();
   }
 
-  /** Kills a connection of another gateway, or its statement. Throws 1094 when there is none, 1105 without an answer. */
+  /**
+   * Kills a connection on another gateway, or its statement. Throws 1094 if it does not exist, and 1105 if the gateway
+   * does not respond.
+   */
   async kill(connectionId: number, target: 'connection' | 'query'): Promise<void> {
     const serverId = Math.floor(connectionId / SERVER_SHIFT);
     const gateway = (await this.#sync.gateways()).find((other) => other.serverId === serverId);
     if (gateway === undefined || gateway.gatewayId === this.#sync.gatewayId) throw sqlErrors.noSuchThread(connectionId);
     const question: Question = { kind: 'kill', connectionId, target };
     const isKilled = await this.#sync.mail.ask(gateway.gatewayId, question, ANSWER_MS);
-    if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} does not answer`);
+    if (isKilled === undefined) throw sqlErrors.unknownError(`gateway ${gateway.address} did not respond`);
     if (isKilled !== true) throw sqlErrors.noSuchThread(connectionId);
   }
 
-  /** The connections of all gateways that answer, each with its gateway's address. */
+  /** Returns the connections of all responding gateways, each with its gateway's address. */
   async processes(): Promise<readonly (ProcessEntry & { readonly instance: string })[]> {
     const lists = await this.#askAll<readonly ProcessEntry[]>({ kind: 'processes' });
     return lists
@@ -131,12 +135,12 @@ export class GatewayGroup {
       .sort((left, right) => left.id - right.id);
   }
 
-  /** Those that have registered with any gateway. */
+  /** Returns the replicas that are registered with any gateway. */
   async replicas(): Promise<readonly RegisteredReplica[]> {
     return (await this.#askAll<readonly RegisteredReplica[]>({ kind: 'replicas' })).flatMap(([, list]) => list);
   }
 
-  /** What each gateway tells of itself; of earlier versions only that they are there. */
+  /** Returns each gateway's report. For earlier versions, only the address is known. */
   async reports(): Promise<readonly MemberReport[]> {
     const lists = await this.#askAll<readonly MemberReport[]>({ kind: 'reports' });
     return lists.map(([instance, [report]]) => {
@@ -145,32 +149,32 @@ export class GatewayGroup {
     });
   }
 
-  /** The newest ones of each. */
+  /** Returns the most recent slow statements of each gateway. */
   async slowStatements(): Promise<readonly (SlowStatement & { readonly instance: string })[]> {
     const lists = await this.#askAll<readonly SlowStatement[]>({ kind: 'slow-statements' });
     return lists.flatMap(([instance, list]) => list.map((entry) => ({ ...entry, instance })));
   }
 
-  /** Ends what is left of the replica's connections to others. */
+  /** Closes the replica's stale connections on other gateways. */
   async tellOfReader({ uuid, serverId }: ReplicaIdentity): Promise<void> {
     await this.#askAll({ kind: 'replica-moved', replica: { uuid, serverId } }, false);
   }
 
   /**
-   * Takes over what SET GLOBAL has set before this gateway started, from the first other one that answers; the values of one that
-   * does so late come later.
+   * Adopts the SET GLOBAL values from before this gateway started, from the first gateway that responds. A late
+   * response is applied when it arrives.
    */
   async takeGlobals(timers: Timers): Promise<void> {
     const { gatewayId: own } = this.#sync;
     const others = (await this.#sync.gateways()).filter(({ gatewayId }) => gatewayId !== own);
     const answers = others.map(async ({ gatewayId }) => {
       const list = await this.#sync.mail.ask(gatewayId, { kind: 'globals' } satisfies Question, ANSWER_MS);
-      if (!Array.isArray(list)) throw new Error('a gateway of an earlier version, or one that is gone');
+      if (!Array.isArray(list)) throw new Error('the gateway did not return its global variables');
       return list as (readonly [name: string, value: string])[];
     });
     const taken = Promise.any(answers).then(
       (values) => {
-        // What was set since then was told already, and is newer.
+        // A value that was received or set in the meantime is newer.
         for (const [name, value] of values) if (!this.#globals.has(name)) this.#take(name, value);
       },
       () => undefined,
@@ -188,13 +192,16 @@ export class GatewayGroup {
     this.#globals.set(name, value);
   }
 
-  /** Resolves when every other gateway that answers has the value, too. */
+  /** Propagates a SET GLOBAL. Resolves when every responding gateway has applied it. */
   async tellGlobal(name: string, value: string): Promise<void> {
     this.#remember(name, value);
     await this.#askAll({ kind: 'set-global', name, value }, false);
   }
 
-  /** Lists by the address of their gateway. Earlier versions know fewer questions, and answer no list. */
+  /**
+   * Sends a request to all gateways and returns their lists by address. Earlier versions that do not know the request
+   * give an empty list.
+   */
   async #askAll<List extends readonly unknown[]>(
     question: Question,
     isForAll = true,

@@ -1,4 +1,4 @@
-/** Keys of regions in TiDB's words: `t_75_r_200`, `t_75_i_1_…`, hexadecimal for what is no table's. */
+/** Formats region keys as TiDB does: `t_75_r_200`, `t_75_i_1_…`, or hexadecimal for keys outside tables. */
 
 import { type Key, keyToBytes } from '../../base/index.ts';
 import {
@@ -18,12 +18,12 @@ export function hex(key: Key): string {
   return keyToBytes(key).toString('hex');
 }
 
-/** A key of the key space of regions, as TiDB writes it in system tables. */
+/** Formats a region boundary as upper-case hex, as in TiDB's system tables. */
 export function regionKeyHex(key: Key | undefined): string {
   return key === undefined ? '' : hex(key).toUpperCase();
 }
 
-/** '' for the ends of the key space. */
+/** Returns '' for either end of the key space. */
 export function regionKeyText(key: Key | undefined): string {
   if (key === undefined || key === '') return '';
   const tableId = tableIdOfKey(key);

@@ -1,4 +1,7 @@
-/** Settings of scheduling under PD's full names: `schedule.leader-schedule-limit`, `replication.max-replicas`. */
+/**
+ * Converts scheduling settings to and from PD's full names, such as `schedule.leader-schedule-limit` and
+ * `replication.max-replicas`.
+ */
 
 const REPLICATION: ReadonlySet<string> = new Set(['max-replicas', 'location-labels', 'isolation-level']);
 
@@ -6,7 +9,7 @@ export function shownSetting(name: string): string {
   return `${REPLICATION.has(name) ? 'replication' : 'schedule'}.${name}`;
 }
 
-/** With or without what PD's names begin with. */
+/** Strips the optional section prefix from a setting's name. */
 export function settingNamed(name: string): string {
   return name.replace(/^(?:schedule|replication)\./, '');
 }

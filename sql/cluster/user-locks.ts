@@ -1,4 +1,7 @@
-/** User-level locks of a server (GET_LOCK): named, re-entrant, held by connections, granted in the order of asking. */
+/**
+ * The user-level locks (GET_LOCK) of one server. They are named, re-entrant, owned by connections, and granted in FIFO
+ * order.
+ */
 
 interface Lock {
   holder: number;
@@ -18,7 +21,7 @@ export class UserLocks {
     return this.#locks.get(name)?.holder ?? null;
   }
 
-  /** How often its holder took it. */
+  /** Returns how many times the holder has acquired the lock. */
   count(name: string): number {
     return this.#locks.get(name)?.count ?? 0;
   }
@@ -39,7 +42,10 @@ export class UserLocks {
     return true;
   }
 
-  /** Queues for a lock somebody else holds; `grant` is called once it is the connection's. Answers how to give up. */
+  /**
+   * Queues for a lock that another connection holds. `grant` is called when it is acquired. Returns a function that
+   * cancels the wait.
+   */
   wait(name: string, connectionId: number, grant: () => void): () => void {
     const waiting = this.#locks.get(name)?.waiting ?? [];
     const waiter: Waiter = { connectionId, grant };
@@ -50,7 +56,7 @@ export class UserLocks {
     };
   }
 
-  /** 1, or 0 for another connection's lock, or null when nobody holds it. */
+  /** Returns 1 if the lock was released, 0 if another connection holds it, and null if it is free. */
   release(name: string, connectionId: number): number | null {
     const lock = this.#locks.get(name);
     if (lock === undefined) return null;
@@ -60,7 +66,7 @@ export class UserLocks {
     return 1;
   }
 
-  /** The number of locks given back, each as often as it was taken. */
+  /** Releases all locks of a connection and returns their number, counting repeated acquisitions. */
   releaseAll(connectionId: number): number {
     let released = 0;
     for (const [name, lock] of [...this.#locks]) {

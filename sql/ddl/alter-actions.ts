@@ -1,7 +1,7 @@
 /**
- * The actions of ALTER TABLE, each a change of the draft. Nothing here touches data. MySQL reads them all as one change:
- * whatever names something old means the table as it was, whatever is added finds the table as it will be. So they are
- * applied by kind: what goes, what changes, what is added, and keys over all of that.
+ * Applies the actions of ALTER TABLE to a draft of the table definition. No data is touched. MySQL treats all actions
+ * as one change: a reference to an existing object means the old table, and a new object is resolved against the new
+ * table. So actions are applied by kind: drops, then changes, then new columns, then new indexes and constraints.
  */
 
 import {
@@ -82,13 +82,13 @@ export function applyActions(
   addKeys(environment, draft, actions, built);
 }
 
-/** Notes an action that does nothing because of IF EXISTS or IF NOT EXISTS. */
+/** Records an action that has no effect because of IF EXISTS or IF NOT EXISTS. */
 function skip(draft: TableDraft, action: ddl.AlterTableAction): undefined {
   draft.skipped.add(action);
   return undefined;
 }
 
-/** Everything that is neither column nor key. */
+/** Applies the actions that affect neither columns nor indexes. */
 function applyOption(context: DefinitionContext, draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
     case 'convert-charset':
@@ -162,7 +162,7 @@ function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
   draft.dropColumn(column);
 }
 
-/** Changes what a column is, not where it stands. Answers the new definition of one that was defined anew. */
+/** Changes a column's definition but not its position. Returns the new definition for MODIFY and CHANGE. */
 function changeColumn(
   context: DefinitionContext,
   draft: TableDraft,
@@ -197,7 +197,7 @@ function changeColumn(
   }
 }
 
-/** A column that keeps its name: one that is renamed in the same statement is not found. */
+/** Looks up a column. One that the same statement renames is not found. */
 function namedNow(draft: TableDraft, name: string): ColumnInfo {
   const column = draft.original(name);
   if (column.name.toLowerCase() !== name.toLowerCase()) throw sqlErrors.badField(name, draft.table.name);
@@ -218,7 +218,7 @@ function defineAnew(
     ({ info, parts }) => info.primary && parts.some((part) => part.columnId === old.id),
   );
   const type = inPrimary ? { ...built.column.type, nullable: false } : built.column.type;
-  // In another form all rows are written anew, with the value.
+  // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
   const originDefault = sameForm(old.type, type) ? old.originDefault : undefined;
   const column = { ...built.column, type, originDefault };
   for (const { info, parts } of draft.indexes) {
@@ -229,7 +229,9 @@ function defineAnew(
   return { ...built, column };
 }
 
-/** Nothing that stays may need a column that is gone or has another name; checks over a dropped column alone go, too. */
+/**
+ * Verifies that nothing depends on a dropped or renamed column. A CHECK on only a dropped column is dropped with it.
+ */
 function checkDependents(draft: TableDraft): void {
   const { columns } = draft.before;
   const remaining = { ...draft.before, checks: draft.checks, columns: columns.filter(({ id }) => draft.has(id)) };
@@ -261,14 +263,14 @@ function convertCharset(context: DefinitionContext, draft: TableDraft, action: A
   });
 }
 
-/** What has room for all that fitted into a TEXT before its characters took more bytes. */
+/** The next larger TEXT type, used when the new character set needs more bytes per character. */
 const LARGER_TEXTS: Readonly<Record<string, (collation: Collation) => FieldType>> = {
   tinytext: fieldTypes.text,
   text: fieldTypes.mediumtext,
   mediumtext: fieldTypes.longtext,
 };
 
-/* ------------------------------------------------------------------ keys and constraints that were there */
+/* ---- existing indexes and constraints ---- */
 
 function dropConstraints(draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
@@ -313,7 +315,7 @@ function dropCheck(draft: TableDraft, name: string): void {
   draft.checks = draft.checks.filter((check) => !isNamed(name)(check));
 }
 
-/** DROP CONSTRAINT: whatever has that name, if only one has. */
+/** Applies DROP CONSTRAINT. The name must identify exactly one constraint. */
 function dropConstraint(draft: TableDraft, name: string): void {
   const index = draft.findIndex(name);
   const drops = [
@@ -327,7 +329,7 @@ function dropConstraint(draft: TableDraft, name: string): void {
   drop();
 }
 
-/** All of them name indexes as they were called before the statement, so two can swap their names. */
+/** Renames indexes and changes their visibility. All actions use the old names, so two indexes can swap names. */
 function changeIndexes(draft: TableDraft, actions: readonly ddl.AlterTableAction[]): void {
   const changes = new Map<DraftIndex, Partial<IndexInfo>>();
   const change = (name: string, changed: Partial<IndexInfo>): void => {
@@ -360,7 +362,7 @@ function setEnforcement(draft: TableDraft, action: ddl.AlterTableAction): void {
 
 /* ------------------------------------------------------------------ new keys and constraints */
 
-/** What the definitions of columns declare and what is added for itself, in the order of the statement. */
+/** Adds the indexes and constraints from column definitions and ADD actions, in statement order. */
 function addKeys(
   { context, database }: AlterEnvironment,
   draft: TableDraft,
@@ -408,7 +410,7 @@ function addIndex(context: DefinitionContext, draft: TableDraft, request: IndexR
   const serving = request.implied === true ? draft.servingIndex(request) : undefined;
   const isTwin = serving?.info.implied === true && serving.parts.length === request.parts.length;
   if (serving !== undefined && !isTwin) return;
-  // One that came with another key becomes that of the new key, entries and all.
+  // The implicit index of another foreign key is reused for the new one, including its entries.
   if (serving !== undefined) draft.indexes = draft.indexes.filter((index) => index !== serving);
   const existing = draft.indexes.map(({ info }) => info);
   const table: IndexedTable = {

@@ -1,4 +1,4 @@
-/** PARTITION BY and REMOVE PARTITIONING for a table that is there, and what partitions ask of any other change of it. */
+/** ALTER TABLE … PARTITION BY and REMOVE PARTITIONING, and the validation of other changes to a partitioned table. */
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -8,7 +8,7 @@ import type { DefinitionContext } from './definition-context.ts';
 import { buildPartitioning, checkPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
 
-/** The ids of new partitions are given when the table is copied. */
+/** A placeholder. New partitions get their ids when the table is copied. */
 const NO_ID = 0;
 
 /** `after`: the table with all other changes of the statement. */
@@ -46,5 +46,5 @@ export function checkPartitionedChange(before: TableInfo, after: TableInfo): voi
   }
   checkMayHavePartitions(after);
   checkPartitioning(after, { ...partitioning });
-  if (columnarReplicasOf(after) > 0) throw sqlErrors.notSupportedYet('a columnar copy of a table with partitions');
+  if (columnarReplicasOf(after) > 0) throw sqlErrors.notSupportedYet('a columnar replica of a partitioned table');
 }

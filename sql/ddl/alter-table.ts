@@ -1,23 +1,10 @@
 /**
- * ALTER TABLE. Rows name their columns by id, so adding, dropping, moving and renaming columns changes the schema only; new
- * indexes are written beside the rows while DML already maintains them; what changes the form of rows or their keys copies
- * the table under a new id.
+ * ALTER TABLE. Rows identify columns by id, so adding, dropping, reordering and renaming columns changes only metadata.
+ * New indexes are backfilled while DML already maintains them. A change to the row format or the primary key copies the
+ * table under a new id.
  */
 
-import {
-  type ColumnInfo,
-  DateTime,
-  type Datum,
-  type EvaluationContext,
-  type IndexInfo,
-  identityOf,
-  implicitDefault,
-  sqlErrors,
-  type TableInfo,
-  tableRanges,
-  timestampToUtc,
-} from '../../engine/index.ts';
-import type * as ddl from '../../parser/index.ts';
+import { type ColumnInfo, DateTime, type Datum, type EvaluationContext, type IndexInfo, identityOf, implicitDefault, sqlErrors, type TableInfo, tableRanges, timestampToUtc } from '../../engine/index.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
@@ -49,16 +36,10 @@ import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
-import {
-  checkAutoIncrement,
-  checkColumnExpressions,
-  checkColumns,
-  checkPromotedKey,
-  checkRequiredKey,
-  promotedKey,
-} from './table-definition.ts';
+import { checkAutoIncrement, checkColumnExpressions, checkColumns, checkPromotedKey, checkRequiredKey, promotedKey } from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
+import type * as ddl from '../../parser/index.ts';
 
 export async function alterTable(context: DefinitionContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
@@ -70,7 +51,7 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
     return 0;
   }
   const { unfinished } = context.catalog;
-  // An index that is not filled and belongs to no job: once the table can be had, the process that made it is gone.
+  // An unfinished index without a job is left over from a crash if the table can be locked.
   if (resumed === undefined && (await unfinished.hasLeftovers(current.id))) {
     await withoutWriters(() => unfinished.settle(current.id));
   }
@@ -119,14 +100,14 @@ async function checkAltered(
   await checkZeroDates(context, before, after);
 }
 
-/** Updates what the binlog has of the statement. */
+/** Updates the form in which the statement is written to the binlog. */
 type LogChange = (rows?: AlteredTable['rows']) => void;
 
 function isOfPartitions(action: ddl.AlterTableAction): boolean {
   return isPartitionAction(action) || action.kind === 'exchange-partition';
 }
 
-/** Stands alone in its statement. */
+/** Runs a partition management action, which must be the only action of the statement. */
 async function changePartitions(
   context: DefinitionContext,
   database: string,
@@ -152,7 +133,10 @@ async function changePartitions(
   });
 }
 
-/** The job that has the table, where this is its statement again and nobody is at it. Throws TableIsChanging for another one. */
+/**
+ * If this statement is the replay of the table's orphaned job, adopts and returns that job. Throws TableIsChanging if
+ * the table has any other job.
+ */
 function resumedJob({ catalog, job }: DefinitionContext, { job: id }: TableInfo): DdlJob | undefined {
   if (id === undefined) return undefined;
   const found = catalog.resumed.get(id);
@@ -162,7 +146,7 @@ function resumedJob({ catalog, job }: DefinitionContext, { job: id }: TableInfo)
   return found;
 }
 
-/** Beside the writers of the table where that pays; else in a moment in which there are none. */
+/** Applies the change online where that is worthwhile, and otherwise while writers are blocked. */
 async function apply(
   context: DefinitionContext,
   database: string,
@@ -181,7 +165,7 @@ async function apply(
   if (await mayDropOnline(context, before, after)) return dropIndexes(context, { before, after, replace });
   const { withoutWriters = (change) => change() } = context;
   return withoutWriters(async () => {
-    // An index that another gateway drops goes without waiting for anybody.
+    // Another gateway may have dropped an index without taking the lock.
     await context.catalog.reload();
     const current = currentTable(context, database, before.name);
     if (!isSameTable(current, before)) throw new TableIsChanging(NO_JOB);
@@ -191,13 +175,18 @@ async function apply(
   });
 }
 
-/** Stores that compute nothing are not ours, and tell nobody what a copy would have to follow. */
+/**
+ * Rejects columnar replicas on TiKV, recognized by its lack of pushdown, because it lacks the change feed that they
+ * need.
+ */
 function checkColumnarReplicas({ catalog }: DefinitionContext, before: TableInfo, after: TableInfo): void {
   if (catalog.storage.isTikv !== true || columnarReplicasOf(after) <= columnarReplicasOf(before)) return;
-  throw sqlErrors.unknownError('the stores of this cluster are TiKV: tables have no columnar copies here');
+  throw sqlErrors.unknownError('columnar replicas are not available because this cluster runs on TiKV');
 }
 
-/** New NOT NULL dates without a default would fill rows with 0000-00-00: error 1292 where sql_mode refuses that. */
+/**
+ * A new NOT NULL date column without a default would fill rows with 0000-00-00. Throws 1292 if sql_mode forbids that.
+ */
 async function checkZeroDates(context: DefinitionContext, before: TableInfo, after: TableInfo): Promise<void> {
   const { sqlMode } = context.statement.evaluation;
   if (!sqlMode.strict || !sqlMode.noZeroDate) return;
@@ -236,7 +225,7 @@ function currentTable(context: DefinitionContext, database: string, name: string
   return table;
 }
 
-/** The statement begins anew when somebody else changed the table since the draft was made. */
+/** Replaces the table definition. The statement is retried if the table has changed since the draft was made. */
 function replaceUnchanged(
   context: DefinitionContext,
   schema: SchemaEdit,
@@ -248,7 +237,7 @@ function replaceUnchanged(
   replaceTable(context, schema, database, before, after);
 }
 
-/** Fails when the table is gone, or another one of its name is there. */
+/** Replaces the table definition. Fails if the table was dropped or replaced. */
 function replaceTable(
   context: DefinitionContext,
   schema: SchemaEdit,
@@ -290,7 +279,7 @@ async function alterInPlace(
   return rows;
 }
 
-/** A few rows get their entries in the transaction that makes the indexes known. False: there are more. */
+/** Indexes a small table in the same transaction as the schema change. Returns false if the table is too large. */
 async function addIndexesAtOnce(
   context: DefinitionContext,
   database: string,
@@ -306,7 +295,10 @@ async function addIndexesAtOnce(
   return true;
 }
 
-/** write-only while the rows are indexed, then public; taken back when a duplicate is found. */
+/**
+ * Adds indexes. They are write-only during the backfill and then become public. A failure, such as a duplicate, rolls
+ * them back.
+ */
 async function addIndexes(
   context: DefinitionContext,
   database: string,
@@ -331,7 +323,7 @@ async function addIndexes(
   } catch (error) {
     context.job?.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(error) });
     await changeSchema(context, (schema) => {
-      // Ids are not used again: the entries are destroyed later.
+      // The index ids are not reused, because their entries are deleted later.
       replaceTable(context, schema, database, writeOnly, { ...before, nextIndexId: after.nextIndexId });
       for (const index of added) schema.discardIndex(before, index);
     });
@@ -369,7 +361,7 @@ async function copyAltered(
     const order = mapping.numbering.column && promotedKey(before);
     const rows = await copyTable(storage, before, after, mapping.map, evaluation.timeZone, order);
     if (mapping.numbering.hasGenerated) log('numbered');
-    // The copy has tested all checks itself.
+    // The copy has already evaluated all CHECK constraints.
     await checkExistingRows(context, database, { ...before, checks: after.checks }, after);
     await changeSchema(context, async (schema) => {
       replaceUnchanged(context, schema, database, before, after);
@@ -390,7 +382,7 @@ async function copyAltered(
   }
 }
 
-/** The new table's allocators go on behind what the copy used. */
+/** Advances the new table's row id allocator past the ids that the copy used. */
 async function bumpRowIds(
   context: DefinitionContext,
   before: TableInfo,
@@ -403,9 +395,12 @@ async function bumpRowIds(
   if (used > 0n) await ids.rebase(rowIdKey(after.databaseId, after.id), used);
 }
 
-/* ------------------------------------------------------------------ what a change demands */
+/* ---- origin defaults ---- */
 
-/** Rows from before a new column show its default as of now; that of a TIMESTAMP is kept in UTC, like stored values. */
+/**
+ * Sets the origin default of new columns: the value that existing rows show, evaluated now. A TIMESTAMP is kept in UTC,
+ * like stored values.
+ */
 function withOriginDefaults(context: DefinitionContext, before: TableInfo, after: TableInfo): TableInfo {
   const old = new Set(before.columns.map((column) => column.id));
   if (after.columns.every((column) => old.has(column.id))) return after;

@@ -1,4 +1,4 @@
-/** AUTO_INCREMENT as ALTER TABLE changes it: rows that get numbers, and where the counter goes on. */
+/** AUTO_INCREMENT handling in ALTER TABLE: numbering existing rows, and resetting the counter. */
 
 import type { ColumnInfo, Datum, TableInfo } from '../../engine/index.ts';
 import { encodeCounter } from '../catalog/id-allocator.ts';
@@ -9,7 +9,7 @@ import { changeSchema, type DefinitionContext } from './definition-context.ts';
 
 /** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
 export class RowNumbering {
-  /** Undefined: the table had its numbers before, or gets none. */
+  /** Undefined if the table has no new AUTO_INCREMENT column. */
   readonly column: ColumnInfo | undefined;
   readonly #keepsZero: boolean;
   /** Whether any row has got a new number. */
@@ -35,7 +35,7 @@ export class RowNumbering {
     return this.#last;
   }
 
-  /** `value`: what the row has in the column. */
+  /** Returns the row's number, given its current `value` in the column. */
   valueOf(value: Datum | undefined): Datum {
     const isMissing = value === null || value === undefined || (Number(value) === 0 && !this.#keepsZero);
     const number = isMissing ? this.#next() : wholeNumber(value);
@@ -55,7 +55,7 @@ function wholeNumber(value: Datum): bigint {
   return typeof value === 'bigint' ? value : BigInt(Math.trunc(Number(value)));
 }
 
-/** AUTO_INCREMENT = n: the next number is n, or the one after the largest in the table. */
+/** Applies AUTO_INCREMENT = n. The next value is n, or one more than the table's largest value if that is greater. */
 export async function restartAutoIncrement(context: DefinitionContext, table: TableInfo): Promise<void> {
   const column = table.columns.find(({ autoIncrement }) => autoIncrement);
   if (column === undefined) return;

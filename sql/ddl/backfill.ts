@@ -1,6 +1,6 @@
 /**
- * Rewriting the data of a table: index entries for the rows that were there before an index, and rows in a new form after
- * a column changed. Works through the records in batches, each its own transaction, so memory stays bounded.
+ * Blocking index backfill and table copy for ALTER TABLE. Rows are processed in batches, each in its own transaction,
+ * so memory stays bounded.
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, prefixRange, type Ts } from '../../base/index.ts';
@@ -53,7 +53,7 @@ async function forEachBatchOf(storage: Storage, range: KeyRange, work: BatchWork
         await transaction.commit();
         rows += page.length;
         const last = page.at(-1);
-        // A page may be short anywhere, at the end of a region for one; only an empty one is the end.
+        // A short page can occur anywhere, such as at a region boundary. Only an empty page means the end.
         from = last === undefined ? undefined : nextKey(last.key);
         break;
       } catch (error) {
@@ -66,7 +66,7 @@ async function forEachBatchOf(storage: Storage, range: KeyRange, work: BatchWork
   return rows;
 }
 
-/** The same within one transaction, for a table without writers that has few rows. */
+/** Backfills indexes in one transaction. The table must be small and have no writers. */
 export async function addEntries(
   transaction: Transaction,
   table: TableInfo,
@@ -97,7 +97,7 @@ export async function addEntries(
   }
 }
 
-/** Adds the entries of `indexes` for all rows. Throws 1062 where a unique one has duplicates. Answers the number of rows. */
+/** Backfills `indexes` and returns the number of rows. Throws 1062 on a duplicate in a unique index. */
 export function backfillIndexes(
   storage: Storage,
   table: TableInfo,
@@ -123,13 +123,13 @@ export function backfillIndexes(
   });
 }
 
-/** Makes the row of the new table out of the row of the old one; throws where it cannot. */
+/** Converts a row of the old table to a row of the new one. Throws if it cannot be converted. */
 export type RowMapping = (row: readonly Datum[], rowNumber: number) => Datum[];
 
 /**
- * Copies all rows of `from`, or those in the key ranges `rows`, into `to`, a table with another id, with all index entries.
- * Where `rows` is an index of `from`, all rows are copied in its order. Row ids of hidden handles carry over.
- * Throws 1062 for duplicates in the new keys.
+ * Copies all rows of `from`, or those in the key ranges `rows`, into the table `to`, and builds its indexes. If `rows`
+ * is an index of `from`, all rows are copied in its order. Hidden row ids are preserved. Throws 1062 on a duplicate
+ * key.
  */
 export function copyTable(
   storage: Storage,

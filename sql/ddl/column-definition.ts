@@ -1,4 +1,4 @@
-/** One column of CREATE or ALTER TABLE. */
+/** Builds and validates one column definition of CREATE or ALTER TABLE. */
 
 import type { ColumnId } from '../../base/index.ts';
 import {
@@ -115,7 +115,10 @@ function withCollation(context: DefinitionContext, type: ast.DataType): ast.Data
   return { ...type, collation: charsetCollation(context, type.charset).name };
 }
 
-/** Throws 1629 for one that is too long; without a strict mode that is a warning, and it is cut. */
+/**
+ * Returns the column comment. One that is too long throws 1629 in strict mode, and is otherwise truncated with a
+ * warning.
+ */
 function commentOf({ statement }: DefinitionContext, definition: ddl.ColumnDefinition): string {
   const characters = [...(optionOf(definition, 'comment')?.text ?? '')];
   if (characters.length > MAX_COMMENT) {
@@ -126,7 +129,7 @@ function commentOf({ statement }: DefinitionContext, definition: ddl.ColumnDefin
   return characters.slice(0, MAX_COMMENT).join('');
 }
 
-/** Throws 1221 for columns of other types, 3548 for a reference system that there is not. */
+/** Applies the SRID option. Throws 1221 for a non-spatial column and 3548 for an unknown reference system. */
 function withSrid(definition: ddl.ColumnDefinition, type: FieldType): FieldType {
   const option = optionOf(definition, 'srid');
   if (option === undefined) return type;
@@ -187,7 +190,8 @@ export function defaultValue(
   parenthesised: boolean,
 ): ColumnDefault {
   if (value.kind === 'call' && value.name === 'now' && !parenthesised) return nowDefault(name, type, value);
-  // Without parentheses MySQL takes constants only; CURRENT_DATE and its like must not be fixed to the day of the definition.
+  // MySQL accepts only constants without parentheses. A call such as CURRENT_DATE is stored as an expression, so that
+  // it is not frozen at its current value.
   if (parenthesised || value.kind === 'call') return { kind: 'expression', text: `(${expressionText(value)})` };
   if (value.kind === 'null') {
     if (!type.nullable) throw sqlErrors.invalidDefault(name);
@@ -217,12 +221,15 @@ export function defaultValue(
   }
 }
 
-/** TEXT, BLOB and JSON have expressions for defaults, or none. */
+/** Returns true for TEXT, BLOB and JSON, which accept only expression defaults. */
 export function takesNoConstant({ name }: FieldType): boolean {
   return name === 'json' || name.endsWith('text') || name.endsWith('blob');
 }
 
-/** A default has to fit its column in any mode; zeros in dates are left to that, and what a TIMESTAMP makes zero. */
+/**
+ * Returns a strict context, because a default must fit its column in every sql_mode. Zero dates, and TIMESTAMP values
+ * that become zero, still follow the session's mode.
+ */
 function strictForDefault(evaluation: EvaluationContext, type: FieldType): EvaluationContext {
   const own = evaluation.sqlMode;
   const isAsGiven = own.strict || type.name === 'timestamp';
@@ -230,7 +237,7 @@ function strictForDefault(evaluation: EvaluationContext, type: FieldType): Evalu
   return deriveEvaluation(evaluation, { sqlMode, statementKind: 'insert', ignoreErrors: false });
 }
 
-/** ENUM and SET take their defaults by name: the number of a value is none. */
+/** Rejects a member number as the default of an ENUM or SET. The default must be given by name. */
 function refuseNumber(name: string, { elements = [] }: FieldType, value: Datum): void {
   const text = String(value);
   if (/^\d+$/.test(text) && !elements.includes(text)) throw sqlErrors.invalidDefault(name);

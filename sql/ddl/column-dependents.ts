@@ -1,16 +1,16 @@
-/** Which expressions of a table need which of its columns: those keep a column from being dropped or renamed. */
+/** Finds the table expressions that depend on a column, and so prevent it from being dropped or renamed. */
 
 import { type ColumnInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { type Expression, parseExpression } from '../../parser/index.ts';
 
-/** The columns that an expression names, in lower case. */
+/** Returns the lower-case names of the columns that an expression references. */
 export function columnsOf(expression: Expression): ReadonlySet<string> {
   const names = new Set<string>();
   collect(expression, names);
   return names;
 }
 
-/** The same for the text of an expression that the schema keeps. */
+/** Like `columnsOf`, for an expression stored as SQL text. */
 export function columnsOfText(text: string): ReadonlySet<string> {
   return columnsOf(parseExpression(text));
 }
@@ -29,8 +29,8 @@ function collect(value: unknown, into: Set<string>): void {
 }
 
 /**
- * Throws 3959, 3108, 3837 or 3766 when an expression of `table` other than the column's own needs `column`, which is about to go
- * or to change its name. A check over a dropped column alone goes with it.
+ * Throws 3959, 3108, 3837 or 3766 if another expression of `table` references `column`, which is being dropped or
+ * renamed. A CHECK on only a dropped column is allowed, because it is dropped too.
  */
 export function checkNoDependents(table: TableInfo, column: ColumnInfo, isDropped: boolean): void {
   const name = column.name.toLowerCase();

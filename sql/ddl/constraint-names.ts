@@ -1,11 +1,11 @@
-/** The names of constraints that nobody named: table_ibfk_1 for foreign keys, table_chk_1 for checks. */
+/** Generates names for unnamed constraints: table_ibfk_1 for foreign keys and table_chk_1 for checks. */
 
 import type { CheckInfo, ForeignKeyInfo } from '../../engine/index.ts';
 
 const FOREIGN_KEY = '_ibfk_';
 const CHECK = '_chk_';
 
-/** Counts on from the largest number in use; numbers of dropped constraints do not come back in the same statement. */
+/** Continues after the largest number in use. Numbers of constraints dropped in the same statement are not reused. */
 export class ConstraintNames {
   readonly #prefix: string;
   #last: number;
@@ -34,7 +34,7 @@ function numberAfter(prefix: string, name: string): number | undefined {
   return /^[1-9]\d*$/.test(digits) ? Number(digits) : undefined;
 }
 
-/** The constraints of a renamed table: names that were made from the old one follow. */
+/** Renames the constraints whose names were generated from the table's old name. */
 export function renamedConstraints(
   constraints: { readonly foreignKeys: readonly ForeignKeyInfo[]; readonly checks: readonly CheckInfo[] },
   from: string,

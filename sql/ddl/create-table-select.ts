@@ -1,6 +1,6 @@
 /**
- * CREATE TABLE … SELECT: the columns that only the table defines come first, then those of the query in its order. A column
- * of a table brings its default and its comment along.
+ * CREATE TABLE … SELECT. Columns that appear only in the definition come first, followed by the query's columns in
+ * order. A column selected from a table inherits its default and comment.
  */
 
 import type { FieldType, TableInfo } from '../../engine/index.ts';
@@ -18,9 +18,9 @@ import { createFilledTable, createTable, dropTables, type FilledWith } from './t
 export interface FilledTable {
   readonly database: string;
   readonly info: TableInfo;
-  /** It is in no schema yet. */
+  /** True if the table is not published in the schema yet. */
   readonly isHidden?: boolean;
-  /** Is given its rows where the binlog needs them in their order. */
+  /** Receives the inserted rows, if the binlog needs them in insertion order. */
   readonly tell?: ((rows: readonly WrittenRow[]) => void) | undefined;
 }
 
@@ -64,7 +64,7 @@ export async function createTableAsSelect(
       rows = written;
     };
     const fill = async (info: TableInfo): Promise<FilledWith<number>> => {
-      // Rows in partitions are read where they are.
+      // The rows of a partitioned table are read back from storage instead.
       const told = isTold && info.partitioning === undefined ? tell : undefined;
       const answer = await copy({ database, info, isHidden: true, tell: told }, names, select);
       return { answer, rows };
@@ -81,7 +81,10 @@ export async function createTableAsSelect(
   }
 }
 
-/** Whoever writes the binlog has to know of it. Foreign keys look at tables by their names. */
+/**
+ * Returns whether the table can be published atomically with its rows. The binlog format must support that, and foreign
+ * keys rule it out because they resolve tables by name.
+ */
 async function comesWithRows({ catalog, job }: DefinitionContext, node: ddl.CreateTable): Promise<boolean> {
   const hasForeignKeys =
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
@@ -91,7 +94,7 @@ async function comesWithRows({ catalog, job }: DefinitionContext, node: ddl.Crea
   return settings === undefined || (decodeBinlogSettings(settings).eventFormat ?? 1) >= EXACT_FORMAT;
 }
 
-/** Others have seen the table come, so they have to see it go. */
+/** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
 async function dropAgain(context: DefinitionContext, { table, start, end }: ddl.CreateTable, name: string) {
   const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
   const tables = [table];
@@ -102,7 +105,7 @@ function identifier(name: string): ast.Identifier {
   return { name, quoted: true };
 }
 
-/** A column that holds what the query answers. */
+/** Returns a column definition for an output column of the query. */
 function columnDefinition(item: OutputColumn): ddl.ColumnDefinition {
   const type = storedType(item);
   return {
@@ -112,7 +115,7 @@ function columnDefinition(item: OutputColumn): ddl.ColumnDefinition {
   };
 }
 
-/** Shorter whole numbers become INT columns. */
+/** Integers up to this length become INT columns. */
 const MAX_INT_DIGITS = 11;
 
 const emptyType: Omit<ast.DataType, 'name'> = {

@@ -65,7 +65,7 @@ export async function alterDatabase(context: DefinitionContext, node: ddl.AlterD
   return 1;
 }
 
-/** Answers the number of tables that went with it, as MySQL does. */
+/** Returns the number of dropped tables, as MySQL does. */
 export async function dropDatabase(context: DefinitionContext, node: ddl.DropDatabase): Promise<number> {
   const name = node.name.name;
   return changeSchema(context, async (schema): Promise<number> => {

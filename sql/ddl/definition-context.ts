@@ -1,4 +1,4 @@
-/** What a definition statement works with: the catalog, the session, and the text it was parsed from. */
+/** The context of a DDL statement: the catalog, the session and the SQL text. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import {
@@ -23,26 +23,26 @@ export interface DefinitionContext {
   readonly catalog: Catalog;
   readonly statement: StatementContext;
   readonly environment: PlanEnvironment;
-  /** The statement's text, UTF-8; the AST's offsets count its bytes. */
+  /** The statement's text in UTF-8. AST offsets are byte offsets into it. */
   readonly source: Uint8Array;
-  /** Whether new columns sort as their language: every server of the cluster then writes their keys alike. */
+  /** Whether new columns use language-specific collation order. It requires support on every gateway. */
   readonly byLanguage?: boolean | undefined;
-  /** False while a gateway of the cluster would not keep multi-valued indexes. */
+  /** False while some gateway does not support multi-valued indexes. */
   readonly knowsArrays?: boolean;
-  /** The record of the statement; temporary tables leave none. */
+  /** Records the statement's DDL job. Absent for temporary tables. */
   readonly job?: JobNote | undefined;
-  /** Placement policies, where the statement may name some. */
+  /** The placement policies. Loaded only if the statement may name one. */
   readonly policies?: Policies | undefined;
-  /** Runs `change` while nobody writes the statement's tables. Absent: nobody does. */
+  /** Runs `change` while the statement's tables have no writers. Absent if there can be none. */
   readonly withoutWriters?: (<T>(change: () => Promise<T>) => Promise<T>) | undefined;
 }
 
-/** The collation as a new column has it. */
+/** Returns the variant of a collation that a new column uses. */
 export function columnCollation({ byLanguage }: DefinitionContext, collation: Collation): Collation {
   return byLanguage === true ? collation : storedCollation(collation);
 }
 
-/** The collation that a character set has where none is named. Throws 1115. */
+/** Returns the default collation of a character set. Throws 1115 if it is unknown. */
 export function charsetCollation({ statement }: DefinitionContext, charset: string): Collation {
   const collation = collationForCharset(charset);
   if (collation.charset !== 'utf8mb4') return collation;
@@ -50,7 +50,7 @@ export function charsetCollation({ statement }: DefinitionContext, charset: stri
   return chosen?.charset === 'utf8mb4' ? chosen : collation;
 }
 
-/** One change of the schema, as part of the statement's job; see `Catalog.change`. */
+/** Runs one schema change as part of the statement's job. See `Catalog.change`. */
 export function changeSchema<T>(
   { catalog, job }: Pick<DefinitionContext, 'catalog' | 'job'>,
   edit: (schema: SchemaEdit) => ValueOrPromise<T>,
@@ -63,14 +63,14 @@ export interface QualifiedName {
   readonly name: string;
 }
 
-/** Throws 1046 without a database. */
+/** Qualifies a table name with the current database. Throws 1046 if there is none. */
 export function qualify(context: DefinitionContext, table: ast.TableName): QualifiedName {
   const database = table.schema?.name ?? context.statement.currentDatabase();
   if (database === null || database === undefined) throw sqlErrors.noDb();
   return { database, name: table.name.name };
 }
 
-/** The database that a change touches; 1049 when there is none, 1044 for the computed ones. */
+/** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
 export function databaseFor(
   schema: Pick<SchemaEdit, 'snapshot'>,
   context: DefinitionContext,

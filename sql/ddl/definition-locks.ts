@@ -1,4 +1,4 @@
-/** Which tables a definition statement must have to itself, and running it while it has them. */
+/** Determines which tables a DDL statement must lock, and runs it under those metadata locks. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { AlterTableAction, TableName } from '../../parser/index.ts';
@@ -11,7 +11,8 @@ import type { SchemaChange } from '../statement/traits.ts';
 function namesOf(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
     case 'alter-table':
-      // Parents of a new foreign key keep their rows while those of the child are looked at; so does what changes places.
+      // The parent of a new foreign key must not change while the child's rows are validated. The other table of
+      // EXCHANGE PARTITION is locked too.
       return [statement.table, ...statement.actions.flatMap(parentOf)];
     case 'truncate-table':
     case 'create-index':
@@ -44,18 +45,18 @@ function tableIds(statement: SchemaChange, catalog: Catalog, context: StatementC
   });
 }
 
-/** How a definition statement gets the tables that it changes to itself. */
+/** Runs `change` while the statement's tables have no writers. */
 export type WithoutWriters = <T>(change: () => Promise<T>) => Promise<T>;
 
-/** These know when they need the table without writers. */
+/** Returns true for statements that decide themselves when to block writers. */
 function choosesItsMoment({ kind }: SchemaChange): boolean {
   return kind === 'alter-table' || kind === 'create-index' || kind === 'drop-index';
 }
 
 /**
- * Runs `change` while no other statement changes the schema of its tables, and once no transaction that wrote them is left,
- * with new ones waiting; ALTER TABLE asks for the latter itself. Where a job of another server is at a table, that is waited
- * for. Throws 1205 after lock_wait_timeout.
+ * Runs `change` with other DDL on its tables excluded, after their writers have finished and while new writers wait.
+ * ALTER TABLE instead blocks writers on demand through `withoutWriters`. If another gateway's job is changing a table,
+ * this waits for it. Throws 1205 after lock_wait_timeout.
  */
 export async function withDefinitionLocks<T>(
   statement: SchemaChange,
@@ -129,7 +130,10 @@ async function withTableLocks<T>(
 
 type TablesLock = <T>(ids: readonly number[], locked: () => Promise<T>) => Promise<T>;
 
-/** Locks go by ids, statements by names: who was waited for may have given a name to another id. Then that one is locked. */
+/**
+ * Locks are by table id, but a statement uses names. If a name refers to another id after the wait, the locking is
+ * repeated.
+ */
 async function withNamedTables<T>(
   { statement, catalog, context, deadlineMs }: DefinitionLocks,
   lock: TablesLock,

@@ -1,4 +1,4 @@
-/** When an event happens, from what its definition says. */
+/** Computes the schedule of an event from its definition. */
 
 import {
   DateTime,
@@ -15,14 +15,14 @@ import type { EventInfo } from '../statement/program-info.ts';
 import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
 
 const MICROS = 1_000_000;
-/** What no time of an event may reach: 3001-01-19. */
+/** The exclusive upper bound for event times: 3001-01-19. */
 const END_OF_TIME = 32_536_771_200;
 
 function bound(context: DefinitionContext, node: ast.Expression): Expression {
   return bindRowExpression(node, '', [], context.environment);
 }
 
-/** Seconds since 1970. Throws 1525 and 1543. */
+/** Evaluates a time to Unix seconds. Throws 1525 or 1543. */
 function instant(context: DefinitionContext, node: ast.Expression, part: string): number {
   const expression = bound(context, node);
   const value: Datum = evaluateConstant(context, resolveCast(expression, fieldTypes.datetime(0)));
@@ -49,8 +49,8 @@ function amountText(context: DefinitionContext, node: ast.Expression, unit: ast.
 }
 
 /**
- * `before`: of an event that changes, which keeps what the statement does not name. Undefined where the event would be over
- * before it is made; an event that exists is not changed then (1589).
+ * Builds an event's schedule. For ALTER EVENT, `before` supplies what the statement omits. Returns undefined if a new
+ * event has already expired. Altering an existing event in that way throws 1589.
  */
 export function eventInfo(
   context: DefinitionContext,

@@ -1,6 +1,6 @@
 /**
- * ALTER TABLE … EXCHANGE PARTITION … WITH TABLE: the two change their key ranges. Where the definitions grew apart under the
- * same names, so that columns or indexes have other ids, the rows of both are copied instead.
+ * ALTER TABLE … EXCHANGE PARTITION … WITH TABLE, which swaps the key ranges of the partition and the table. If their
+ * definitions match but use different column or index ids, the rows of both are copied instead.
  */
 
 import type { TableId } from '../../base/index.ts';
@@ -31,7 +31,7 @@ import { forgetAllocators } from './table-statements.ts';
 
 type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partition' }>;
 
-/** Both tables are as they are now, without writers. Throws 1505, 1526, 1732 to 1737 and 1740. */
+/** Both definitions must be current, and both tables must have no writers. Throws 1505, 1526, 1732 to 1737, or 1740. */
 export async function exchangePartition(
   context: DefinitionContext,
   database: string,
@@ -45,7 +45,7 @@ export async function exchangePartition(
   checkPair(context, table, other);
   const old = (partitionLeaves(partitioning)[at] as { readonly id: TableId }).id;
   const isSame = hasSameIds(table, other.table);
-  // Rows that are copied go where they belong.
+  // A copy routes each row by the partition function, so it needs validation even under WITHOUT VALIDATION.
   if (action.validation || !isSame) await checkRows(context, table, at, other.table);
   const [partitionId, tableId] = isSame
     ? [other.table.id, old]
@@ -55,7 +55,7 @@ export async function exchangePartition(
     const [own, its] = [key(table.databaseId, table.id), key(other.table.databaseId, other.table.id)];
     const [left, right] = [await ids.peek(own), await ids.peek(its)];
     const used = (left > right ? left : right) - 1n;
-    // Before the rows come: no id of theirs may be given again.
+    // Advance the allocator before the swap, so that no id of the incoming rows is allocated again.
     if (used > 0n) await ids.rebase(own, used);
     return used;
   };
@@ -109,7 +109,7 @@ function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): Pa
   };
 }
 
-/* ------------------------------------------------------------------ what must be alike */
+/* ---- compatibility checks ---- */
 
 function checkPair(
   { environment }: DefinitionContext,
@@ -128,13 +128,13 @@ function checkPair(
   if (shape(table) !== shape(other)) throw sqlErrors.tablesDifferentMetadata();
 }
 
-/** Columns, keys and checks as they are shown. */
+/** Returns the table's columns, indexes and checks as SHOW CREATE TABLE prints them. */
 function shape(table: TableInfo): string {
   const checks = table.checks.map((check) => ({ ...check, name: '' }));
   return showCreateTable('', { ...table, name: '', comment: '', partitioning: undefined, checks }, 1n);
 }
 
-/** Keys and rows of one are those of the other. */
+/** Returns whether both tables encode rows and index entries identically. */
 function hasSameIds(table: TableInfo, other: TableInfo): boolean {
   const isSameColumn = (column: ColumnInfo, i: number): boolean =>
     column.id === other.columns[i]?.id &&
@@ -163,7 +163,7 @@ async function checkRows(context: DefinitionContext, table: TableInfo, at: numbe
 
 /* ------------------------------------------------------------------ copying */
 
-/** Answers the new ids of the partition and of the table. */
+/** Returns the new ids of the partition and of the table. */
 async function copyBoth(
   context: DefinitionContext,
   table: TableInfo,

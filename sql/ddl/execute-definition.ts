@@ -1,4 +1,4 @@
-/** Runs definition statements. Each is one schema change; data that a change makes unreachable is destroyed behind it. */
+/** Dispatches DDL statements. Data that a change makes unreachable is deleted later, in the background. */
 
 import type { TableName } from '../../parser/index.ts';
 import type { StatementContext, StatementOutcome } from '../statement/statement-context.ts';
@@ -17,7 +17,7 @@ import { createView } from './view-statements.ts';
 /** Actions that copy no rows in MySQL either. */
 const COUNTLESS: ReadonlySet<string> = new Set(['rename-table', 'truncate-partition', 'exchange-partition']);
 
-/** Statements whose answer counts the rows they copied; one that only renames a table has none. */
+/** Returns whether the statement's result reports the number of copied rows. A plain rename does not. */
 function countsRows(statement: SchemaChange): boolean {
   switch (statement.kind) {
     case 'alter-table':
@@ -29,7 +29,7 @@ function countsRows(statement: SchemaChange): boolean {
   }
 }
 
-/** Answers the affected rows of the OK packet. */
+/** Executes a DDL statement and returns its OK result. */
 export async function executeDefinition(
   statement: SchemaChange,
   context: DefinitionContext,
@@ -56,7 +56,7 @@ export function countingOutcome({ warningCount }: StatementContext, affectedRows
   return { kind: 'ok', result: { affectedRows, ...NOTHING_ELSE, info } };
 }
 
-/** Names that stand for other columns now. */
+/** Returns the table names whose columns may have changed. */
 function changedTables(statement: SchemaChange): readonly TableName[] {
   switch (statement.kind) {
     case 'create-table':

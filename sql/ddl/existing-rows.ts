@@ -1,4 +1,4 @@
-/** Rows that were there before a constraint: they must keep it, or the constraint is refused. */
+/** Validates a table's existing rows against new CHECK and FOREIGN KEY constraints. */
 
 import { type Key, type KeyRange, prefixRange } from '../../base/index.ts';
 import {
@@ -17,13 +17,13 @@ import { eachPage, scanRecords } from '../table/table-scan.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { findIndex, foreignKeyChecks } from './reference-check.ts';
 
-/** Parents that were found and need no second look. */
+/** The size limit of the cache of parent keys that were found. */
 const MAX_KNOWN = 10_000;
 
 /**
- * Throws 3819 for a row of `table` that breaks a check and 1452 for one without its parent. Looks at the constraints that
- * `before` did not have, and answers how many rows it read for that. The caller keeps writers away; `table` is the form in
- * which the rows are stored.
+ * Validates the constraints that `before` did not have, and returns the number of rows read. Throws 3819 for a row that
+ * violates a CHECK and 1452 for one without a parent. The caller must block writers, and `table` must describe the rows
+ * as stored.
  */
 export async function checkExistingRows(
   context: DefinitionContext,
@@ -94,7 +94,7 @@ function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
   return names.map((name) => table.columns.findIndex((column) => column.name.toLowerCase() === name.toLowerCase()));
 }
 
-/** Where the parent's record or index entries with these values lie. */
+/** Returns the key range of the parent's rows or index entries with these values. */
 function parentRange(
   context: DefinitionContext,
   parent: TableInfo,
@@ -122,7 +122,7 @@ async function hasKeys(reader: Reader, range: KeyRange): Promise<boolean> {
   return page.length > 0;
 }
 
-/** MySQL's description in 1452. */
+/** Formats the constraint as in the message of error 1452. */
 function describeForeignKey(database: string, table: string, key: ForeignKeyInfo): string {
   const list = (names: readonly string[]): string => names.map((name) => `\`${name}\``).join(', ');
   const qualifier = key.referencedDatabase === database ? '' : `\`${key.referencedDatabase}\`.`;

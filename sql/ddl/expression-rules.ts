@@ -1,6 +1,6 @@
 /**
- * What an expression that the schema keeps may contain: names of the table's columns, functions of their arguments alone,
- * no queries and no variables. Each owner has errors of its own.
+ * Validates expressions that are stored in the schema. They may use the table's columns and deterministic functions,
+ * but no subqueries or variables. Each kind of owner has its own MySQL errors.
  */
 
 import { type ColumnInfo, functionTraits, type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -12,11 +12,11 @@ import { columnsOf } from './column-dependents.ts';
 
 export interface ExpressionOwner {
   readonly kind: 'generated column' | 'default' | 'check' | 'functional index';
-  /** Of the column, constraint or index. */
+  /** The name of the column, constraint or index. */
   readonly name: string;
   /** The column that the expression belongs to: defaults, generated columns, and checks declared with a column. */
   readonly column?: ColumnInfo | undefined;
-  /** It comes to a table that is there. */
+  /** True if it is being added to an existing table. */
   readonly isAdded?: boolean | undefined;
 }
 

@@ -1,4 +1,6 @@
-/** Foreign keys as the schema records them: what a definition says, and the index that serves it in the child. */
+/**
+ * Builds the metadata of a foreign key from its definition, and the implicit index that it needs in the child table.
+ */
 
 import { type ForeignKeyInfo, type ReferentialAction, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -13,7 +15,7 @@ const actions: Readonly<Record<ddl.ReferenceAction, ReferentialAction>> = {
   'set default': 'SET DEFAULT',
 };
 
-/** A key as a column or a table constraint declares it. */
+/** A foreign key as declared by a column or a table constraint. */
 export interface ForeignKeyRequest {
   readonly name: string | undefined;
   readonly indexName: string | undefined;
@@ -65,7 +67,7 @@ export function withReferencedColumns(key: ForeignKeyInfo, parent: TableInfo | u
 
 /* ------------------------------------------------------------------ the index in the child */
 
-/** The index that a foreign key brings along: called after the constraint, else after its first column. */
+/** Returns the implicit index of a foreign key. It is named after the constraint, or else after its first column. */
 export function impliedIndex({ name, indexName, columns }: ForeignKeyRequest): IndexRequest {
   return {
     type: 'index',
@@ -81,7 +83,7 @@ export function impliedIndex({ name, indexName, columns }: ForeignKeyRequest): I
   };
 }
 
-/** Without the implied indexes that begin like another one: that one serves their keys, too. */
+/** Removes implicit indexes that are a prefix of another index, which can serve the foreign key instead. */
 export function withoutRedundant(requests: readonly IndexRequest[]): readonly IndexRequest[] {
   return requests.filter(
     (request, i) => request.implied !== true || !requests.some((other, j) => replaces(other, request, j > i)),

@@ -1,10 +1,10 @@
-/** The tables of a FROM clause as a view keeps them: which columns each brings, and the text of the clause. */
+/** Prints the FROM clause of a view in its canonical stored form, and lists the columns of each table in it. */
 
 import type { Identifier, Join, JsonTableColumn, TableReference } from '../../parser/index.ts';
 import { plainQuery, plainSelect, printStatement } from '../../parser/index.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
 
-/** A column that a query may name, and its full name. */
+/** A column that a query may reference, with its qualified name. */
 export interface NamedColumn {
   readonly name: string;
   readonly text: string;
@@ -12,7 +12,7 @@ export interface NamedColumn {
 
 export interface Relation {
   readonly alias: string;
-  /** Undefined where the table has an alias or is none. */
+  /** Undefined if the table has an alias or is derived. */
   readonly database: string | undefined;
   readonly columns: readonly NamedColumn[];
 }
@@ -20,24 +20,24 @@ export interface Relation {
 export interface FromText {
   readonly text: string;
   readonly relations: readonly Relation[];
-  /** What `*` stands for. */
+  /** The expansion of `*`. */
   readonly star: readonly NamedColumn[];
-  /** Columns that USING and NATURAL made one, by lower-case name. */
+  /** The columns that USING and NATURAL joins coalesce, by lower-case name. */
   readonly merged: ReadonlyMap<string, NamedColumn>;
 }
 
 export interface TableNames {
   readonly database: string | undefined;
-  /** Whether the database stands before the table's name. */
+  /** Whether the table name is printed with its database. */
   readonly isShown: boolean;
   readonly columns: readonly string[];
 }
 
-/** What the tables of a query ask of the layer above. */
+/** The callbacks that printing a FROM clause needs. */
 export interface FromContext {
-  /** The visible columns of a table, view or common table expression, and the database of the former two. */
+  /** Returns the visible columns of a table, view or CTE, and the database of a table or view. */
   table(schema: string | undefined, name: string): TableNames;
-  /** A derived table; `left`: what stands before it, for LATERAL. */
+  /** Prints a derived table. `left` holds the preceding tables, for LATERAL. */
   derived(
     reference: Extract<TableReference, { kind: 'derived-table' }>,
     left: FromText | undefined,
@@ -114,7 +114,7 @@ function jsonColumns(column: JsonTableColumn): readonly string[] {
   return column.kind === 'nested' ? column.columns.flatMap(jsonColumns) : [column.name.name];
 }
 
-/** As the parser prints it, in a query around it. */
+/** Prints a table reference with the parser's printer, by wrapping it in a query. */
 function plainText(reference: TableReference): string {
   const span = { start: 0, end: 0 };
   const everything = { ...span, kind: 'wildcard', schema: undefined, table: undefined } as const;
@@ -125,7 +125,7 @@ function plainText(reference: TableReference): string {
 function joinText(context: FromContext, join: Join, outerLeft: FromText | undefined): FromText {
   const first = referenceText(context, join.left, outerLeft);
   const second = referenceText(context, join.right, first);
-  // A right join is shown as the left join that it is.
+  // A right join is printed as the equivalent left join.
   const isRight = join.type === 'right';
   const [left, right] = isRight ? [second, first] : [first, second];
   const word = isRight || join.type === 'left' ? 'left join' : join.type === 'straight' ? 'straight_join' : 'join';
@@ -145,7 +145,7 @@ function joinText(context: FromContext, join: Join, outerLeft: FromText | undefi
   return { ...both, text, merged, star };
 }
 
-/** Pairs of columns that USING or NATURAL compares; the first of each is the one that stays. */
+/** Returns the column pairs that USING or NATURAL compares. The first of each pair stays visible. */
 function commonColumns(join: Join, left: FromText, right: FromText): readonly (readonly [NamedColumn, NamedColumn])[] {
   const find = (from: FromText, name: string): NamedColumn | undefined =>
     from.star.find((column) => column.name.toLowerCase() === name.toLowerCase());

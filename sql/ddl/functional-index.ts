@@ -1,4 +1,4 @@
-/** Key parts that are expressions: each is kept in a generated column of its own, which no statement can name. */
+/** Functional indexes. Each expression key part is backed by a hidden generated column. */
 
 import { type ColumnId, defined } from '../../base/index.ts';
 import {
@@ -15,25 +15,25 @@ import { bindRowExpression } from '../binder/table-expression.ts';
 import { columnCollation, type DefinitionContext } from './definition-context.ts';
 import { checkExpression } from './expression-rules.ts';
 
-/** Name of an index whose first part is an expression. */
+/** The default name of an index whose first part is an expression. */
 export const FUNCTIONAL_INDEX = 'functional_index';
 
-/** A longer text is a TEXT to MySQL. */
+/** MySQL treats longer string results as TEXT. */
 const MAX_CHARACTERS = 512;
 
 const ARRAY: FieldType = { ...fieldTypes.json(), nullable: true };
-const AS_IN_JSON = defined(findCollation('utf8mb4_0900_bin'), 'a collation of MySQL');
+const AS_IN_JSON = defined(findCollation('utf8mb4_0900_bin'), 'collation utf8mb4_0900_bin is missing');
 const ELEMENT_TYPES: ReadonlySet<string> = new Set('signed unsigned decimal date datetime time char binary'.split(' '));
 
 export interface ExpressionPlace {
   readonly index: string;
-  /** Among the parts of the index. */
+  /** The position among the index's key parts. */
   readonly position: number;
   readonly id: number;
   readonly offset: number;
 }
 
-/** Throws what MySQL refuses in a functional index (3753 to 3762, 3800). */
+/** Builds the hidden column. Throws MySQL's errors for invalid functional indexes (3753 to 3762, 3800). */
 export function expressionColumn(
   context: DefinitionContext,
   expression: Expression,
@@ -74,7 +74,7 @@ function freeName(name: string, columns: readonly ColumnInfo[]): string {
   for (let number = 2; ; number++) if (!isTaken(`${name}_${number}`)) return `${name}_${number}`;
 }
 
-/** The column again after the table's other columns have changed; the same one when that makes no difference. */
+/** Recomputes the hidden column's type after other columns have changed. Returns the same object if it is unchanged. */
 export function refreshedExpression(
   context: DefinitionContext,
   column: ColumnInfo,

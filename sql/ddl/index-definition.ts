@@ -1,4 +1,4 @@
-/** Indexes of CREATE and ALTER TABLE: their columns, names and limits. */
+/** Builds and validates the index definitions of CREATE and ALTER TABLE: columns, names and size limits. */
 
 import type { IndexId } from '../../base/index.ts';
 import {
@@ -23,11 +23,11 @@ export interface IndexRequest {
   readonly name: string | undefined;
   readonly parts: readonly ddl.KeyPart[];
   readonly options: ddl.IndexOptions | undefined;
-  /** Comes with a foreign key. */
+  /** True for the implicit index of a foreign key. */
   readonly implied?: boolean;
 }
 
-/** The table whose index it is. */
+/** The table that the index is built for. */
 export interface IndexedTable {
   columns(): readonly ColumnInfo[];
   /** Adds the column for an expression at `position` of the index. */
@@ -83,7 +83,7 @@ export function buildIndex(
   };
 }
 
-/** Throws 1128 for one that is not there. */
+/** Returns the full-text parser. Throws 1128 if it is unknown. */
 function parserOf({ type, options }: IndexRequest): IndexInfo['parser'] {
   const name = type === 'fulltext' ? options?.parser : undefined;
   if (name === undefined) return undefined;
@@ -134,7 +134,7 @@ function buildPart(
   };
 }
 
-/** Vectors are kept as bytes like geometries, but are none. */
+/** A vector is stored as bytes like a geometry, but cannot have a spatial index. */
 function checkSpatialColumn({ declaredType, type }: ColumnInfo): void {
   if (declaredType === undefined || declaredType === 'vector') throw sqlErrors.spatialMustHaveGeometry();
   if (type.nullable) throw sqlErrors.spatialCantHaveNull();
@@ -180,7 +180,7 @@ function checkPrimary(
   if (request.options?.visible === false) throw sqlErrors.pkIndexCantBeInvisible();
 }
 
-/** The given name, or that of the first column with a number where it is taken. */
+/** Returns the given name, or else the first column's name, with a numeric suffix if that is taken. */
 function indexName(request: IndexRequest, existing: readonly IndexInfo[]): string {
   const taken = (name: string): boolean => existing.some((index) => index.name.toLowerCase() === name.toLowerCase());
   if (request.name !== undefined) {
@@ -195,7 +195,7 @@ function indexName(request: IndexRequest, existing: readonly IndexInfo[]): strin
   for (let number = 2; ; number++) if (!taken(`${base}_${number}`)) return `${base}_${number}`;
 }
 
-/** 1831 for each index that is new, not among `old`, and over the same columns as one before it. */
+/** Raises warning 1831 for each new index (one not in `old`) that duplicates an earlier one. */
 export function warnOfTwins(
   { statement }: DefinitionContext,
   database: string,

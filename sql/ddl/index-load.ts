@@ -1,46 +1,23 @@
 /**
- * Index backfill: writes the entries of a new index for the rows that already exist, without locking any row. Writers of the table
- * have maintained the index since it became write-only.
+ * Online index backfill by bulk ingestion. All rows are read at one timestamp, sorted in index order (spilling to disk
+ * if needed), and ingested as versions older than any concurrent write (`Storage.ingest`). Writers already maintain the
+ * index ('write-only'), so an entry that exists or was deleted is correct, and a missing one belongs to a row that has
+ * not changed since.
  *
- * The rows are read in windows, whose size the storage suggests. Each window is read at one timestamp, sorted in index order and
- * written as one `BulkWrite`. If a row has changed since, its writer has also written or deleted the entry, and the bulk write either
- * leaves that entry alone or fails with a conflict; then the window is read again. A writer that comes later commits later
- * (`Transaction.shareKeys`). An entry that the bulk write rejects is checked and written by a transaction of its own.
+ * In a unique index, two rows may need the same key. If a writer has written or locked that key, the row is rechecked
+ * individually (`index-fill.ts`).
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';
-import {
-  appendIntHandles,
-  type Batch,
-  columnExpressions,
-  type Datum,
-  decodeIntHandle,
-  type EvaluationContext,
-  type EvenPairs,
-  emptyVectors,
-  encodeIntHandle,
-  type FieldType,
-  fieldTypes,
-  type Handle,
-  type IndexCodec,
-  type IndexInfo,
-  indexRange,
-  nullRow,
-  type Operator,
-  type PackedRows,
-  type RowDecoder,
-  recordRange,
-  Sort,
-  type TableInfo,
-} from '../../engine/index.ts';
+import { appendIntHandles, type Batch, columnExpressions, type Datum, decodeIntHandle, type EvaluationContext, type EvenPairs, emptyVectors, encodeIntHandle, type FieldType, fieldTypes, type Handle, type IndexCodec, type IndexInfo, indexRange, nullRow, type Operator, type PackedRows, type RowDecoder, recordRange, Sort, type TableInfo } from '../../engine/index.ts';
 import { type BulkWrite, type Scanner, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import type { TableCodec } from '../table/table-codec.ts';
 import { isEmptyRange } from '../table/table-scan.ts';
 import { TableWriter } from '../table/table-writer.ts';
 
-/** Rows that are read together. */
+/** The number of rows per read. */
 const PAGE_ROWS = 1024;
-/** Entries that are written together, and how many such pieces are on their way to the log. */
+/** The size limits of one ingested batch, and the number of batches in flight. */
 const PIECE = 1024;
 const PIECE_BYTES = 64 * 1024;
 const MAX_UNDER_WAY = 8;
@@ -171,7 +148,10 @@ async function committed(commit: ValueOrPromise<unknown>): Promise<boolean> {
   }
 }
 
-/** What the entries of an index are made of: the columns that `offsets` name, and the handle of the row behind them, as a number where it is one. */
+/**
+ * An operator that outputs the indexed columns (`offsets`) of each row, followed by its handle. An integer handle is
+ * output as a number.
+ */
 class IndexedRows implements Operator {
   readonly output: readonly FieldType[];
   readonly #scanner: Scanner;
@@ -249,17 +229,17 @@ function handleOf(value: Datum): Handle {
   return typeof value === 'string' ? (value as Handle) : encodeIntHandle(value as number | bigint);
 }
 
-/** `start`: where they stand in the keys. */
+/** `start` is the offset of the handle within a record key. */
 function appendCommonHandles(handles: Datum[], { bytes, places, count }: PackedRows, start: number): void {
   for (let at = 0; at < 4 * count; at += 4) handles.push(readBinary(bytes, places[at]! + start, places[at + 1]!));
 }
 
 interface Piece {
   readonly pairs: KvPair[];
-  /** By key, where a key can belong to one row only. */
+  /** For a unique index, the row handle of each key. */
   readonly handles: Map<Key, Handle> | undefined;
   sizeBytes: number;
-  /** The order of the columns is that of the keys but for rows that are equal in it. */
+  /** False if the batch needs sorting. Rows with equal column values may arrive out of key order. */
   isInOrder: boolean;
 }
 
@@ -269,7 +249,7 @@ class EntryWriter {
   readonly #load: IndexLoad;
   readonly #writer: TableWriter;
   readonly #bulk: BulkWrite;
-  /** One row of the table, of which only what the index needs is ever filled in. */
+  /** A reusable row in which only the indexed columns are set. */
   readonly #values: Datum[];
   readonly #offsets: readonly number[];
   #piece: Piece;
@@ -291,7 +271,7 @@ class EntryWriter {
     return { pairs: [], handles: this.codec.index.unique ? new Map() : undefined, sizeBytes: 0, isInOrder: true };
   }
 
-  /** Rows of `IndexedRows`, in the order of the index. */
+  /** Adds rows of `IndexedRows`, which must arrive in index order. */
   async add(batch: Batch): Promise<void> {
     const even = this.codec.encodeEvenly(batch);
     if (even !== undefined) {
@@ -301,7 +281,7 @@ class EntryWriter {
     for (let row = this.#fill(batch, 0); row < batch.length; row = this.#fill(batch, row)) await this.#write();
   }
 
-  /** Until the piece is full; answers the first row that is left. */
+  /** Encodes rows until the batch is full, and returns the first row not consumed. */
   #fill({ length, columns }: Batch, from: number): number {
     const { timeZone } = this.#load.evaluation;
     const handles = columns[columns.length - 1]!.values;
@@ -325,7 +305,7 @@ class EntryWriter {
     return row;
   }
 
-  /** Where only the beginning of a column counts, others may stand between two equal ones. */
+  /** Checks a unique key. With a prefix index, equal keys may not be adjacent. */
   #claim(key: Key, handle: Handle): void {
     const { handles } = this.#piece;
     if (key === this.#lastKey || handles?.has(key) === true)
@@ -341,7 +321,7 @@ class EntryWriter {
   }
 
   async #send(written: Promise<void>): Promise<void> {
-    // Whoever waits for it hears of its failure.
+    // A failure is reported when the promise is awaited later.
     written.catch(() => undefined);
     this.#underWay.push(written);
     if (this.#underWay.length >= MAX_UNDER_WAY) await this.#underWay.shift();
@@ -396,7 +376,7 @@ class EntryWriter {
     await Promise.all(this.#underWay);
   }
 
-  /** Nothing is under way any more, whatever came of it. */
+  /** Resolves when all writes in flight have succeeded or failed. */
   async settled(): Promise<void> {
     await Promise.allSettled(this.#underWay);
   }

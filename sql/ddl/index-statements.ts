@@ -1,4 +1,4 @@
-/** CREATE and DROP INDEX: ALTER TABLE with one action. */
+/** CREATE INDEX and DROP INDEX, which run as an ALTER TABLE with one action. */
 
 import type { AlterTableAction, CreateIndex, DropIndex } from '../../parser/index.ts';
 import { alterTable } from './alter-table.ts';

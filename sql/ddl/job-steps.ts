@@ -1,40 +1,43 @@
 /**
- * What a schema change that goes on beside the writers does next (F1's states; Rae et al., VLDB 2013). Between two steps every
- * gateway works with the newest schema and nobody has an open transaction from before it, so that at most two neighbouring
- * versions are alive: one writer may not know of an index that another one already takes entries out of, but never of one that
- * somebody fills.
+ * The state machine of online schema changes (F1; Rae et al., VLDB 2013). Between two steps, every gateway has loaded
+ * the latest schema and has no older open transaction, so at most two adjacent versions are in use. One writer may not
+ * know an index from which another already deletes entries, but never one into which another inserts them.
  */
 
 import type { SchemaState } from '../../engine/index.ts';
 
 export interface JobPosition {
-  /** 'index' is filled where it lies; a 'copy' of the table is filled from it and from what writers note meanwhile. */
+  /**
+   * An 'index' is backfilled in place. A 'copy' fills a shadow table from the original and from the change log that
+   * writers maintain.
+   */
   readonly kind: 'index' | 'copy';
-  /** Of the new index, or of the notes for the copy; 'none' before the first change. */
+  /** The state of the new index, or of the copy's change log. It is 'none' before the first step. */
   readonly state: SchemaState;
   readonly isFilled: boolean;
-  /** Somebody asked for its end, or it cannot succeed. */
+  /** The job was cancelled or has failed. */
   readonly isGivenUp: boolean;
 }
 
 export type JobStep =
-  /** One change of the schema, and then until nobody writes under an older one. */
+  /** Commit one schema change, then wait until no transaction writes under an older version. */
   | { readonly kind: 'enter'; readonly state: SchemaState }
   | { readonly kind: 'fill' }
-  /** The last change: what was filled is what everybody uses. */
+  /** The final schema change, which makes the index or copy public. */
   | { readonly kind: 'publish' }
-  /** Nothing stays of it. */
+  /** Roll the job back completely. */
   | { readonly kind: 'take-back' }
   | { readonly kind: 'end' };
 
 export function nextStep({ kind, state, isFilled, isGivenUp }: JobPosition): JobStep {
-  // What everybody uses cannot be given up any more.
+  // A public change can no longer be cancelled.
   if (state === 'public') return { kind: 'end' };
   if (isGivenUp) return { kind: state === 'none' ? 'end' : 'take-back' };
   if (isFilled) return { kind: 'publish' };
   switch (state) {
     case 'none':
-      // Notes of changed rows have no readers: whoever does not take them yet harms nobody before the copy begins.
+      // The change log needs no delete-only state: a writer that does not maintain it yet is harmless until the copy
+      // starts.
       return { kind: 'enter', state: kind === 'index' ? 'delete-only' : 'write-only' };
     case 'delete-only':
       return { kind: 'enter', state: 'write-only' };

@@ -1,4 +1,4 @@
-/** What TiDB calls the job of a statement. */
+/** Maps DDL statements to TiDB's job type names. */
 
 import type { AlterTableAction } from '../../parser/index.ts';
 import type { SchemaChange } from '../statement/traits.ts';

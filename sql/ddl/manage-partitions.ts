@@ -1,6 +1,7 @@
 /**
- * ALTER TABLE … ADD, DROP, TRUNCATE, COALESCE, REORGANIZE and REBUILD PARTITION. What goes gives up its key range; rows are
- * copied only where they may belong elsewhere afterwards. All of it in a moment in which nobody writes the table.
+ * ALTER TABLE … ADD, DROP, TRUNCATE, COALESCE, REORGANIZE and REBUILD PARTITION. The key ranges of removed partitions
+ * are discarded, and rows are copied only if they may belong to another partition afterwards. Writers are blocked
+ * throughout.
  */
 
 import type { TableId } from '../../base/index.ts';
@@ -49,11 +50,11 @@ export function isPartitionAction(action: Action): action is PartitionAction {
 
 interface Managed {
   readonly partitioning: PartitioningInfo;
-  /** Partitions whose rows are looked at anew; they lie in none of the new ones. */
+  /** The old partitions whose rows must be redistributed. They are not part of the new partitioning. */
   readonly moved: readonly PartitionInfo[];
 }
 
-/** `table`: as it is now, without writers. Throws what MySQL throws. */
+/** `table` must be current and have no writers. Throws MySQL's errors for invalid actions. */
 export async function managePartitions(
   context: DefinitionContext,
   database: string,
@@ -62,7 +63,7 @@ export async function managePartitions(
 ): Promise<void> {
   const { partitioning } = table;
   if (partitioning === undefined) throw sqlErrors.partitionMgmtOnNonpartitioned();
-  // Tried first with ids that name nothing: what is wrong with the statement shows before anything is written.
+  // A dry run with placeholder ids reports errors before anything is written.
   const planned = manage(context, table, partitioning, action, () => 0);
   if (planned === undefined) return;
   const { storage } = context.catalog;
@@ -79,7 +80,7 @@ export async function managePartitions(
       const made = manage(context, table, partitioning, action, () => schema.allocateId());
       if (made !== undefined) replace(schema, made.partitioning);
     });
-    // Nobody counted the rows that went.
+    // The number of removed rows is unknown, so the row count is invalidated.
     if (action.kind !== 'add-partition') context.catalog.statistics.forget(table.id);
     return;
   }
@@ -111,7 +112,7 @@ function leafIds(partition: PartitionInfo): readonly TableId[] {
   return partition.subpartitions.length === 0 ? [partition.id] : partition.subpartitions.map(({ id }) => id);
 }
 
-/** Undefined where nothing changes. */
+/** Computes the new partitioning, or returns undefined if nothing changes. */
 function manage(
   context: DefinitionContext,
   table: TableInfo,
@@ -199,7 +200,7 @@ function findAll(
   return found;
 }
 
-/** Subpartitions can be named, too. */
+/** Gives the named partitions or subpartitions new, empty key ranges. */
 function truncated(
   table: TableInfo,
   before: PartitioningInfo,
@@ -253,7 +254,7 @@ function reorganized(
   return next;
 }
 
-/** The last of the table's ranges may grow, no other end may move. */
+/** Verifies that the reorganized partitions cover the same range. Only the table's last range may be extended. */
 function checkWholeRange(
   table: TableInfo,
   before: PartitioningInfo,

@@ -1,4 +1,4 @@
-/** Which changes of a table go on beside its writers, and which way. */
+/** Decides whether an ALTER TABLE runs online, and whether as an index backfill or a table copy. */
 
 import type { JobWork } from '../catalog/ddl-job.ts';
 import type { JobNote } from '../catalog/job-recorder.ts';
@@ -15,11 +15,14 @@ export interface Online {
   readonly work: JobWork;
 }
 
-/** Undefined where the change waits for a moment without writers: it needs no rows, or few, or all of them at once. */
+/**
+ * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
+ * rows at once.
+ */
 export async function onlineChange(context: DefinitionContext, change: IndexChange): Promise<Online | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
-  // Rows in partitions are changed in a moment without writers.
+  // Partitioned tables are always altered with writers blocked.
   if (job === undefined || before.partitioning !== undefined || after.partitioning !== undefined) return undefined;
   const underWay = job.job?.work;
   const kind = underWay?.kind ?? kindOf(context, change);
@@ -35,12 +38,13 @@ export async function onlineChange(context: DefinitionContext, change: IndexChan
 function kindOf(context: DefinitionContext, { before, after }: IndexChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
   if (changesIndexesOnly(before, after)) {
-    // Other servers read an index that goes until they know that it does.
+    // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same
+    // step.
     const dropsIndexes = addedIndexes(after, before).length > 0;
     return addsIndexes && !(context.catalog.isShared && dropsIndexes) ? 'index' : undefined;
   }
   if (!needsCopy(before, after) && !addsIndexes) return undefined;
-  // New parents are looked for, and numbers given, in all rows together.
+  // Validating a new foreign key and assigning AUTO_INCREMENT values need all rows at once.
   const isReferring = after.foreignKeys.some(({ name }) => before.foreignKeys.every((old) => old.name !== name));
   const { column } = new RowNumbering(context, before, after);
   return isReferring || column !== undefined ? undefined : 'copy';

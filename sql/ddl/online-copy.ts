@@ -1,4 +1,4 @@
-/** ALTER TABLE that writes each row again, beside the writers of the table. */
+/** Online ALTER TABLE by copying to a shadow table while writes continue. */
 
 import type { TableId } from '../../base/index.ts';
 import {
@@ -21,11 +21,11 @@ import { keepsHandles } from './stored-form.ts';
 import { TableCopier } from './table-copier.ts';
 import { forgetAllocators } from './table-statements.ts';
 
-/** Notes that may be left for the moment without writers. */
+/** Catch-up ends, and writers are blocked for the swap, when a round finds at most this many change log entries. */
 const FEW_NOTES = 64;
 const MAX_ROUNDS = 50;
 
-/** Ranges for a new copy. */
+/** Allocates the key ranges for a new copy. */
 export async function copyWork(catalog: Catalog, { before, after }: IndexChange): Promise<JobWork> {
   const [copyId, notesId, handlesId] = await catalog.change((schema) => [
     schema.reserveId() as TableId,
@@ -43,7 +43,7 @@ export function copyChange(
 ): OnlineChange {
   const { catalog } = context;
   const { copyId, notesId, handlesId } = work;
-  if (copyId === undefined || notesId === undefined) throw new Error('a copy without ranges');
+  if (copyId === undefined || notesId === undefined) throw new Error('table copy job has no key ranges');
   const noted: TableInfo = { ...before, notesId };
   const after: TableInfo = {
     ...draft,
@@ -96,7 +96,7 @@ async function openCopier(
 ): Promise<TableCopier> {
   const evaluation = strictInsert(context.statement.evaluation);
   const { map } = rowMapping(context, from, to, evaluation);
-  // Rows that are copied once more have told their warnings.
+  // A row that is copied again has already raised its warnings.
   const silent = rowMapping(context, from, to, deriveEvaluation(evaluation, { hear: () => undefined }));
   const { storage } = context.catalog;
   return new TableCopier(
@@ -117,7 +117,7 @@ async function openCopier(
   );
 }
 
-/** The largest hidden handle in a copy that was begun. */
+/** Returns the largest hidden row id in a partially filled copy. */
 async function lastRowId({ storage }: Catalog, table: TableInfo): Promise<bigint> {
   if (table.pkIsHandle || table.isCommonHandle) return 0n;
   const scanner = storage.snapshot(await storage.currentTs()).scan(recordRange(table.id), { reverse: true, limit: 1 });

@@ -1,4 +1,4 @@
-/** ADD INDEX beside the writers of a table, and DROP INDEX without waiting for them. */
+/** Online ADD INDEX, and DROP INDEX that does not wait for writers. */
 
 import { isDeepStrictEqual } from 'node:util';
 import { type Key, keyFromBytes, keyToBytes } from '../../base/index.ts';
@@ -12,7 +12,7 @@ import { changeSchema, type DefinitionContext } from './definition-context.ts';
 import { loadIndexes } from './index-load.ts';
 import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
 
-/** Whether the two differ in ordinary indexes only, which are not the primary key. */
+/** Returns whether the two tables differ only in ordinary secondary indexes. */
 export function changesIndexesOnly(before: TableInfo, after: TableInfo): boolean {
   const { indexes, nextIndexId } = before;
   if (!encodeTable({ ...after, indexes, nextIndexId }).equals(encodeTable(before))) return false;
@@ -29,7 +29,7 @@ export function addedIndexes(before: TableInfo, after: TableInfo): readonly Inde
 export interface IndexChange {
   readonly before: TableInfo;
   readonly after: TableInfo;
-  /** Puts `after` in the place of the table as it is now, with all that depends on it. */
+  /** Replaces the current definition with `after`, and updates the objects that depend on it. */
   readonly replace: (schema: SchemaEdit, current: TableInfo, after: TableInfo) => void;
 }
 
@@ -64,7 +64,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
   };
 }
 
-/** Tables that are done in a moment are not worth several changes of the schema. */
+/** Tables with fewer rows are altered quickly, so the online protocol is not worthwhile. */
 const SMALL_ROWS = 1000;
 
 export async function isSmall({ catalog: { storage } }: DefinitionContext, table: TableInfo): Promise<boolean> {
@@ -83,7 +83,10 @@ export async function isSmall({ catalog: { storage } }: DefinitionContext, table
   }
 }
 
-/** Indexes go without waiting for anybody: entries that are no longer kept up are no longer read. */
+/**
+ * Returns whether the change only drops indexes and need not wait for writers. An index is no longer read by the time
+ * it is no longer maintained.
+ */
 export async function mayDropOnline(
   { catalog, job }: DefinitionContext,
   before: TableInfo,
@@ -94,8 +97,8 @@ export async function mayDropOnline(
 }
 
 /**
- * Among several gateways nobody reads the indexes after the first change, and with it they are dropped: where they cannot be
- * forgotten at once, that is left to `UnfinishedChanges`.
+ * Drops indexes. With several gateways, a first schema change makes them write-only, and from then on they count as
+ * dropped. If the second change, which removes them, fails, `UnfinishedChanges` completes it.
  */
 export async function dropIndexes(context: DefinitionContext, change: IndexChange): Promise<number> {
   const { catalog, statement } = context;
@@ -122,7 +125,7 @@ export async function dropIndexes(context: DefinitionContext, change: IndexChang
   return 0;
 }
 
-/** New names, and who may see them. */
+/** Returns the indexes whose name or visibility the statement changes. */
 function changedIndexes({ before, after }: IndexChange): ReadonlyMap<number, IndexInfo> {
   const isNew = (index: IndexInfo): boolean => !before.indexes.some((old) => isDeepStrictEqual(old, index));
   return new Map(after.indexes.filter(isNew).map((index) => [index.id, index]));
@@ -135,7 +138,7 @@ async function forgetIndexes(context: DefinitionContext, change: IndexChange): P
   const changed = changedIndexes(change);
   await changeSchema(context, (schema) => {
     if (!context.catalog.isShared) requireUnchanged(schema, before);
-    // Another server may have changed the table since it was without the indexes.
+    // Another gateway may have changed the table since the indexes became write-only.
     const current = schema.snapshot.tableById(before.id);
     if (current === undefined) return;
     const left = current.indexes.filter(({ id }) => !ids.has(id));
@@ -144,7 +147,7 @@ async function forgetIndexes(context: DefinitionContext, change: IndexChange): P
   });
 }
 
-/** The statement begins anew where another server was faster. */
+/** Makes the statement restart if another gateway has changed the table. */
 export function requireUnchanged({ snapshot }: SchemaEdit, before: TableInfo): void {
   const current = snapshot.tableById(before.id);
   if (current === undefined || !isSameTable(current, before)) throw new TableIsChanging(NO_JOB);

@@ -1,7 +1,6 @@
 /**
- * Runs a schema change beside the writers of its table, step by step as `job-steps.ts` says. Each step is durable before the
- * next one begins, so whoever finds the job without an owner goes on where it stood; when it fails, or somebody asks for its
- * end, all of it is taken back.
+ * Runs an online DDL job through the steps of `job-steps.ts`. Each step is durable before the next begins, so any
+ * gateway can resume an orphaned job. A job that fails or is cancelled is rolled back completely.
  */
 
 import type { KeyRange, TableId } from '../../base/index.ts';
@@ -14,20 +13,20 @@ import { decodeTable, encodeTable } from '../catalog/meta-json.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';
 
-/** How often a running job writes down how far it is, and hears that somebody wants it to end. */
+/** How often a running job persists its progress and checks for cancellation. */
 const REPORT_MS = 500;
 
-/** What one kind of change does in the steps. */
+/** The steps that differ between the kinds of online change. */
 export interface OnlineChange {
   readonly kind: JobPosition['kind'];
-  /** The table as it is while the job is in `state`; without the mark of the job. */
+  /** Returns the table definition for `state`, without the job id. */
   during(state: SchemaState): TableInfo;
-  /** Answers the rows that are done; `report` is for every now and then. */
+  /** Backfills the data and returns the number of rows processed. It calls `report` periodically. */
   fill(
     work: JobWork,
     report: (progress: { readonly rowCount: number; readonly work: JobWork }) => Promise<void>,
   ): Promise<number>;
-  /** The last change of the schema, through `change`, which makes it the job's end. */
+  /** Commits the final schema change through `change`, which also finishes the job. */
   publish(change: (edit: (schema: SchemaEdit) => void | Promise<void>) => Promise<void>): Promise<void>;
 }
 
@@ -43,7 +42,7 @@ export class OnlineJob {
   readonly #change: OnlineChange;
   #reportedMs = 0;
 
-  /** `before` is the table without anything of the job. */
+  /** `before` is the table definition from before the job. */
   constructor(context: OnlineContext, database: string, before: TableInfo, change: OnlineChange) {
     this.#context = context;
     this.#catalog = context.catalog;
@@ -52,7 +51,7 @@ export class OnlineJob {
     this.#change = change;
   }
 
-  /** Answers the rows that it went through. */
+  /** Returns the number of rows processed. */
   async run(work: JobWork): Promise<number> {
     const { job } = this.#context;
     let position: JobPosition = {
@@ -63,7 +62,7 @@ export class OnlineJob {
     };
     let rows = job.job?.rowCount ?? 0;
     job.reach({ state: 'running', work: job.job?.work ?? work });
-    // A process that went down between a change and the end of its wait may have left writers behind.
+    // The previous owner may have crashed after a step but before older writers had finished.
     if (position.state !== 'none') await this.#untilWritersFollow();
     try {
       for (;;) {
@@ -80,7 +79,7 @@ export class OnlineJob {
             return this.#catalog.change(edit, job);
           });
           return rows;
-        } else throw new Error(`no way on from ${position.state}`);
+        } else throw new Error(`online DDL job has no next step in state ${position.state}`);
       }
     } catch (error) {
       if (!(error instanceof JobLost) && !this.#catalog.isClosing) await this.#takeBack(error);
@@ -94,9 +93,9 @@ export class OnlineJob {
     try {
       await takeBack(this.#catalog, job, cause);
     } catch {
-      // Whoever looks for jobs without an owner finds this one, and may bring it to its end: the client must not hear that it failed.
+      // Another gateway may resume the abandoned job and complete it, so the client must not be told that it failed.
       this.#catalog.abandoned.add(job.job.id);
-      throw new JobLost(`job ${job.job.id} could not be taken back (${errorOf(cause).message})`);
+      throw new JobLost(`job ${job.job.id} could not be rolled back (${errorOf(cause).message})`);
     }
   }
 
@@ -132,7 +131,7 @@ export class OnlineJob {
 
   async #fill(work: JobWork, reported: number): Promise<number> {
     const { job } = this.#context;
-    // Without a position it begins anew.
+    // Without a saved position, the backfill restarts from the beginning.
     const before = work.position === undefined ? 0 : reported;
     await job.report(this.#catalog.storage, { schemaState: 'write-reorganization' });
     this.#reportedMs = this.#nowMs();
@@ -149,7 +148,7 @@ export class OnlineJob {
   }
 }
 
-/** The fill reports a state of its own; to writers it is 'write-only'. */
+/** The backfill reports 'write-reorganization', which writers treat as 'write-only'. */
 function enteredState({ schemaState }: DdlJob): SchemaState {
   return schemaState === 'write-reorganization' ? 'write-only' : schemaState;
 }
@@ -167,13 +166,13 @@ export function workOf(kind: JobWork['kind'], before: TableInfo): JobWork {
   return { kind, before: JSON.parse(encodeTable(before).toString()) as unknown };
 }
 
-/** What the record says of a failure. */
+/** Converts a failure to the form stored in the job record. */
 export function errorOf(cause: unknown): { readonly errno: number; readonly message: string } {
   const { errno, message } = cause instanceof SqlError ? cause : sqlErrors.unknownError(String(cause));
   return { errno, message };
 }
 
-/** Ends a job as if it had never begun, whoever began it; what it has written is destroyed later. */
+/** Rolls back a job, whichever gateway started it. Its data is deleted later. */
 export async function takeBack(catalog: Catalog, note: JobNote, cause: unknown): Promise<void> {
   const { job } = note;
   if (job === undefined) return;
@@ -185,11 +184,11 @@ export async function takeBack(catalog: Catalog, note: JobNote, cause: unknown):
     const current = [...(database?.tables.values() ?? [])].find((table) => table.job === job.id);
     if (database === undefined || current === undefined || job.work === undefined) return;
     const before = tableBefore(job);
-    // Ids are not used again: somebody may still write under them for a moment.
+    // Ids are not reused, because other gateways may briefly still write under them.
     schema.putTable(database.info, { ...before, nextIndexId: current.nextIndexId, nextColumnId: current.nextColumnId });
     for (const range of leftovers(job, before, current)) schema.discard(range);
   }, note);
-  // The table is gone, or never knew of it.
+  // The table was dropped or never had the job, so only the job record is updated.
   if (note.job?.state !== 'rollback done') await note.report(catalog.storage, {});
 }
 

@@ -1,4 +1,4 @@
-/** PARTITION BY: from syntax to what the schema keeps, with all that MySQL asks of it. */
+/** Builds the partitioning metadata from a PARTITION BY clause, and validates it by MySQL's rules. */
 
 import type { TableId } from '../../base/index.ts';
 import {
@@ -34,7 +34,7 @@ export const MAX_PARTITIONS = 8192;
 
 type Partitioned = Pick<TableInfo, 'name' | 'columns' | 'indexes'>;
 
-/** `nextId` names a key range. Throws what MySQL throws. */
+/** `nextId` allocates the id of a key range. Throws MySQL's errors for invalid definitions. */
 export function buildPartitioning(
   context: DefinitionContext,
   node: ddl.Partitioning,
@@ -83,7 +83,7 @@ function listingOf(hasNames: boolean, count: number | undefined): PartitionListi
   return count === undefined ? 'nothing' : 'number';
 }
 
-/** What must hold of the whole, however it came about. */
+/** Validates a complete partitioning, whether new or altered. */
 export function checkPartitioning(table: Partitioned, partitioning: PartitioningInfo): void {
   if (partitionLeaves(partitioning).length > MAX_PARTITIONS) throw sqlErrors.tooManyPartitions();
   checkNames(partitioning);
@@ -182,7 +182,7 @@ export class PartitionBuilder {
     });
   }
 
-  /** The columns that values are of; one without a column for a function. */
+  /** Returns the columns that partition values are compared with, or one undefined item for a partition function. */
   #types(rule: PartitionRule): readonly (ColumnInfo | undefined)[] {
     if (rule.expression !== undefined) return [undefined];
     return rule.columns.map((name) => this.#table.columns.find((column) => column.name === name));
@@ -218,7 +218,7 @@ export class PartitionBuilder {
     }
   }
 
-  /** 1654 for what the column cannot have, or has in another form only. */
+  /** Converts a value to the column's type. Throws 1654 if it has the wrong type or does not fit. */
   #columnValue(value: Datum, type: FieldType, column: ColumnInfo): Datum {
     const isText = type.class === 'string' || type.class === 'bytes';
     const wantsText = column.type.class !== 'int';
@@ -263,7 +263,7 @@ function checkValues(table: Partitioned, partitioning: PartitioningInfo): void {
   if (method === 'list' && listed.size < count) throw sqlErrors.multipleDefConstInListPart();
 }
 
-/** Each partition looks for duplicates among its own rows. */
+/** Every unique key must include all partition columns, because uniqueness is checked per partition. */
 export function checkUniqueKeys(table: Partitioned, partitioning: PartitioningInfo): void {
   const { offsets } = partitionFunction({ ...(table as TableInfo), partitioning });
   const holdsAll = ({ columns }: IndexInfo): boolean =>
@@ -274,7 +274,10 @@ export function checkUniqueKeys(table: Partitioned, partitioning: PartitioningIn
   }
 }
 
-/** Undefined, with a warning, while a server of an earlier version is in the cluster: it would make an ordinary table. */
+/**
+ * Returns the clause, or undefined with a warning while some gateway is too old to support partitions. The table is
+ * then not partitioned.
+ */
 export async function knownPartitioning(
   { catalog, statement }: DefinitionContext,
   node: ddl.Partitioning,

@@ -1,4 +1,4 @@
-/** Options behind the name of a partition: read, and shown again. */
+/** Parses the options of a partition definition. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';

@@ -1,4 +1,4 @@
-/** What may decide where a row belongs: MySQL's rules for partition functions and for lists of columns. */
+/** MySQL's rules for partition functions and partition column lists. */
 
 import { type ColumnInfo, type FieldType, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { Expression, Identifier } from '../../parser/index.ts';
@@ -9,7 +9,7 @@ import { engineOf } from './table-options.ts';
 
 const MAX_COLUMNS = 16;
 
-/** What functions take: anything else would depend on the session. */
+/** The argument types that each function allows. With any other type, the result would depend on the session. */
 type Moment = 'date' | 'time' | 'datetime' | 'timestamp';
 
 const ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
@@ -33,7 +33,7 @@ const ARGUMENTS: Readonly<Record<string, readonly Moment[]>> = {
   yearweek: ['date', 'datetime'],
 };
 
-/** Units of EXTRACT by what they are taken of; weeks depend on a variable. */
+/** The argument types for each EXTRACT unit. WEEK is missing because it depends on a system variable. */
 const UNITS: Readonly<Record<string, readonly Moment[]>> = {
   year: ['date', 'datetime'],
   year_month: ['date', 'datetime'],
@@ -114,7 +114,7 @@ function isLarge(type: FieldType): boolean {
 
 const COLUMN_TYPES = /^(tinyint|smallint|mediumint|int|bigint|date|datetime|time|char|varchar|binary|varbinary)$/;
 
-/** Answers the names as they were defined. Throws 1488, 1502, 1652, 1655 and 1659. */
+/** Returns the column names as spelled in the table. Throws 1488, 1502, 1652, 1655 or 1659. */
 export function checkPartitionColumns(
   table: Pick<TableInfo, 'columns' | 'indexes'>,
   names: readonly Identifier[],

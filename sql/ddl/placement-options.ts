@@ -1,4 +1,4 @@
-/** PLACEMENT POLICY of databases, tables and partitions. */
+/** Resolves the PLACEMENT POLICY option of databases, tables and partitions. */
 
 import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -6,18 +6,18 @@ import { newestPolicies, policyNamed } from '../catalog/policy-store.ts';
 import { withPolicy } from '../placement/placed-table.ts';
 import type { DefinitionContext } from './definition-context.ts';
 
-/** What the statement says about it; no policy takes the former away. */
+/** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {
   readonly policy: { readonly id: number; readonly name: string } | undefined;
 }
 
-/** The context of a statement that may name policies. */
+/** Loads the policies into the context if the statement may name one. */
 export async function withPolicies(context: DefinitionContext): Promise<DefinitionContext> {
   if (!/placement/i.test(Buffer.from(context.source).toString('latin1'))) return context;
   return { ...context, policies: await newestPolicies(context.catalog.storage) };
 }
 
-/** Undefined where nothing is to change. Throws 8239. */
+/** Returns undefined if the option is to be ignored. Throws 8239 for an unknown policy. */
 export function chosenPolicy(context: DefinitionContext, reference: ddl.PolicyReference): ChosenPolicy | undefined {
   const { statement, policies = new Map(), catalog } = context;
   const { name, isInComment } = reference;
@@ -33,7 +33,7 @@ export function chosenPolicy(context: DefinitionContext, reference: ddl.PolicyRe
   }
   const policy = policyNamed(policies, name);
   if (catalog.placement?.isEffective !== true) {
-    const message = `Placement policy '${policy.name}' is kept, and has no effect as long as there is a single store`;
+    const message = `Placement policy '${policy.name}' is saved, but has no effect while there is only one store`;
     statement.warn({ level: 'Note', errno: 1105, message });
   }
   return { policy };
@@ -52,7 +52,7 @@ function lastReference(options: readonly ddl.TableOption[]): ddl.PolicyReference
   return options.findLast((option) => option.kind === 'placement-policy')?.policy;
 }
 
-/** The options with the policy that others name. */
+/** Returns `options` with the policy that `given` names, if any. */
 export function optionsPlaced(
   context: DefinitionContext,
   options: TableInfo['options'],
@@ -63,7 +63,7 @@ export function optionsPlaced(
   return chosen === undefined ? options : withPolicy(options, chosen.policy?.name);
 }
 
-/** A new table takes the policy of its database where its definition names none. Throws 8006 for temporary ones. */
+/** A new table inherits the policy of its database unless it names one. Throws 8006 if a temporary table names one. */
 export function newOptionsPlaced(
   context: DefinitionContext,
   options: TableInfo['options'],

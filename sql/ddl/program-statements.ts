@@ -23,7 +23,7 @@ const MAX_NAME = 64;
 const MAX_USER = 32;
 const MAX_HOST = 255;
 
-/** `currentUser`: of whom a program is that names nobody. Throws 1470. */
+/** Returns the definer, which defaults to `currentUser`. Throws 1470 if a name is too long. */
 export function definerOf(definer: ast.AccountName | undefined, currentUser: string): string {
   if (definer?.kind !== 'account') return currentUser;
   const { user, host } = definer;
@@ -32,7 +32,7 @@ export function definerOf(definer: ast.AccountName | undefined, currentUser: str
   return `${user}@${host}`;
 }
 
-/** Programs of one kind share their names, but for case. */
+/** Finds a stored program. Names are case-insensitive, and each kind has its own namespace. */
 function find(schema: SchemaEdit, database: string, kind: ProgramKind, name: string): ProgramInfo | undefined {
   const key = programKey(kind, name);
   return schema.programs(database).find((program) => programKey(program.kind, program.name) === key);
@@ -127,7 +127,7 @@ function commentOf(definition: ast.ProgramDefinition): string {
   return definition.kind === 'event' ? (definition.comment ?? '') : '';
 }
 
-/** Throws what the type of a function's answer has against itself. */
+/** Builds a routine's metadata. Throws if a function's return type is invalid. */
 export function routineInfo(definition: ast.RoutineDefinition, name: string, collation: string): RoutineInfo {
   const { characteristics, returns, parameterText } = definition;
   const type = returns && declaredType(name, returns, { databaseCollation: collation });
@@ -140,7 +140,10 @@ export function routineInfo(definition: ast.RoutineDefinition, name: string, col
   };
 }
 
-/** Statement-based logs could not repeat what such a function does; MySQL asks in any case. Throws 1418 and 1419. */
+/**
+ * Rejects routines that are unsafe for statement-based logging. MySQL checks this for every binlog format. Throws 1418
+ * or 1419.
+ */
 function checkLogging({ statement }: DefinitionContext, definition: ast.ProgramDefinition): void {
   const isOn = (name: string): boolean => [1, 'ON'].includes(statement.variable(name).value as number | string);
   if (!isOn('log_bin') || isOn('log_bin_trust_function_creators')) return;
@@ -178,7 +181,7 @@ function triggerInfo({ time, event }: ast.TriggerDefinition, table: TableInfo | 
   };
 }
 
-/** Numbers the triggers of one time and event anew, the last one created in its place. Throws 3011. */
+/** Inserts a new trigger into the firing order for its timing and event, and renumbers the others. Throws 3011. */
 function orderTriggers(
   schema: SchemaEdit,
   database: Parameters<SchemaEdit['putProgram']>[0],
@@ -206,7 +209,7 @@ function orderTriggers(
   }
 }
 
-/** Triggers go with their table. */
+/** Drops the triggers of a table that is being dropped. */
 export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
@@ -288,7 +291,7 @@ export async function dropProgram(context: DefinitionContext, node: ast.DropProg
     if (!isPlace && kind === 'trigger') throw sqlErrors.badDb(database);
     const program = isPlace ? find(schema, database, kind, name) : undefined;
     if (program === undefined) {
-      // One of the server's own.
+      // A built-in program cannot be dropped, so this throws an access error.
       if (schema.snapshot.program(kind, database, name) !== undefined) databaseFor(schema, context, database);
       const error = missing(kind, database, name);
       if (!node.ifExists) throw error;
@@ -300,7 +303,7 @@ export async function dropProgram(context: DefinitionContext, node: ast.DropProg
   });
 }
 
-/** Whose table a trigger is on only the trigger tells. */
+/** Checks the TRIGGER privilege. The table is known only after the trigger has been looked up. */
 function checkTriggerRight(
   { statement }: DefinitionContext,
   schema: SchemaEdit,

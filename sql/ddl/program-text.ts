@@ -1,4 +1,4 @@
-/** SHOW CREATE of stored programs, and their definitions as the binlog has them. */
+/** Formats stored programs for SHOW CREATE and for the binlog. */
 
 import type { FieldType, TimeZone } from '../../engine/index.ts';
 import { DateTime } from '../../engine/index.ts';
@@ -18,13 +18,13 @@ function accountText(account: string, quote = quoteIdentifier): string {
   return `${quote(account.slice(0, at))}@${quote(account.slice(at + 1))}`;
 }
 
-/** Under the sql_mode of the program, with which the text has to be read. */
+/** Returns the identifier quoting for the program's sql_mode, under which the text will be parsed. */
 function quotingOf({ sqlMode }: ProgramInfo): typeof quoteIdentifier {
   if (!sqlMode.split(',').includes('ANSI_QUOTES')) return quoteIdentifier;
   return (name) => `"${name.replaceAll('"', '""')}"`;
 }
 
-/** The type of a function's answer, as it is shown and read again. */
+/** Formats a function's return type for display and for later parsing. */
 export function returnsText(type: FieldType): string {
   const isText = type.class === 'string' || type.class === 'enum' || type.class === 'set';
   if (!isText) return typeText(type);
@@ -33,7 +33,7 @@ export function returnsText(type: FieldType): string {
   return `${typeText(type)} CHARSET ${name}${collate}`;
 }
 
-/** `table`: the name of a trigger's. */
+/** `table` is the name of a trigger's table. */
 export function showCreateProgram(program: ProgramInfo, table: string | undefined, zone: TimeZone): string {
   const { kind, name, definer, body, comment, routine, trigger, event } = program;
   const quote = quotingOf(program);
@@ -49,7 +49,7 @@ export function showCreateProgram(program: ProgramInfo, table: string | undefine
   return head + routineText(routine, comment, body);
 }
 
-/** Behind the name. */
+/** Formats the part of a routine definition that follows its name. */
 function routineText(routine: RoutineInfo, comment: string, body: string): string {
   const { parameters, returns, isDeterministic, dataAccess, security } = routine;
   const lines = [
@@ -87,8 +87,8 @@ const AS_WRITTEN = new RegExp(
 );
 
 /**
- * What a replica is told, as MySQL has it: the definer in the statement, whoever applies it. Triggers and events follow as they
- * were written, routines as they are shown.
+ * Returns the CREATE statement for the binlog. As in MySQL it has an explicit definer. Triggers and events are logged
+ * as written, and routines in SHOW CREATE form.
  */
 export function loggedDefinition(node: CreateProgram, definer: string, text: string, routine?: RoutineInfo): string {
   const { type, ifNotExists, name, body, definition } = node;

@@ -1,11 +1,14 @@
-/** Columns of tables and views that come out of a query. */
+/** Derives the columns of CREATE TABLE … SELECT and of views from a query's output. */
 
 import { type ColumnInfo, declaredType, type FieldType, fieldTypes, implicitDefault } from '../../engine/index.ts';
 import type { OutputColumn } from '../binder/block.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { takesNoConstant } from './column-definition.ts';
 
-/** The column with what else its source says; the value of an expression that is never NULL has a zero for default. */
+/**
+ * Copies the default, comment and ON UPDATE of the source column. A NOT NULL expression gets its type's implicit
+ * default.
+ */
 export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { origin }: OutputColumn): ColumnInfo {
   const column = { ...defined, namesCollation: undefined };
   const table = origin && catalog.table(origin.database, origin.table);
@@ -15,7 +18,7 @@ export function withSource(catalog: CatalogSnapshot, defined: ColumnInfo, { orig
   return { ...column, default: given, comment, onUpdateNow, namesCollation };
 }
 
-/** Longer texts that are computed become TEXT and BLOB columns. */
+/** Computed strings longer than this become TEXT or BLOB columns. */
 const MAX_COMPUTED_LENGTH = 512;
 
 export function storedType({ origin, column, isExtreme = false }: OutputColumn): FieldType {

@@ -1,4 +1,4 @@
-/** What a foreign key demands of its two tables, whichever of them a statement makes or changes. */
+/** Validates foreign keys when either the child or the parent table is created or altered. */
 
 import {
   type ColumnInfo,
@@ -22,8 +22,9 @@ export function foreignKeyChecks(context: DefinitionContext): boolean {
 }
 
 /**
- * The table with its own keys checked against their parents; `before` is the table that it replaces. Throws 1824 for a
- * parent that is not there (unless foreign_key_checks is off), 3734, 3780 and 1822 for one that does not fit.
+ * Validates a table's foreign keys against their parents, and returns the table with them resolved. `before` is the
+ * table that it replaces. Throws 1824 for a missing parent (unless foreign_key_checks is off), and 3734, 3780 or 1822
+ * for an incompatible one.
  */
 export function checkReferences(
   context: DefinitionContext,
@@ -49,7 +50,7 @@ export function checkReferences(
   return { ...table, foreignKeys };
 }
 
-/** Names of foreign keys (1826) and of checks (3822) are taken once in a database. */
+/** Names of foreign keys (1826) and of checks (3822) must be unique within a database. */
 export function checkConstraintNames(
   schema: SchemaEdit,
   database: string,
@@ -82,7 +83,7 @@ function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
 
 const CHANGING: ReadonlySet<ForeignKeyInfo['onDelete']> = new Set(['CASCADE', 'SET NULL', 'SET DEFAULT']);
 
-/** Referential actions need columns that can take what they write. */
+/** Verifies that the child columns can accept what the referential actions write. */
 function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
   const { name: constraint, onDelete, onUpdate } = key;
   for (const name of key.columns) {
@@ -104,7 +105,7 @@ function checkOwnColumns(table: TableInfo, key: ForeignKeyInfo): void {
   }
 }
 
-/** Checks and stored generated columns are not looked at when a parent changes its children. */
+/** Referential actions do not re-evaluate checks or stored generated columns, so none may depend on the column. */
 function checkMayChange(table: TableInfo, { name }: ColumnInfo, constraint: string): void {
   const uses = (text: string): boolean => columnsOfText(text).has(name.toLowerCase());
   const check = table.checks.find(({ text }) => uses(text));
@@ -129,7 +130,7 @@ function checkPair(child: TableInfo, key: ForeignKeyInfo, parent: TableInfo): vo
   if (findIndex(parent, offsets) === undefined) throw sqlErrors.fkNoIndexParent(key.name, parent.name);
 }
 
-/** An index whose leading columns are `offsets`, in that order and whole. */
+/** Returns an index that starts with the full columns `offsets`, in that order. */
 export function findIndex(table: TableInfo, offsets: readonly number[]): IndexInfo | undefined {
   return table.indexes.find(
     (index) =>
@@ -141,7 +142,10 @@ export function findIndex(table: TableInfo, offsets: readonly number[]): IndexIn
   );
 }
 
-/** By storage form, as InnoDB compares them: ENUM and TINYINT UNSIGNED are alike, INT and BIGINT are not. */
+/**
+ * Compares column types by storage format, as InnoDB does: ENUM matches TINYINT UNSIGNED, but INT does not match
+ * BIGINT.
+ */
 function isComparable({ type: child }: ColumnInfo, { type: parent }: ColumnInfo): boolean {
   const [left, right] = [storedForm(child), storedForm(parent)];
   return left === right && (left !== 'text' || child.collation.name === parent.collation.name);
@@ -174,7 +178,7 @@ function storedForm(type: ColumnInfo['type']): string {
   }
 }
 
-/** Throws 1553 when a changed table has lost the index that served one of its own keys. */
+/** Throws 1553 if the change drops the index that one of the table's foreign keys needs. */
 export function checkOwnIndexes(before: TableInfo, after: TableInfo): void {
   for (const key of after.foreignKeys) {
     if (findIndex(after, offsetsOf(after, key.columns)) !== undefined) continue;
@@ -184,11 +188,11 @@ export function checkOwnIndexes(before: TableInfo, after: TableInfo): void {
   }
 }
 
-/* ------------------------------------------------------------------ seen from the parent */
+/* ---- changes to the parent table ---- */
 
 /**
- * Keys of other tables that refer to a changed one: they follow its columns' new names and are checked like new ones.
- * Throws 1829 for a dropped column and 1553 for the last index that served a key.
+ * Updates and revalidates the foreign keys of other tables that reference an altered table. Throws 1829 if a referenced
+ * column is dropped, and 1553 if the last suitable index is.
  */
 export function updateReferencing(schema: SchemaEdit, database: string, before: TableInfo, after: TableInfo): void {
   for (const { database: childDatabase, table: child } of schema.snapshot.referencing(database, before.name)) {
@@ -210,7 +214,7 @@ export function updateReferencing(schema: SchemaEdit, database: string, before: 
   }
 }
 
-/** The key with the referenced columns under their new names; the key itself when none was renamed. */
+/** Returns the foreign key with the new names of its referenced columns, or the same object if none was renamed. */
 function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, child: string): ForeignKeyInfo {
   const referencedColumns = key.referencedColumns.map((name) => {
     const old = columnNamed(before, name);
@@ -222,7 +226,7 @@ function withNewNames(key: ForeignKeyInfo, before: TableInfo, after: TableInfo, 
   return referencedColumns.every((name, i) => name === key.referencedColumns[i]) ? key : { ...key, referencedColumns };
 }
 
-/** Keys that were waiting for a table of this name fit it, or it is not made. */
+/** Verifies that a new table is compatible with existing foreign keys that already reference its name. */
 export function checkWaitingReferences(schema: SchemaEdit, database: string, table: TableInfo): void {
   for (const { tables } of schema.databases().values()) {
     for (const child of tables.values()) {

@@ -1,4 +1,4 @@
-/** Rows of a table in the form that they have after a change of it. */
+/** Converts rows from a table's old definition to its new one during ALTER TABLE. */
 
 import {
   type ColumnInfo,
@@ -63,7 +63,10 @@ export function rowMapping(
   return { map, numbering };
 }
 
-/** Unlike in an INSERT, where a number is the place of a member, a DOUBLE gives up digits, and JSON needs a CAST. */
+/**
+ * Returns whether the value is converted through its string form. In an INSERT, by contrast, a number selects an ENUM
+ * or SET member, a DOUBLE is rounded to fit, and JSON needs a CAST.
+ */
 function goesByText(from: FieldType, to: FieldType): boolean {
   switch (to.class) {
     case 'json':
@@ -85,7 +88,10 @@ function assignerOf(from: FieldType, column: ColumnInfo): ReturnType<typeof colu
   return (evaluation, value, number) => assign(evaluation, value === null ? null : text(value), number);
 }
 
-/** In a column that takes none from now on. Throws in strict mode: 1265 where MySQL copies the table, and else 1138. */
+/**
+ * Returns the replacement for NULL in a column that becomes NOT NULL. In strict mode it throws 1265 if MySQL would copy
+ * the table, and 1138 otherwise.
+ */
 function insteadOfNull(
   { name, type }: ColumnInfo,
   evaluation: EvaluationContext,

@@ -32,12 +32,12 @@ export function showCreateDatabase(
   return `CREATE DATABASE ${exists}${quoteIdentifier(info.name)} /*!40100 DEFAULT CHARACTER SET ${info.charset}${collate} */ /*!80016 DEFAULT ENCRYPTION='N' */`;
 }
 
-/** Only TiDB reads it; '' where there is no policy. */
+/** Formats a placement policy as a comment that only TiDB executes, or '' if there is none. */
 function placementText(policy: string | undefined): string {
   return policy === undefined ? '' : ` /*T![placement] PLACEMENT POLICY=${quoteIdentifier(policy)} */`;
 }
 
-/** With its placement policy. */
+/** Like `showCreateDatabase`, but includes the placement policy. */
 export function showPlacedDatabase(
   info: Pick<DatabaseInfo, 'name' | 'charset' | 'collation' | 'placement'>,
   ifNotExists: boolean,
@@ -45,12 +45,12 @@ export function showPlacedDatabase(
   return `${showCreateDatabase(info, ifNotExists)}${placementText(info.placement?.name)}`;
 }
 
-/** With the placement policies of the table and its partitions. */
+/** Like `showCreateTable`, but includes the placement policies of the table and its partitions. */
 export function showPlacedTable(database: string, table: TableInfo, nextId: bigint): string {
   return createText(database, table, nextId, placementText);
 }
 
-/** `nextId`: the AUTO_INCREMENT value to show; 1 shows none. */
+/** `nextId` is the AUTO_INCREMENT value to show. It is omitted if it is 1. */
 export function showCreateTable(database: string, table: TableInfo, nextId: bigint): string {
   return createText(database, table, nextId, () => '');
 }
@@ -76,7 +76,10 @@ function createText(
   return `CREATE ${kind} ${quoteIdentifier(table.name)} (\n${body}\n) ${tableOptions(table, nextId)}${placement(policyOf(table))}${partitions}`;
 }
 
-/** What CREATE TABLE says behind the name of a table that is like `table`, in a database whose collation needs no word. */
+/**
+ * Returns the part of CREATE TABLE after the name, for a copy of `table`. The collation is omitted if it is the
+ * database's default.
+ */
 export function showTableLike(table: TableInfo, database: Pick<DatabaseInfo, 'collation'> | undefined): string {
   const text = showCreateTable('', { ...table, foreignKeys: [] }, 1n);
   const shown = text.slice(text.indexOf(' (\n') + 1);
@@ -162,13 +165,13 @@ export function columnLine(table: TableInfo, column: ColumnInfo): string {
   return parts.join(' ');
 }
 
-/** What is not the table's is named, and so is what the column's definition named. */
+/** The character set and collation are shown if they differ from the table's or were declared explicitly. */
 function collationParts(table: TableInfo, { type, namesCollation }: ColumnInfo): string[] {
   const { name: charset, defaultCollation } = type.charset;
   const shown: string[] = [];
   if (type.collation.name !== table.collation || namesCollation === true) shown.push(`CHARACTER SET ${charset}`);
   const isNamed = type.collation.name !== defaultCollation || namesCollation === true;
-  // Its default has not always been the same.
+  // The default collation of utf8mb4 differs between MySQL versions, so it is always shown.
   const isModern = charset === 'utf8mb4' && shown.length > 0;
   if (isNamed || isModern) shown.push(`COLLATE ${type.collation.name}`);
   return shown;
@@ -199,7 +202,7 @@ export function defaultParts(column: ColumnInfo): string[] {
   return [`DEFAULT ${quoteText(text)}`];
 }
 
-/** As text where the bytes are one. */
+/** Prints bytes as a string if they are valid UTF-8, and otherwise in hex. */
 function bytesText(value: Uint8Array): string {
   const bytes = Buffer.from(value);
   const text = bytes.toString('utf8');
@@ -246,7 +249,7 @@ export function foreignKeyClause(database: string, key: ForeignKeyInfo): string 
 
 /* ------------------------------------------------------------------ views */
 
-/** With its database the view and its tables have theirs before their names. */
+/** If `database` is given, the view and its tables are printed with qualified names. */
 export function showCreateView(name: string, view: ViewInfo, database?: string): string {
   const [user = '', host = ''] = view.definer.split('@');
   const check = view.checkOption === 'NONE' ? '' : ` WITH ${view.checkOption} CHECK OPTION`;

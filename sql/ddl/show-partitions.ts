@@ -8,7 +8,7 @@ import { quoteIdentifier } from '../plan/quoting.ts';
 
 type PlacementText = (policy: string | undefined) => string;
 
-/** The comment behind the options of the table; `placement` tells of the policy of a partition. */
+/** Returns the versioned comment that follows the table options. `placement` formats a partition's policy. */
 export function partitionText(partitioning: PartitioningInfo, placement: PlacementText): string {
   const { subpartitions, partitions, listing, subpartitionListing } = partitioning;
   const isByColumns = partitioning.columns.length > 0 && partitioning.method !== 'key';
@@ -23,7 +23,7 @@ export function partitionText(partitioning: PartitioningInfo, placement: Placeme
     const shown = partitions.map((partition) => {
       const text = definitionText(partitioning, partition, showsParts);
       const placed = placement(policyOf(partition));
-      // Comments do not lie in each other.
+      // Comments cannot nest, so the outer one is closed and reopened.
       return placed === '' ? text : `${text} */${placed} /*!${version} `;
     });
     lines.push(`(${shown.join(',\n ')})`);
@@ -67,7 +67,7 @@ function optionsText({ options, comment }: PartitionPart): string {
 const PLAIN = /^[\w$]*[a-z_$][\w$]*$/i;
 const KEYWORDS: ReadonlySet<string> = new Set([...RESERVED_WORDS, ...NONRESERVED_WORDS]);
 
-/** Quoted only where it has to be. */
+/** Quotes the name only if necessary. */
 function partitionName(name: string): string {
   return PLAIN.test(name) && !KEYWORDS.has(name.toUpperCase()) ? name : quoteIdentifier(name);
 }

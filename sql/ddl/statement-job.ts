@@ -1,4 +1,4 @@
-/** What the record of a job says of the statement behind it. */
+/** Builds the statement fields of a DDL job record: type, SQL text and session settings. */
 
 import type { Datum } from '../../engine/index.ts';
 import { statementSource, withoutVersionedComments } from '../../parser/index.ts';
@@ -8,7 +8,7 @@ import type { SchemaChange } from '../statement/traits.ts';
 import type { DefinitionContext } from './definition-context.ts';
 import { jobTypeOf } from './job-types.ts';
 
-/** System variables that the meaning of a definition depends on. */
+/** The system variables that affect the meaning of DDL. */
 const VARIABLES = [
   'sql_mode',
   'time_zone',
@@ -23,17 +23,17 @@ const VARIABLES = [
   'auto_increment_increment',
   'auto_increment_offset',
   'lc_time_names',
-  // Whether the binlog has it, and under which GTID.
+  // These determine whether the statement is logged, and under which GTID.
   'sql_log_bin',
   'gtid_next',
 ] as const;
 
-/** Beside them: the statement reads temporary tables. */
+/** A pseudo-variable that is set if the statement reads temporary tables. */
 export const OWN_TABLES = 'own_tables';
 
 const MICROS = 1000;
 
-/** What a statement is understood under, as its record has it. */
+/** Returns the session settings to store in the job record. */
 export function settingsOf(
   variable: (name: string) => Datum,
   database: string | null,
@@ -64,7 +64,7 @@ export function noteOf(
   const createMs = Math.floor(micros / MICROS);
   const { sqlMode } = context.evaluation;
   const written = statementSource(source, statement, sqlMode);
-  // The binlog gives a view a new head, which would cut through its comments.
+  // The binlog rewrites the header of CREATE VIEW, which would break versioned comments.
   const query = statement.kind === 'create-view' ? withoutVersionedComments(written, sqlMode) : written;
   return new JobNote({
     type: jobTypeOf(statement),

@@ -1,9 +1,9 @@
-/** What a change of a table asks of its rows: nothing, or that each is written again. */
+/** Decides whether an ALTER TABLE changes only metadata or must rewrite every row. */
 
 import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 
-/** Values of both types are stored alike, in rows and in keys. */
+/** Returns whether existing values are valid for the new type without conversion, in rows and in indexes. */
 export function sameForm(old: FieldType, next: FieldType): boolean {
   if (old.class !== next.class || old.collation !== next.collation) return false;
   if (old.name === 'varchar' && next.name === 'char') return false;
@@ -25,7 +25,7 @@ export function sameForm(old: FieldType, next: FieldType): boolean {
   }
 }
 
-/** Any geometry of the old column may be in the new one. */
+/** Returns whether the new column accepts every geometry that the old one does. */
 function isKept(old: FieldType['geometry'], next: NonNullable<FieldType['geometry']>): boolean {
   const isKind = next.kind === 'geometry' ? old !== undefined : old?.kind === next.kind;
   return isKind && (next.srid === undefined || old?.srid === next.srid);
@@ -50,7 +50,7 @@ export function needsCopy(before: TableInfo, after: TableInfo): boolean {
   });
 }
 
-/** A column that decides on partitions has another type: the same value may belong elsewhere. */
+/** Returns whether a partition column changes type, which may move rows to other partitions. */
 function mayMoveRows(before: TableInfo, after: TableInfo): boolean {
   if (after.partitioning === undefined) return false;
   return partitionFunction(after).offsets.some((offset) => {
@@ -64,7 +64,7 @@ function isSameType(old: FieldType, next: FieldType | undefined): boolean {
   return old.name === next?.name && old.length === next.length && old.collation === next.collation;
 }
 
-/** Whether MySQL copies the table for such a change, too: the answer of ALTER TABLE counts the rows it copied. */
+/** Returns whether MySQL would copy the table for this change. Only then does ALTER TABLE report a row count. */
 export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
   if (partitionNames(before) !== partitionNames(after)) return true;
   return after.columns.some((column) => {
@@ -77,19 +77,19 @@ export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
   });
 }
 
-/** The copy of a table has the same partitions under other ids. */
+/** Describes the partitioning without its ids, which differ in a copy. */
 function partitionNames({ partitioning }: TableInfo): string {
   if (partitioning === undefined) return '';
   const { partitions, ...rules } = partitioning;
   return JSON.stringify([rules, partitions.map(({ name, values }) => [name, values])]);
 }
 
-/** An expression other than the current time has a value per row. */
+/** Returns whether the default is evaluated per row, which is true of every expression except CURRENT_TIMESTAMP. */
 export function isVolatileDefault(column: ColumnInfo): boolean {
   return column.default.kind === 'expression' && column.default.text.startsWith('(');
 }
 
-/** Rows have the same handles in both. */
+/** Returns whether rows have the same handles in both tables. */
 export function keepsHandles(before: TableInfo, after: TableInfo): boolean {
   if (before.pkIsHandle !== after.pkIsHandle || before.isCommonHandle !== after.isCommonHandle) return false;
   if (!before.pkIsHandle && !before.isCommonHandle) return true;

@@ -28,7 +28,7 @@ function isSameOnReplica(expression: ast.Expression): boolean {
   });
 }
 
-/** Logs the computed schedule in place of expressions that a replica cannot evaluate, and the definer of ALTER EVENT. */
+/** Logs the computed schedule instead of expressions that a replica cannot evaluate, and the definer of ALTER EVENT. */
 export function logEvent({ job, statement }: DefinitionContext, event: EventInfo, definer: string): void {
   if (job === undefined) return;
   const { sqlMode, timeZone } = statement.evaluation;
@@ -49,7 +49,7 @@ export function logEvent({ job, statement }: DefinitionContext, event: EventInfo
     job.logAs({ statements: [editor.isEdited ? editor.toString() : job.query], invoker });
 }
 
-/** For CREATE VIEW and the definitions of stored programs. */
+/** Reports a view or stored program whose body a MySQL replica would reject. */
 export function checkBodyForReplicas({ job, statement }: DefinitionContext): void {
   if (job === undefined) return;
   const { statement: node, firstExtension } = new DefinitionEditor(job.query, statement.evaluation.sqlMode);

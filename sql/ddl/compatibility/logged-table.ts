@@ -169,7 +169,7 @@ export interface AlteredTable {
   readonly rows?: 'numbered' | 'none' | 'without-zero-dates' | undefined;
 }
 
-/** For ALTER TABLE, CREATE INDEX and DROP INDEX. May be called again as more becomes known about the rows. */
+/** Normalizes ALTER TABLE, CREATE INDEX and DROP INDEX. It may be called again when more is known about the rows. */
 export function logAlteredTable(context: DefinitionContext, change: AlteredTable): void {
   const { job } = context;
   if (job === undefined) return;
@@ -220,7 +220,7 @@ function withResolvedKeys({ catalog }: DefinitionContext, table: TableInfo): Tab
   return { ...table, foreignKeys };
 }
 
-/** Returns the actions that have to follow in statements of their own. */
+/** Edits the actions, and returns those that must follow as separate statements. */
 function editActions(editor: DefinitionEditor, node: ddl.AlterTable, change: AlteredTable): readonly string[] {
   const { before, after, target } = change;
   const following = node.actions.flatMap((action) => {
@@ -257,7 +257,7 @@ function editAddedColumn(
   return [`ALTER COLUMN ${quoteIdentifier(column.name)} SET ${defaultParts(column).join(' ')}`];
 }
 
-/** For the ALTER TABLE statements that manage partitions. `exchanged` are the two tables of EXCHANGE PARTITION. */
+/** Normalizes partition management statements. `exchanged` holds the two tables of EXCHANGE PARTITION. */
 export function logPartitionChange(
   context: DefinitionContext,
   table: TableInfo,

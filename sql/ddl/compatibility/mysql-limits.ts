@@ -25,7 +25,7 @@ const MAX_MYISAM_KEY_BYTES = 1000;
 /** Half of the free space of a 16 KB page. */
 const MAX_RECORD_BYTES = 8126;
 const MAX_REDUNDANT_RECORD_BYTES = 8123;
-/** Of a long column, the COMPACT and REDUNDANT formats keep this many bytes in the record. */
+/** The COMPACT and REDUNDANT formats keep this many bytes of a long column in the record. */
 const INLINE_PREFIX_BYTES = 768;
 const OFF_PAGE_POINTER_BYTES = 20;
 const KEY_BLOCK_SIZES: ReadonlySet<string> = new Set(['1', '2', '4', '8', '16']);
@@ -136,7 +136,7 @@ function keyPartBytes({ columns }: TableInfo, { columnOffset, prefixLength }: In
   return prefixLength >= 0 ? prefixLength * column.type.charset.maxBytes : valueBytes(column);
 }
 
-/** The bytes in front of a value of variable length. */
+/** Returns the size of the length prefix of a variable-length value. */
 function lengthBytes(column: ColumnInfo): number {
   const { name } = column.type;
   if (name === 'varchar' || name === 'varbinary') return valueBytes(column) > 255 ? 2 : 1;

@@ -7,7 +7,7 @@ import type { DefinitionContext } from '../definition-context.ts';
 import { isCopyInMysql, isVolatileDefault, sameForm } from '../stored-form.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
-/** Functions whose results depend on the server or on chance. */
+/** Functions whose results are random or depend on the server. */
 const UNSAFE_CALL = /\b(uuid|uuid_short|rand|random_bytes|sysdate|user|current_user|session_user|system_user)\(/i;
 const DEFAULT_DIVISION_DIGITS = 4;
 
@@ -15,9 +15,9 @@ export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
   return given.kind === 'expression' && UNSAFE_CALL.test(given.text);
 }
 
-/** If so, the binlog has the table's rows after the statement. */
+/** Returns whether a replica would compute different values. The table's rows are then logged after the statement. */
 export function fillsRowsDifferently({ statement }: DefinitionContext, before: TableInfo, after: TableInfo): boolean {
-  // The binlog has no place for div_precision_increment.
+  // The binlog does not carry div_precision_increment.
   const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
     dividesOtherwise && given.kind === 'expression' && given.text.includes('/');
@@ -104,7 +104,10 @@ export function checksOldDates(before: TableInfo, after: TableInfo, mayHaveZeros
 
 const MAX_INSPECTED_ROWS = 1000;
 
-/** Looks at the rows of a small table, so that its statements can be logged as they were written. It must have no writers. */
+/**
+ * Inspects the rows of a small table, so that its DDL can be logged unchanged where possible. The table must have no
+ * writers.
+ */
 export async function inspectRows(
   { catalog: { storage }, statement }: DefinitionContext,
   table: TableInfo,

@@ -26,7 +26,7 @@ export function checkedForReplicas(
 ): TableInfo {
   if (context.job === undefined) return table;
   const ofTable = mysqlRefusal(table);
-  // A table that is beyond a limit already may still be altered, for example to bring it back.
+  // A table that already exceeds a limit may still be altered, for example to bring it within the limit.
   const isKnown = before !== undefined && mysqlRefusal(before)?.errno === ofTable?.errno;
   const refusal =
     (isKnown ? undefined : ofTable) ??
@@ -95,7 +95,7 @@ function withSupportedForeignKeys({ statement }: DefinitionContext, table: Table
   return { ...table, foreignKeys: table.foreignKeys.filter((key) => !added.includes(key)) };
 }
 
-/** Each column that both tables have, as it was and as it is. */
+/** Returns the old and new definition of each column that both tables have. */
 export function keptColumns(before: TableInfo, after: TableInfo): readonly (readonly [ColumnInfo, ColumnInfo])[] {
   const old = new Map(before.columns.map((column) => [column.id, column]));
   return after.columns.flatMap((column) => {

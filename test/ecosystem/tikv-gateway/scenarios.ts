@@ -103,7 +103,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
     await run(connection, 'CREATE TABLE t (id INT PRIMARY KEY)');
     assert.deepEqual(await ask(connection, 'SELECT @@log_bin'), [['0']]);
     await assert.rejects(ask(connection, 'SHOW BINARY LOGS'), { errno: 1381 });
-    await assert.rejects(run(connection, 'ALTER TABLE t SET TIFLASH REPLICA 1'), /stores of this cluster are TiKV/);
+    await assert.rejects(run(connection, 'ALTER TABLE t SET TIFLASH REPLICA 1'), /this cluster runs on TiKV/);
     await assert.rejects(ask(connection, 'SHOW PLACEMENT'), /pd-ctl/);
     const binlog = ['binlog', '--pd', pd, '--addr', '127.0.0.1:0', '--status-port', '0'];
     const directory = join(tmpdir(), `shoal-no-binlog-${process.pid}`);
