@@ -4,7 +4,17 @@
  */
 
 import { isPromise, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
-import type { BulkWrite, BulkWriteOptions, CommitBound, GarbageCollection, ReadOptions, Snapshot, Storage, Transaction, TransactionOptions } from '../../tikv-lite/index.ts';
+import type {
+  BulkWrite,
+  BulkWriteOptions,
+  CommitBound,
+  GarbageCollection,
+  ReadOptions,
+  Snapshot,
+  Storage,
+  Transaction,
+  TransactionOptions,
+} from '../../tikv-lite/index.ts';
 
 /** The schema lease, as `BoundedStorage` needs it. */
 export interface SchemaLease {

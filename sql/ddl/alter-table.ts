@@ -4,7 +4,20 @@
  * table under a new id.
  */
 
-import { type ColumnInfo, DateTime, type Datum, type EvaluationContext, type IndexInfo, identityOf, implicitDefault, sqlErrors, type TableInfo, tableRanges, timestampToUtc } from '../../engine/index.ts';
+import {
+  type ColumnInfo,
+  DateTime,
+  type Datum,
+  type EvaluationContext,
+  type IndexInfo,
+  identityOf,
+  implicitDefault,
+  sqlErrors,
+  type TableInfo,
+  tableRanges,
+  timestampToUtc,
+} from '../../engine/index.ts';
+import type * as ddl from '../../parser/index.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
@@ -36,10 +49,16 @@ import { errorOf, isSameTable, OnlineJob, tableBefore } from './online-job.ts';
 import { checkOwnIndexes, checkReferences, updateReferencing } from './reference-check.ts';
 import { rowMapping, strictInsert } from './row-mapping.ts';
 import { isCopyInMysql, isVolatileDefault, needsCopy } from './stored-form.ts';
-import { checkAutoIncrement, checkColumnExpressions, checkColumns, checkPromotedKey, checkRequiredKey, promotedKey } from './table-definition.ts';
+import {
+  checkAutoIncrement,
+  checkColumnExpressions,
+  checkColumns,
+  checkPromotedKey,
+  checkRequiredKey,
+  promotedKey,
+} from './table-definition.ts';
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
-import type * as ddl from '../../parser/index.ts';
 
 export async function alterTable(context: DefinitionContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);

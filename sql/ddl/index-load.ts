@@ -9,7 +9,30 @@
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';
-import { appendIntHandles, type Batch, columnExpressions, type Datum, decodeIntHandle, type EvaluationContext, type EvenPairs, emptyVectors, encodeIntHandle, type FieldType, fieldTypes, type Handle, type IndexCodec, type IndexInfo, indexRange, nullRow, type Operator, type PackedRows, type RowDecoder, recordRange, Sort, type TableInfo } from '../../engine/index.ts';
+import {
+  appendIntHandles,
+  type Batch,
+  columnExpressions,
+  type Datum,
+  decodeIntHandle,
+  type EvaluationContext,
+  type EvenPairs,
+  emptyVectors,
+  encodeIntHandle,
+  type FieldType,
+  fieldTypes,
+  type Handle,
+  type IndexCodec,
+  type IndexInfo,
+  indexRange,
+  nullRow,
+  type Operator,
+  type PackedRows,
+  type RowDecoder,
+  recordRange,
+  Sort,
+  type TableInfo,
+} from '../../engine/index.ts';
 import { type BulkWrite, type Scanner, type Snapshot, type Storage, TransactionError } from '../../tikv-lite/index.ts';
 import type { TableCodec } from '../table/table-codec.ts';
 import { isEmptyRange } from '../table/table-scan.ts';

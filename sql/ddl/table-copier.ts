@@ -1,10 +1,11 @@
 /**
- * Copies the rows of a table into another key range while they are written. Writers note in a third range which rows they
- * change; the copier catches up from these notes. So a row that does not fit the new form fails the copy, never its writer.
+ * Copies a table into a shadow table while it is being written. Writers only record the handles of changed rows in a
+ * change log (`notesId`), from which the copier catches up. A row that does not fit the new definition therefore fails
+ * the copy, never the writer.
  *
- * A page of rows is read at one timestamp, of the time at which it is copied, and so it has all that was noted before. To catch
- * up, all noted rows that were copied already are taken out of the copy, then put in again as they are at the timestamp at which
- * the notes were read: then the copy is the table as of that time, and two rows with one key are duplicates indeed.
+ * Each page of rows is read at a fresh timestamp, so it includes all changes logged before. To catch up, all logged
+ * rows that were already copied are deleted from the copy and then reinserted as of the timestamp at which the log was
+ * read. The copy then equals the table at that time, so two rows with the same key are real duplicates.
  */
 
 import {
@@ -36,21 +37,24 @@ const PAGE = 512;
 const PAGE_BYTES = 8 << 20;
 const TRANSACTION_BYTES = 256 << 20;
 const MAX_OPEN = 3;
-/** Pages after which all is committed and the position is told. */
+/** After this many pages, the copier waits for all commits and reports its position. */
 const GROUP = 16;
 const DUPLICATE = sqlErrors.dupEntry('', '').errno;
 
 export interface CopyOptions {
   readonly storage: Storage;
-  /** The table as writers have it, with `notesId`. */
+  /** The source table as writers see it, with `notesId` set. */
   readonly from: TableInfo;
   readonly to: TableInfo;
-  /** Where the handles of copied rows are kept, by their old ones; undefined: they keep them. */
+  /** The id of the map from old to new row handles. Undefined if the handles do not change. */
   readonly handlesId: TableId | undefined;
-  /** For rows that get hidden handles. */
+  /** The hidden row id after which new ones are assigned. */
   readonly firstRowId: bigint;
   readonly zone: TimeZone;
-  /** `number`: of a row that was not copied before, whose warnings are told; else undefined. */
+  /**
+   * Converts a row. `number` is the row number on the first copy, when warnings are raised, and undefined on later
+   * ones.
+   */
   map(row: readonly Datum[], number: number | undefined): Datum[];
   readonly yieldPoint: YieldPoint;
 }
@@ -60,20 +64,23 @@ export class TableCopier {
   readonly #source: TableCodec;
   readonly #target: TableWriter;
   readonly #notesId: TableId;
-  /** Commits under way. */
+  /** The commits in flight. */
   readonly #open = new Map<Transaction, Promise<void>>();
   #failure: { readonly error: unknown } | undefined;
-  /** Rows below it are in the copy; undefined: all of them. */
+  /** Rows below this key have been copied. Undefined means all rows. */
   #position: Key | undefined;
   #rows = 0;
   #lastRowId: bigint;
-  /** An earlier copier may have copied rows beyond the position that it told last. */
+  /** If true, an earlier copier may have copied rows beyond its last reported position. */
   readonly #isResumed: boolean;
 
-  /** `position`: as `reached` told an earlier copier of the same rows; null: there was one, and it told nothing. */
+  /**
+   * `position` is the last one that an earlier copier reported, null if it reported none, and undefined if there was no
+   * earlier copier.
+   */
   constructor(options: CopyOptions, position: string | null | undefined) {
     const { from, to } = options;
-    if (from.notesId === undefined) throw new Error(`writers of ${from.name} note nothing`);
+    if (from.notesId === undefined) throw new Error(`table ${from.name} has no change log for the copy`);
     this.#options = options;
     this.#source = tableCodec(from);
     this.#target = new TableWriter(to);
@@ -93,8 +100,8 @@ export class TableCopier {
   }
 
   /**
-   * Copies what is not copied yet. `reached` is called with what may be passed to a later copier. Throws what does not fit, 1062
-   * among it.
+   * Copies the remaining rows. `reached` receives positions from which a later copier can resume. Throws if a row does
+   * not fit, including 1062 for a duplicate.
    */
   async copy(reached: (position: string, rows: number) => Promise<void>): Promise<void> {
     const { end } = recordRange(this.#options.from.id);
@@ -113,7 +120,7 @@ export class TableCopier {
   }
 
   async #copyPage(range: KeyRange): Promise<void> {
-    // Before the timestamp: what commits in between is not there as of it.
+    // Collected before the timestamp is taken, because a commit in between would not be visible at it.
     const behind = [...this.#open.keys()];
     const ts = await this.#options.storage.currentTs();
     const scanner = this.#options.storage.snapshot(ts).scan(range, { limit: PAGE });
@@ -133,7 +140,10 @@ export class TableCopier {
     this.#rows += page.length;
   }
 
-  /** Writes rows that are not in the copy. False: a key of theirs is taken, perhaps by a row that has given it up since. */
+  /**
+   * Writes rows that are not in the copy yet. Returns false on a duplicate key, which may belong to a row that has
+   * changed since it was copied.
+   */
   async #append(ts: Ts, behind: readonly Transaction[], page: readonly KvPair[]): Promise<boolean> {
     const transaction = this.#options.storage.begin(ts, {
       mode: 'optimistic',
@@ -160,7 +170,7 @@ export class TableCopier {
     return true;
   }
 
-  /** `number`: of a row that was not copied before, whose warnings are told; else undefined. */
+  /** `number` is the row number on the first copy, when warnings are raised, and undefined on later ones. */
   async #put(transaction: Transaction, handle: Handle, value: Uint8Array, number: number | undefined): Promise<void> {
     const { map, zone, from, to, handlesId } = this.#options;
     const values = map(this.#source.rowDecoder().decode(handle, value, zone), number);
@@ -177,8 +187,8 @@ export class TableCopier {
   }
 
   /**
-   * Makes the copied part the table as of now, with the rows `more` in it. Answers how many notes there were. Throws 1062 for
-   * duplicates.
+   * Brings the copied part up to date, and also copies the rows `more`. Returns the number of change log entries.
+   * Throws 1062 for duplicates.
    */
   async catchUp(more: readonly Handle[] = []): Promise<number> {
     const snapshot = this.#options.storage.snapshot(await this.#options.storage.currentTs());
@@ -189,7 +199,7 @@ export class TableCopier {
       notes += keys.length;
       await this.#putAgain(snapshot, handles, keys);
     }
-    // Those that were noted, too, are there by now, and are found so.
+    // Rows of `more` that were also in the change log have just been inserted, so they are erased first.
     for (let i = 0; i < more.length; i += PAGE) {
       await this.#erase(more.slice(i, i + PAGE));
       await this.#putAgain(snapshot, more.slice(i, i + PAGE), []);
@@ -197,7 +207,10 @@ export class TableCopier {
     return notes;
   }
 
-  /** Rows of the copied part that have changed, in the order of their handles, with the notes of them and of others. */
+  /**
+   * Yields pages of the change log: the handles of changed rows in the copied part, in order, and the keys of all
+   * entries on the page.
+   */
   async *#noted(
     snapshot: Snapshot,
   ): AsyncGenerator<{ readonly handles: readonly Handle[]; readonly keys: readonly Key[] }> {
@@ -241,7 +254,7 @@ export class TableCopier {
     });
   }
 
-  /** As they are in `snapshot`; `keys` are notes that are done with it. */
+  /** Reinserts rows as of `snapshot`, and deletes the processed change log entries `keys`. */
   async #putAgain(snapshot: Snapshot, handles: readonly Handle[], keys: readonly Key[]): Promise<void> {
     const rows = await snapshot.batchGet(handles.map((handle) => this.#source.recordKey(handle)));
     await this.#transact(async (transaction) => {
@@ -267,7 +280,7 @@ export class TableCopier {
   }
 }
 
-/** As many as go into one transaction, one at least. */
+/** Returns as many rows as fit in one transaction, but at least one. */
 function firstOf(page: readonly KvPair[]): readonly KvPair[] {
   let bytes = 0;
   const count = page.findIndex(({ value }, i) => {

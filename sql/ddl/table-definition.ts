@@ -1,4 +1,7 @@
-/** CREATE TABLE: from syntax to a TableInfo. The record key is the primary key: an integer one is the handle itself. */
+/**
+ * Builds a `TableInfo` from CREATE TABLE. Rows are clustered by primary key, and a single integer key is the row handle
+ * itself.
+ */
 
 import type { DatabaseId, TableId } from '../../base/index.ts';
 import {
@@ -125,7 +128,7 @@ export function checkColumns(columns: readonly ColumnInfo[]): void {
 
 /* ------------------------------------------------------------------ indexes */
 
-/** Expressions of indexes bring columns of their own, which are added to `columns`. */
+/** Builds the indexes. The hidden columns of functional indexes are appended to `columns`. */
 function buildIndexes(
   context: DefinitionContext,
   definition: Pick<ddl.CreateTable, 'constraints'>,
@@ -164,8 +167,8 @@ export function ownPart(column: ColumnInfo): ddl.KeyPart {
 }
 
 /**
- * MySQL's order: the primary key, unique keys without NULL columns, other unique keys, the rest, full-text ones. Of like
- * unique keys those over prefixes are last, and of keys that are alike even so those over virtual columns.
+ * Sorts indexes in MySQL's order: primary, unique NOT NULL, other unique, non-unique, full-text. Among unique indexes
+ * of one group, prefix indexes come last. Remaining ties put indexes on virtual columns last.
  */
 export function sortIndexes(indexes: readonly IndexInfo[], columns: readonly ColumnInfo[]): IndexInfo[] {
   const rank = (index: IndexInfo): number => {
@@ -186,7 +189,10 @@ function hasPrefix({ columns }: IndexInfo): boolean {
 
 type Keyed = Pick<TableInfo, 'columns' | 'indexes'>;
 
-/** The one that stands in for a primary key: the first unique one over whole columns that are never NULL. */
+/**
+ * Returns the index that MySQL promotes to primary key if there is none: the first unique index on full NOT NULL
+ * columns.
+ */
 export function promotedKey({ columns, indexes }: Keyed): IndexInfo | undefined {
   if (indexes.some(({ primary }) => primary)) return undefined;
   const isNeverNull = ({ columnOffset }: IndexColumn): boolean => columns[columnOffset]?.type.nullable === false;
@@ -241,9 +247,9 @@ function buildChecks(
 
 export interface CheckRequest {
   readonly definition: Extract<ddl.TableConstraint, { kind: 'check' }>;
-  /** The column whose definition holds the check: it may name no other. */
+  /** For a column constraint, its column. The check may reference no other. */
   readonly column: ColumnInfo | undefined;
-  /** By ALTER TABLE. */
+  /** True if it is added by ALTER TABLE. */
   readonly isAdded?: boolean;
 }
 
@@ -278,7 +284,10 @@ function buildForeignKeys(
   return requests.map((request) => buildForeignKey(request, place.database, names));
 }
 
-/** Tests the expressions of columns; those that `before` had need only make sense still. */
+/**
+ * Validates generated columns and expression defaults. Expressions that `before` already had are not fully checked
+ * again.
+ */
 export function checkColumnExpressions(context: DefinitionContext, table: TableInfo, before?: TableInfo): void {
   for (const column of table.columns) {
     const old = before?.columns.find(({ id }) => id === column.id);

@@ -1,6 +1,6 @@
 /**
- * A table while ALTER TABLE changes it. Columns are kept by id, so that actions in one statement see each other's result;
- * offsets in indexes are assigned again at the end.
+ * The mutable definition of a table during ALTER TABLE. Columns are tracked by id, so that each action sees the result
+ * of the others. Index column offsets are reassigned at the end.
  */
 
 import type { IndexId } from '../../base/index.ts';
@@ -29,13 +29,13 @@ export interface DraftIndex {
 }
 
 export class TableDraft {
-  /** The table as it was. */
+  /** The table before the statement. */
   readonly before: TableInfo;
   columns: ColumnInfo[];
   indexes: DraftIndex[];
   foreignKeys: ForeignKeyInfo[];
   checks: CheckInfo[];
-  /** Everything else. */
+  /** The remaining table attributes. */
   table: TableInfo;
   nextColumnId: number;
   nextIndexId: number;
@@ -61,13 +61,13 @@ export class TableDraft {
     return this.columns.some((column) => column.id === id);
   }
 
-  /** The column that had `name` before the statement, as it is now. */
+  /** Returns the current definition of the column that was called `name` before the statement. */
   findOriginal(name: string): ColumnInfo | undefined {
     const old = findColumn(this.before.columns, name);
     return old && this.columns.find((column) => column.id === old.id);
   }
 
-  /** The same; throws 1054 naming the table. */
+  /** Like `findOriginal`, but throws 1054 if there is no such column. */
   original(name: string): ColumnInfo {
     const found = this.findOriginal(name);
     if (found === undefined) throw sqlErrors.badField(name, this.table.name);
@@ -78,12 +78,12 @@ export class TableDraft {
     return this.indexes.find(({ info }) => info.name.toLowerCase() === name.toLowerCase());
   }
 
-  /** The columns with their present offsets: what index parts and expressions are bound to. */
+  /** Returns the columns with their current offsets, to which index parts and expressions are bound. */
   numbered(): ColumnInfo[] {
     return this.columns.map((column, offset) => (column.offset === offset ? column : { ...column, offset }));
   }
 
-  /** Throws 1054 when there is no column to stand behind. */
+  /** Throws 1054 if the AFTER column does not exist. */
   insert(column: ColumnInfo, position: ColumnPosition): void {
     if (position === undefined) this.columns.push(column);
     else if (position.kind === 'first') this.columns.unshift(column);
@@ -94,12 +94,12 @@ export class TableDraft {
     }
   }
 
-  /** Puts `column` in the place of the one with the same id. */
+  /** Replaces the column that has the same id. */
   replace(column: ColumnInfo): void {
     this.columns = this.columns.map((other) => (other.id === column.id ? column : other));
   }
 
-  /** Columns that held expressions of indexes that are gone. */
+  /** Drops the hidden columns of dropped functional indexes. */
   dropUnusedExpressions(): void {
     const used = new Set(this.indexes.flatMap(({ parts }) => parts.map((part) => part.columnId)));
     this.columns = this.columns.filter((column) => column.isIndexExpression !== true || used.has(column.id));
@@ -117,8 +117,8 @@ export class TableDraft {
   }
 
   /**
-   * Indexes without the parts whose columns are gone. A new column of the same name takes the place of an old one. An index
-   * that lost or changed a part is written anew.
+   * Removes dropped columns from indexes. A new column with the same name replaces the old one. An index that loses or
+   * changes a part gets a new id and is rebuilt.
    */
   settleIndexParts(): void {
     this.indexes = this.indexes.flatMap((index) => {
@@ -134,7 +134,7 @@ export class TableDraft {
     });
   }
 
-  /** Foreign keys with the columns' new names; those that refer to this very table follow on both sides. */
+  /** Applies column renames to foreign keys, on both sides if a key is self-referencing. */
   followNames(database: string): void {
     const follow = (name: string): string => this.findOriginal(name)?.name ?? name;
     this.foreignKeys = this.foreignKeys.map((key) => {
@@ -144,13 +144,13 @@ export class TableDraft {
     });
   }
 
-  /** An index that is there and can serve a new foreign key. */
+  /** Returns an existing index that can serve a new foreign key. */
   servingIndex({ parts }: IndexRequest): DraftIndex | undefined {
     const ids = parts.map((part) => (part.kind === 'column' ? this.find(part.name.name)?.id : undefined));
     return this.indexes.find((index) => beginsWith(index, ids));
   }
 
-  /** Indexes that came with foreign keys go where another one begins with the same columns. */
+  /** Drops implicit foreign key indexes that are a prefix of another index. */
   dropRedundantIndexes(): void {
     this.indexes = this.indexes.filter((index) => {
       const ids = index.parts.map((part) => part.columnId);
@@ -164,7 +164,7 @@ export class TableDraft {
     this.nextIndexId = Math.max(this.nextIndexId, info.id + 1);
   }
 
-  /** The table as it shall be, with ids and offsets in order. */
+  /** Returns the new table definition, with final ids and offsets. */
   finish(): TableInfo {
     const columns = this.numbered();
     const offsets = new Map(columns.map((column) => [column.id as number, column.offset]));
@@ -200,7 +200,7 @@ function findColumn(columns: readonly ColumnInfo[], name: string): ColumnInfo | 
   return columns.find((column) => column.name.toLowerCase() === wanted && column.isIndexExpression !== true);
 }
 
-/** By whole columns. */
+/** Returns whether the index starts with these full columns. */
 function beginsWith({ info, parts }: DraftIndex, columnIds: readonly (number | undefined)[]): boolean {
   if (!isOrderedIndex(info)) return false;
   return columnIds.every((id, i) => parts[i]?.columnId === id && (parts[i]?.prefixLength ?? -1) < 0);
@@ -214,7 +214,7 @@ function partsById(info: IndexInfo, columns: readonly ColumnInfo[]): DraftPart[]
   }));
 }
 
-/** A column that is no text any more, or shorter than the prefix, is in the key as a whole. */
+/** Removes the prefix length if the column is no longer a string or is shorter than the prefix. */
 function withFittingPrefix(part: DraftPart, column: ColumnInfo): DraftPart {
   const { type } = column;
   const isString = type.class === 'string' || type.class === 'bytes';

@@ -1,4 +1,4 @@
-/** Options behind the columns of CREATE and ALTER TABLE, and how they are shown. */
+/** Parses and formats the table options of CREATE and ALTER TABLE. */
 
 import { type Collation, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
@@ -72,7 +72,10 @@ const ENGINE_OPTION = 'engine';
 const DEFAULT_ENGINE = 'InnoDB';
 const MERGE_ENGINE = 'MRG_MyISAM';
 
-/** All tables are kept alike; the engine that was asked for is shown. By lower-case name and synonym. */
+/**
+ * Engine names by lower-case name or synonym. All tables are stored the same way, and the requested engine is only
+ * displayed.
+ */
 const ENGINES: ReadonlyMap<string, string> = new Map([
   ['innodb', DEFAULT_ENGINE],
   ['memory', 'MEMORY'],
@@ -87,7 +90,10 @@ const ENGINES: ReadonlyMap<string, string> = new Map([
 
 const ROW_FORMATS: Readonly<Record<string, string>> = { InnoDB: 'Dynamic', ARCHIVE: 'Compressed' };
 
-/** 1286 for an engine that nobody knows, or without NO_ENGINE_SUBSTITUTION a warning and the default one. */
+/**
+ * Resolves an engine name. An unknown one throws 1286 under NO_ENGINE_SUBSTITUTION, and otherwise gives the default
+ * engine with a warning.
+ */
 function knownEngine({ statement }: DefinitionContext, name: string, table: string): string {
   const known = ENGINES.get(name.toLowerCase());
   if (known !== undefined) return known;
@@ -101,7 +107,7 @@ function knownEngine({ statement }: DefinitionContext, name: string, table: stri
 
 const MOST_ROWS = 2 ** 32 - 1;
 
-/** Row counts are kept in 32 bits. */
+/** MAX_ROWS and MIN_ROWS are capped at 32 bits. */
 function optionText(name: string, value: string | number | bigint): string {
   const isCount = name === 'max_rows' || name === 'min_rows';
   return isCount && Number(value) > MOST_ROWS ? String(MOST_ROWS) : String(value);
@@ -159,12 +165,12 @@ export function isShownOption(name: string): boolean {
   return SHOWN.includes(name);
 }
 
-/** As SHOW CREATE TABLE lists them. */
+/** Formats the options as SHOW CREATE TABLE does. */
 export function shownOptions(table: TableInfo): readonly string[] {
   return given(table, SHOWN).map(([name, value]) => `${name.toUpperCase()}=${value}`);
 }
 
-/** CREATE_OPTIONS of information_schema, which has an order and spellings of its own. */
+/** Formats information_schema's CREATE_OPTIONS, which has its own order and spelling. */
 export function createOptions(table: TableInfo): string {
   const options = given(table, LISTED).map(
     ([name, value]) => `${name === 'key_block_size' ? 'KEY_BLOCK_SIZE' : name}=${value}`,

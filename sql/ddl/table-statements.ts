@@ -1,4 +1,4 @@
-/** CREATE, DROP, RENAME and TRUNCATE TABLE, and views' DROP. */
+/** CREATE, DROP, RENAME and TRUNCATE TABLE, and DROP VIEW. */
 
 import type { Key, TableId } from '../../base/index.ts';
 import {
@@ -42,7 +42,7 @@ import { buildTable, checkRequiredKey, checkTableName } from './table-definition
 
 type Complete = (table: TableInfo) => TableInfo;
 
-/** `complete` adds what the definition cannot say. */
+/** `complete` adds attributes that the syntax cannot express. */
 export async function createTable(
   context: DefinitionContext,
   node: ddl.CreateTable,
@@ -61,7 +61,7 @@ export async function createTable(
   return created;
 }
 
-/** Undefined where IF NOT EXISTS finds one. */
+/** Builds the new table. Returns undefined if it exists and IF NOT EXISTS was given. */
 function newTable(
   context: DefinitionContext,
   schema: SchemaEdit,
@@ -121,13 +121,13 @@ function startIds({ transaction }: SchemaEdit, table: TableInfo): void {
 
 export interface FilledWith<T> {
   readonly answer: T;
-  /** For the binlog, which reads the table where there are none. */
+  /** The rows for the binlog. If this is empty, the binlog reads them from the table. */
   readonly rows: readonly WrittenRow[];
 }
 
 /**
- * The table comes with its rows, in one step for everybody else: `fill` puts them where nobody looks yet. Answers what that
- * answers; undefined where IF NOT EXISTS finds a table.
+ * Creates a table atomically with its rows, which `fill` writes before the table is published. Returns the result of
+ * `fill`, or undefined if the table exists and IF NOT EXISTS was given.
  */
 export async function createFilledTable<T>(
   context: DefinitionContext,
@@ -149,7 +149,7 @@ export async function createFilledTable<T>(
     const filled = await fill(table);
     const isPublic = await changeSchema(context, (schema) => {
       const { info } = databaseFor(schema, context, database);
-      // Somebody else was faster.
+      // The database was dropped and recreated, or the name taken, while the table was being filled.
       if (info.id !== table.databaseId) throw sqlErrors.badDb(database);
       if (isTaken(context, schema, node)) return false;
       checkWaitingReferences(schema, database, table);
@@ -170,7 +170,7 @@ export async function createFilledTable<T>(
   }
 }
 
-/** In the place of the table that another one was filled for: there was none. */
+/** The value of `filledFrom` for a table that replaces none. */
 const NOTHING = 0 as TableId;
 
 async function forgetRows(context: DefinitionContext, table: TableInfo): Promise<void> {
@@ -237,7 +237,7 @@ export async function dropTables(context: DefinitionContext, node: ddl.DropTable
       if (table === undefined || (table.view !== undefined) !== isView) {
         if (table !== undefined && isView) throw sqlErrors.wrongObject(database, name, 'VIEW');
         if (!schema.snapshot.hasDatabase(database) && !node.ifExists) throw sqlErrors.badDb(database);
-        // A view of the server's own.
+        // A built-in view cannot be dropped, so this throws an access error.
         if (table === undefined && schema.snapshot.table(database, name) !== undefined) {
           databaseFor(schema, context, database);
         }
@@ -286,7 +286,7 @@ export function forgetAllocators(context: DefinitionContext, table: TableInfo): 
 
 /* ------------------------------------------------------------------ RENAME and TRUNCATE */
 
-/** What renaming the table would be refused with: an ALTER asks before it changes anything else. */
+/** Throws if the rename would fail. ALTER TABLE calls it before it changes anything else. */
 export function checkNewName(context: DefinitionContext, table: TableInfo, to: QualifiedName): void {
   const snapshot = context.catalog.snapshot();
   if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
@@ -325,7 +325,7 @@ export async function renameTables(
   });
 }
 
-/** Children keep pointing at the table under its new name. */
+/** Updates the foreign keys that reference a renamed table. */
 function renameReferences(
   schema: SchemaEdit,
   from: { readonly database: string; readonly name: string },
@@ -333,7 +333,7 @@ function renameReferences(
 ): void {
   const isMoved = (key: ForeignKeyInfo): boolean =>
     key.referencedTable === from.name && key.referencedDatabase === from.database;
-  // Names may go round in one statement, so the keys are looked at as they are by now.
+  // One statement can rotate names, so this uses the definitions as edited so far.
   for (const { info, tables } of schema.databases().values()) {
     for (const table of [...tables.values()].filter(({ foreignKeys }) => foreignKeys.some(isMoved))) {
       const foreignKeys = table.foreignKeys.map((key) =>
@@ -363,7 +363,7 @@ async function moveAllocators(
   }
 }
 
-/** A new key range makes all rows unreachable at once; the old range is destroyed afterwards. */
+/** Truncates a table by giving it a new key range. The old range is deleted later. */
 export async function truncateTable(context: DefinitionContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
   const [old, emptied] = await changeSchema(context, (schema) => {

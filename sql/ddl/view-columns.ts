@@ -1,4 +1,7 @@
-/** The columns that a view is known to have. Its text says which; what they are follows the tables below. */
+/**
+ * The stored column metadata of views. The view's SELECT determines the columns, and their types follow the underlying
+ * tables.
+ */
 
 import { type ColumnInfo, plainColumn, SqlError, type TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
@@ -20,7 +23,7 @@ export function viewColumns(
   );
 }
 
-/** Looks at the views over `changed` again. One that is broken keeps the columns it had. */
+/** Recomputes the columns of the views that depend on `changed`. An invalid view keeps its old columns. */
 export async function refreshViews(context: DefinitionContext, changed: readonly QualifiedName[]): Promise<void> {
   const catalog = context.catalog.snapshot();
   const refreshed = new Map<number, readonly ColumnInfo[]>();

@@ -1,4 +1,4 @@
-/** Names for what a view selects without an alias: texts that cannot be names, or that another column has. */
+/** Generates names (Name_exp_…) for unaliased view columns whose expression text is not a valid or unique name. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { QueryBody, QueryExpression, Select, SelectItem } from '../../parser/index.ts';
@@ -7,7 +7,7 @@ const MAX_NAME = 64;
 
 interface Column {
   name: string;
-  /** Taken from the text of an expression. */
+  /** The name was derived from an expression's text. */
   isMade: boolean;
 }
 
@@ -17,13 +17,13 @@ interface NamedQuery {
 }
 
 /**
- * The query with an alias wherever MySQL makes one up; `names` are those that its columns have. Throws 1060, but not for a
- * view that has a list of names.
+ * Adds an alias wherever MySQL generates one. `names` are the current column names. Throws 1060 for a duplicate name,
+ * unless the view has a column list.
  */
 export function nameColumns(query: QueryExpression, names: readonly string[], hasList: boolean): NamedQuery {
   const items = firstSelect(query)?.items ?? [];
   const wildcards = items.filter(({ kind }) => kind === 'wildcard').length;
-  // With two of them it is not known where one ends: names are taken as they are.
+  // With several wildcards, columns cannot be matched to items, so the names are left unchanged.
   const width = wildcards === 1 ? names.length - items.length + 1 : 1;
   const itemAt =
     wildcards > 1 ? [] : items.flatMap((item) => Array<SelectItem>(isWildcard(item) ? width : 1).fill(item));

@@ -1,17 +1,17 @@
-/** What a view reads, and whether it is still there. */
+/** Finds the tables and columns that a view references, and checks that they still exist. */
 
 import type { TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
 import { viewDatabase } from '../binder/bind-view.ts';
 import type { QualifiedName } from './definition-context.ts';
 
-/** Views in views; a deeper one counts as broken. */
+/** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_DEPTH = 64;
 
 interface References {
-  /** In FROM; without a database those of common table expressions, too. */
+  /** The tables in FROM clauses. Unqualified names may also be CTEs. */
   readonly tables: readonly { readonly schema: string | undefined; readonly name: string }[];
-  /** Under their full names. */
+  /** The fully qualified column references. */
   readonly columns: readonly { readonly schema: string; readonly table: string; readonly name: string }[];
   readonly ctes: ReadonlySet<string>;
 }
@@ -27,7 +27,7 @@ function referencesIn(view: TableInfo): References {
   return references;
 }
 
-/** The tables and views that its text names, each once. */
+/** Returns the distinct tables and views that the view references. */
 export function tablesOf(view: TableInfo, database: string): readonly QualifiedName[] {
   const { tables, ctes } = referencesIn(view);
   const home = viewDatabase(view, database);
@@ -41,7 +41,7 @@ export function tablesOf(view: TableInfo, database: string): readonly QualifiedN
 
 type FindTable = (database: string, name: string) => TableInfo | undefined;
 
-/** Whether it reads one of `tables`, itself or through other views. */
+/** Returns whether the view reads one of `tables`, directly or through other views. */
 export function readsTable(
   view: TableInfo,
   database: string,
@@ -56,7 +56,7 @@ export function readsTable(
   });
 }
 
-/** `table` answers stored tables, views and computed ones. */
+/** `table` looks up stored tables, views and virtual tables. */
 export function isViewValid(view: TableInfo, database: string, table: FindTable, depth = 0): boolean {
   const hasTables = tablesOf(view, database).every((named) => {
     const found = table(named.database, named.name);

@@ -1,4 +1,7 @@
-/** CREATE and ALTER VIEW. The SELECT is bound once to check it and to fix the column names, then kept with full names. */
+/**
+ * CREATE and ALTER VIEW. The SELECT is bound once to validate it and determine the column names, and is then stored
+ * with fully qualified names.
+ */
 
 import type { TableId } from '../../base/index.ts';
 import { plainTable, sqlErrors, type TableInfo, type ViewInfo } from '../../engine/index.ts';
@@ -105,7 +108,7 @@ function viewTexts(
   return { select: viewText(query, tables), shown: viewText(query, { ...tables, isShort: true }) };
 }
 
-/** ALTER VIEW without a DEFINER keeps the old one, for whom only he himself and administrators may speak: 1227. */
+/** ALTER VIEW without DEFINER keeps the old definer. Only that account or an administrator may do so (error 1227). */
 function definerOf(context: DefinitionContext, node: ddl.CreateView, altered: ViewInfo | undefined): string {
   if (node.definer?.kind === 'account') return `${node.definer.user}@${node.definer.host}`;
   if (node.definer === undefined && altered !== undefined) {

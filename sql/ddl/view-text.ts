@@ -1,6 +1,6 @@
 /**
- * The SELECT of a view as MySQL keeps it: `*` written out, every column under its full name, so that neither a new column
- * nor another current database changes what the view means.
+ * Prints a view's SELECT in MySQL's stored form, with `*` expanded and every column fully qualified. A new column or a
+ * different current database then cannot change the view's meaning.
  */
 
 import { type ColumnInfo, sqlErrors } from '../../engine/index.ts';
@@ -22,9 +22,9 @@ import { type FromText, fromText, type NamedColumn } from './from-text.ts';
 export interface ViewTables {
   readonly currentDatabase: string;
   readonly viewDatabase: string;
-  /** The view's own tables stand without their database. */
+  /** Whether tables in the view's own database are printed unqualified. */
   readonly isShort?: boolean;
-  /** Undefined for a table that is not there. */
+  /** Returns undefined if the table does not exist. */
   columns(database: string, table: string): readonly ColumnInfo[] | undefined;
 }
 
@@ -33,7 +33,7 @@ interface Scope {
   readonly outer: Scope | undefined;
   /** Columns of common table expressions, by lower-case name. */
   readonly ctes: ReadonlyMap<string, readonly string[]>;
-  /** Select items by lower-case alias: for the clauses that may name them. */
+  /** Select items by lower-case alias, for the clauses that may reference them. */
   readonly items: ReadonlyMap<string, string>;
 }
 
@@ -55,7 +55,7 @@ class ViewPrinter {
     this.#tables = tables;
   }
 
-  /** `named`: whether the select items show their names; those of subqueries in expressions have none. */
+  /** `named` says whether select items are printed with aliases. Subqueries in expressions have none. */
   query(query: QueryExpression, outer: Scope | undefined, named: boolean): PrintedQuery {
     const ctes = new Map(outer?.ctes ?? []);
     const scope: Scope = { from: undefined, outer, ctes, items: NO_ITEMS };
@@ -78,7 +78,7 @@ class ViewPrinter {
     return { text: `${head}${body.text}${tail}`, columns: body.columns };
   }
 
-  /** The columns of a recursive table without a list of names: those of its first part. */
+  /** Returns the columns of a recursive CTE that has no column list, which are those of its first branch. */
   #seedNames(query: QueryExpression, scope: Scope): readonly string[] {
     let body = query.body;
     while (body.kind === 'set-operation') body = body.left;
@@ -118,7 +118,7 @@ class ViewPrinter {
       }
       case 'set-operation': {
         const { operator, left: first } = body;
-        // A chain is read from the left, but for INTERSECT, which binds tighter.
+        // Set operations are left-associative, except that INTERSECT binds tighter.
         const isChain = first.kind === 'set-operation' && (operator !== 'intersect' || first.operator === 'intersect');
         const left = isChain ? this.#body(first, scope, named, []) : this.#operand(first, scope, named);
         const isGroup = isSameUnion(body.right, body);
@@ -173,7 +173,7 @@ class ViewPrinter {
     return { text: parts.join(''), columns: items.map(({ name }) => name) };
   }
 
-  /** ORDER BY over what has names only, as a union has. */
+  /** Prints an ORDER BY that can reference only output columns, as that of a UNION does. */
   #order(orderBy: readonly OrderItem[], scope: Scope, columns: readonly string[]): string {
     if (orderBy.length === 0) return '';
     const items = new Map(columns.map((name) => [name.toLowerCase(), quoteIdentifier(name)]));
@@ -230,7 +230,8 @@ class ViewPrinter {
       column: (node) => this.#column(node, scope),
       query: (node) => this.query(node, scope, false).text,
       introducers: false,
-      // Those of the view's own database are named as they were written: a dump may go into another one.
+      // Stored functions of the view's own database stay unqualified, because a dump may be restored into another
+      // database.
       database: currentDatabase === viewDatabase ? undefined : currentDatabase,
     });
   }
@@ -276,7 +277,7 @@ function columnList(names: readonly string[]): string {
   return names.length === 0 ? '' : ` (${names.map(quoteIdentifier).join(',')})`;
 }
 
-/** Throws 1350 and 1351 for what a view cannot hold. */
+/** Throws 1350 or 1351 for clauses and variables that are not allowed in a view. */
 export function checkViewQuery(query: QueryExpression): void {
   if (query.into !== undefined) throw sqlErrors.viewSelectClause('INTO');
   checkNode(query);

@@ -1,37 +1,38 @@
 /**
- * Rows of a delimited text file, by the FIELDS and LINES clauses of LOAD DATA. Feed it pieces, take whole rows.
+ * A streaming parser for delimited text files, following the FIELDS and LINES clauses of LOAD DATA. The caller pushes
+ * chunks and takes complete rows.
  *
- * Everything here is a binary string, one character per byte, so that fields keep their bytes whatever the file's
- * character set. Lines without escapes and quotes are cut up at once; the others are read character by character.
+ * All text is a binary string with one character per byte, so fields keep their bytes in any character set. Lines
+ * without escapes or quotes are split directly, and the others are scanned character by character.
  */
 
 import type { FileFormat } from './file-format.ts';
 import type { IsWide } from './multibyte-characters.ts';
 
-/** Enclosure and escape have one character or none. */
+/** The enclosure and the escape are each one character or empty. */
 export interface DelimitedFormat extends Omit<FileFormat, 'isOptional'> {
   readonly isWide: IsWide | undefined;
 }
 
 export interface FileRow {
-  /** Null is SQL NULL; fields that the line lacks are missing. */
+  /** Null is SQL NULL. A short line has fewer fields. */
   readonly fields: readonly (string | null)[];
-  /** The line went on behind the last field that was asked for. */
+  /** The line has more fields than were requested. */
   readonly isTooLong: boolean;
 }
 
-/** Whoever takes a file apart. */
+/** A streaming parser that splits a file into rows. */
 export interface RowReader {
-  /** Bytes that are no whole row yet, or were not asked for. */
+  /** The number of buffered bytes that have not been returned as rows. */
   readonly unreadBytes: number;
   push(piece: string): void;
-  /** The file is over: what is left is the last line. */
+  /** Signals the end of the file. Any remaining input is the last line. */
   end(): void;
-  /** Undefined when the next row is not all there, or there is none. */
+  /** Returns the next row, or undefined if it is incomplete or there is none. */
   next(): FileRow | undefined;
 }
 
-/** What a backslash makes of the character behind it; others stay as they are. */
+/** The escape sequences. Any other escaped character stands for itself. */
 export const ESCAPES: Readonly<Record<string, string>> = {
   '0': '\0',
   b: '\b',
@@ -41,7 +42,7 @@ export const ESCAPES: Readonly<Record<string, string>> = {
   Z: '\x1a',
 };
 
-/** Where a field or a line ends, and where the next begins. */
+/** Whether a field also ends its line, and where the next field starts. */
 interface End {
   readonly isLineEnd: boolean;
   readonly next: number;
@@ -51,23 +52,26 @@ export class DelimitedReader implements RowReader {
   readonly #format: DelimitedFormat;
   readonly #fieldCount: number;
   readonly #cutsLines: boolean;
-  /** Character codes with which something else than text may begin. */
+  /** A lookup table of the bytes that can start a terminator, an enclosure or an escape. */
   readonly #special: Uint8Array;
-  /** How far ahead of a character its meaning may lie. */
+  /** The lookahead needed to interpret a special character. */
   readonly #lookAhead: number;
   #ignoredLines: number;
   #text = '';
   #at = 0;
   #isLast = false;
-  /** So much has to be there before an unfinished row is looked at again: long rows are not read over and over. */
+  /** The amount of input required before an incomplete row is parsed again. This avoids quadratic time on long rows. */
   #wantedBytes = 0;
-  /** Where the next escape stands; the text's length for nowhere, less than `#at` when that is not known. */
+  /**
+   * The position of the next escape character. It is the text's length if there is none, and less than `#at` if
+   * unknown.
+   */
   #nextEscape = -1;
 
-  /** `fieldCount`: fields that are taken of each line. */
+  /** `fieldCount` is the number of fields to take from each line. */
   constructor(format: DelimitedFormat, fieldCount: number, ignoredLines: number) {
     const { fieldTerminator, enclosure, escape: escapeCharacter, lineStart, isWide } = format;
-    // Where lines end like fields, they have as many fields as were asked for.
+    // If lines and fields have the same terminator, a line ends after `fieldCount` fields.
     const lineTerminator = fieldTerminator === format.lineTerminator ? '' : format.lineTerminator;
     this.#format = { ...format, lineTerminator };
     this.#fieldCount = fieldCount;
@@ -112,7 +116,7 @@ export class DelimitedReader implements RowReader {
     return undefined;
   }
 
-  /** A line without escapes; undefined for others. */
+  /** Splits a line that has no escapes. Returns undefined for any other line. */
   #cutLine(): FileRow | undefined {
     const { escape: escapeCharacter, fieldTerminator, lineTerminator } = this.#format;
     const text = this.#text;
@@ -161,7 +165,7 @@ export class DelimitedReader implements RowReader {
     return { fields, isTooLong: rest.at > at };
   }
 
-  /** The end of a line that nobody reads: quotes mean nothing there, escapes do. */
+  /** Finds the end of a line that is being skipped. Quotes are ignored there, but escapes are not. */
   #lineEnd(from: number): { readonly at: number; readonly next: number } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
     const text = this.#text;
@@ -173,12 +177,12 @@ export class DelimitedReader implements RowReader {
     return this.#isLast ? { at: text.length, next: text.length } : undefined;
   }
 
-  /** What stands at `at` may depend on what is still to come. */
+  /** Returns whether more input is needed to interpret the character at `at`. */
   #isNear(at: number): boolean {
     return !this.#isLast && at + this.#lookAhead > this.#text.length;
   }
 
-  /** From `from` on, the first character that is more than text. */
+  /** Returns the position of the first special character at or after `from`. */
   #nextSpecial(from: number): number {
     const text = this.#text;
     const special = this.#special;
@@ -190,7 +194,7 @@ export class DelimitedReader implements RowReader {
     return at;
   }
 
-  /** Adds the field at `start` to `fields`; undefined when it is not all there. */
+  /** Appends the field at `start` to `fields`. Returns undefined if it is incomplete. */
   #readField(start: number, fields: (string | null)[]): End | undefined {
     const { enclosure } = this.#format;
     const text = this.#text;
@@ -215,7 +219,7 @@ export class DelimitedReader implements RowReader {
       at++;
     }
     if (!this.#isLast) return undefined;
-    // A quote that is never closed belongs to the text.
+    // An unclosed quote is part of the value.
     const rest = (isEnclosed ? enclosure : '') + value + text.slice(from);
     fields.push(this.#valueOf(rest, hasNullMark, false));
     return { isLineEnd: true, next: text.length };
@@ -226,7 +230,7 @@ export class DelimitedReader implements RowReader {
     return this.#format.enclosure !== '' && !isEnclosed && text === 'NULL' ? null : text;
   }
 
-  /** The text that an escape, or a doubled quote, stands for. */
+  /** Decodes an escape sequence or a doubled quote. */
   #escaped(at: number, isEnclosed: boolean): { readonly text: string; readonly next: number } | undefined {
     const { enclosure, escape: escapeCharacter, isWide } = this.#format;
     const text = this.#text;
@@ -234,7 +238,7 @@ export class DelimitedReader implements RowReader {
     const following = text[at + 1];
     if (following === undefined) return undefined;
     if (character === escapeCharacter && (escapeCharacter !== enclosure || following === escapeCharacter)) {
-      // Of a wide character both bytes may have been escaped.
+      // Both bytes of a multibyte character may be escaped.
       const tail = text[at + 2] === escapeCharacter ? at + 3 : at + 2;
       if (isWide?.(following.charCodeAt(0), text.charCodeAt(tail)) !== true) {
         return { text: ESCAPES[following] ?? following, next: at + 2 };
@@ -246,7 +250,9 @@ export class DelimitedReader implements RowReader {
       : undefined;
   }
 
-  /** Where a quoted field ends with the quote at `at`; a quote with anything else behind it is text. */
+  /**
+   * Checks whether the quote at `at` closes the field. A quote that is not followed by a terminator is ordinary text.
+   */
   #closing(at: number): End | undefined {
     if (this.#text[at] !== this.#format.enclosure) return undefined;
     return at + 1 < this.#text.length ? this.#separator(at + 1) : { isLineEnd: true, next: at + 1 };

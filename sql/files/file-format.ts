@@ -1,4 +1,7 @@
-/** What the FIELDS and LINES clauses say, for files that are read and written. All texts are binary strings: they stand there as bytes. */
+/**
+ * The FIELDS and LINES options for reading and writing files. All strings are binary strings, with one character per
+ * byte.
+ */
 
 import { type SqlMode, sqlErrors } from '../../engine/index.ts';
 import type { DataFormat } from '../../parser/index.ts';
@@ -6,7 +9,7 @@ import type { DataFormat } from '../../parser/index.ts';
 export interface FileFormat {
   readonly fieldTerminator: string;
   readonly enclosure: string;
-  /** Only texts are enclosed. */
+  /** OPTIONALLY ENCLOSED: only string values are enclosed. */
   readonly isOptional: boolean;
   readonly escape: string;
   readonly lineStart: string;
@@ -36,7 +39,7 @@ export function fileFormat(
   };
 }
 
-/** They are taken as they are, whatever the character set of the file: MySQL warns of them. */
+/** MySQL warns about non-ASCII separators, because they are not converted to the file's character set. */
 export function hasNonAsciiSeparator(format: Omit<FileFormat, 'isOptional'>): boolean {
   const { fieldTerminator, enclosure, escape: escapeCharacter, lineStart, lineTerminator } = format;
   return NON_ASCII.test(fieldTerminator + enclosure + escapeCharacter + lineStart + lineTerminator);

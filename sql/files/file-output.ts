@@ -1,10 +1,10 @@
-/** What rows are in a file that a statement writes. */
+/** The interface of the encoders that write result rows to a file. */
 
 import type { Batch } from '../../engine/index.ts';
 
 export interface FileOutput {
-  /** What can be written now, in pieces that are worth a write. */
+  /** Encodes a batch, and yields the bytes that are ready in chunks of a good size for writing. */
   piecesOf(batch: Batch): Iterable<Uint8Array>;
-  /** What comes behind the last row. */
+  /** Yields the bytes that follow the last row. */
   end(): Iterable<Uint8Array>;
 }

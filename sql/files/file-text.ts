@@ -1,4 +1,4 @@
-/** The bytes of a text file as values: read in the file's character set, or kept where they are no text of it. */
+/** Decodes the fields of a text file in the file's character set. Fields that are invalid in it stay binary. */
 
 import {
   type Charset,
@@ -11,12 +11,12 @@ import {
 } from '../../engine/index.ts';
 
 const NON_ASCII = /[\x80-\xff]/;
-/** Longer than any field; fields are cut to their columns, not to this. */
+/** Longer than any field. Fields are truncated to their column's length, not to this. */
 const FIELD_LENGTH = 0xffff_ffff;
 
 export class FileText {
   readonly charset: Charset;
-  /** Of all fields. */
+  /** The type of every field. */
   readonly type: FieldType;
 
   /** Throws 1115. */
@@ -30,7 +30,7 @@ export class FileText {
       : fieldTypes.varchar(FIELD_LENGTH, findCollation(charset.defaultCollation));
   }
 
-  /** `bytes` is a binary string. Throws 1300 for a byte that no character of UTF-8 begins with, as MySQL does. */
+  /** `bytes` is a binary string. As in MySQL, an invalid UTF-8 lead byte throws 1300. */
   valueOf(bytes: string): Datum {
     if (this.charset.name === 'binary') return Buffer.from(bytes, 'latin1');
     if (!NON_ASCII.test(bytes)) return bytes;
@@ -51,7 +51,7 @@ function requireLeads(charset: Charset, bytes: Buffer): void {
   }
 }
 
-/** Bytes of the UTF-8 character that begins with `lead`; 0 where none does. */
+/** Returns the length of the UTF-8 sequence that starts with `lead`, or 0 if it is not a lead byte. */
 export function sequenceLength(charset: Charset, lead: number): number {
   if (lead < 0x80) return 1;
   if (lead < 0xc2) return 0;

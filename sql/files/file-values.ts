@@ -1,6 +1,6 @@
 /**
- * Values on their way into a file, as binary strings. Texts keep the bytes of their own character sets unless the statement names one
- * for the file.
+ * Encodes values as binary strings for INTO OUTFILE. Strings keep their own character set unless the statement
+ * specifies one for the file.
  */
 
 import {
@@ -20,21 +20,24 @@ import { decimalText, realText } from '../server/protocol/value-text.ts';
 import type { ResultColumn } from '../statement/result.ts';
 
 export type Warn = (error: SqlError) => void;
-/** `row`: its number, for warnings. */
+/** `row` is the row number, for warnings. */
 export type ValueText = (value: NonNullable<Datum>, row: number) => string;
 
 function binaryString(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');
 }
 
-/** As clients are sent it. */
+/** Formats values as in the text protocol. */
 function shownText(type: FieldType): (value: NonNullable<Datum>) => string {
   if (type.class === 'real') return (value) => realText(value as number, type);
   if (type.class === 'decimal') return (value) => decimalText(value, type);
   return textFunction(type);
 }
 
-/** What of a value is no text of the file's character set is left out up to its end, or becomes '?'; both with a warning. */
+/**
+ * Returns the encoder for a column. A binary value is truncated at its first byte that is invalid in `target`, and an
+ * unrepresentable character becomes '?'. Both raise a warning.
+ */
 export function valueText({ type, name }: ResultColumn, target: Charset | undefined, warn: Warn): ValueText {
   const text = shownText(type);
   const report = (bytes: Uint8Array, row: number): void =>
@@ -62,7 +65,7 @@ export function valueText({ type, name }: ResultColumn, target: Charset | undefi
   };
 }
 
-/** From the first character on that the set lacks. */
+/** Returns the text from the first character that the character set cannot represent. */
 function firstMissing(text: string, charset: Charset): string {
   let at = 0;
   for (const character of text) {

@@ -1,6 +1,6 @@
 /**
- * Rows of a file without separators between its fields (FIELDS TERMINATED BY '' ENCLOSED BY ''): each field is as wide as
- * its column shows itself, and a line may end earlier. The text is a binary string.
+ * A streaming parser for fixed-width rows (FIELDS TERMINATED BY '' ENCLOSED BY ''). Each field has its column's display
+ * width, and a line may end early. All text is a binary string.
  */
 
 import { type DelimitedFormat, ESCAPES, type FileRow, type RowReader } from './delimited-rows.ts';
@@ -14,7 +14,7 @@ export class FixedReader implements RowReader {
   #at = 0;
   #isLast = false;
 
-  /** `widths`: bytes of the fields. */
+  /** `widths` holds the field widths in bytes. */
   constructor(format: DelimitedFormat, widths: readonly number[], ignoredLines: number) {
     this.#format = format;
     this.#widths = widths;
@@ -61,7 +61,10 @@ export class FixedReader implements RowReader {
     return fields;
   }
 
-  /** Up to `limit` bytes of a line; `isWhole` when it ended. Undefined when it is not all there, or there is none. */
+  /**
+   * Reads up to `limit` bytes of a line. `isWhole` means that the line ended. Returns undefined if more input is needed
+   * or there is no line.
+   */
   #line(limit: number): { readonly text: string; readonly isWhole: boolean } | undefined {
     const { escape: escapeCharacter, lineTerminator } = this.#format;
     const text = this.#text;

@@ -1,4 +1,4 @@
-/** A file on its way in, from the client or from the server's own machine, with a look ahead. */
+/** A reader with lookahead for an input file from the client or from the server's file system. */
 
 import type { SourceFile } from '../../base/index.ts';
 
@@ -21,13 +21,13 @@ export class FilePieces {
     return true;
   }
 
-  /** Undefined at the end. */
+  /** Returns the next chunk, or undefined at the end. */
   async next(): Promise<Uint8Array | undefined> {
     return this.#known.shift() ?? this.#source.next();
   }
 }
 
-/** What the client sends of a file. It gets to the end of it, whoever reads it. */
+/** Adapts the chunks of a LOCAL file that the client sends to a `SourceFile`. */
 export function clientFile(pieces: AsyncIterable<Uint8Array>): SourceFile {
   const rest = pieces[Symbol.asyncIterator]();
   return {

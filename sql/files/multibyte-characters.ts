@@ -1,6 +1,6 @@
 /**
- * Character sets in which the second byte of a character may look like a backslash, a quote or another separator. Whoever
- * looks for those among the bytes of a text has to step over whole characters.
+ * Character sets in which the second byte of a character can equal a backslash, a quote or another separator. A scan
+ * for separators must skip whole characters in them.
  */
 
 /** True when the two bytes are one character. */
@@ -20,7 +20,7 @@ const LEADS: Readonly<Record<string, readonly (readonly [number, number])[]>> = 
   ],
 };
 
-/** Undefined for character sets without such characters, among them UTF-8. */
+/** Returns undefined for character sets without this problem, such as UTF-8. */
 export function wideCharacters(charset: string): IsWide | undefined {
   const leads = LEADS[charset];
   if (leads === undefined) return undefined;

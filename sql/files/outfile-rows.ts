@@ -1,6 +1,6 @@
 /**
- * Rows as SELECT … INTO OUTFILE writes them, and LOAD DATA reads them again. Everything is a binary string. What could be taken for a
- * separator is escaped, in texts only, and so is a NUL.
+ * Formats rows for SELECT … INTO OUTFILE, in the form that LOAD DATA reads. All text is a binary string. In string
+ * values, NUL and anything that could be mistaken for a separator is escaped.
  */
 
 import { type Batch, type Charset, type Datum, type FieldType, isBitString, sqlErrors } from '../../engine/index.ts';
@@ -11,22 +11,22 @@ import { type ValueText, valueText, type Warn } from './file-values.ts';
 import { type IsWide, wideCharacters } from './multibyte-characters.ts';
 
 const PIECE_CHARACTERS = 1024 * 1024;
-/** Behind an escape they mean something else. */
+/** These characters have a special meaning after the escape character. */
 const MEANT_BY_ESCAPES = new Set('ntrb0ZN');
 const IN_NUMBERS = new Set('.0123456789e+-');
 const NUMBERS: ReadonlySet<FieldType['class']> = new Set(['int', 'real', 'decimal']);
 /** Columns of that length have no fixed width. */
 const LONG_COLUMN_BYTES = 2 ** 24;
-/** Character sets without one-byte characters: nothing in their texts looks like a separator. */
+/** Character sets without single-byte characters. Their strings are not escaped. */
 const WITHOUT_BYTES = /^(ucs2|utf16|utf16le|utf32)$/;
 
 interface OutColumn {
   readonly text: ValueText;
   readonly isEnclosed: boolean;
-  /** Characters that are escaped; undefined: none. */
+  /** Matches the characters to escape. Undefined if there are none. */
   readonly special: RegExp | undefined;
   readonly isWide: IsWide | undefined;
-  /** Undefined where fields end with separators. */
+  /** The fixed field width, or undefined for delimited fields. */
   readonly width: number | undefined;
 }
 
@@ -34,7 +34,7 @@ function isText(type: FieldType): boolean {
   return !NUMBERS.has(type.class) || isBitString(type);
 }
 
-/** Bytes that a field takes without separators. An INT(3) is as wide as any other column of its type. */
+/** Returns the width of a fixed-width field in bytes. An integer column's display width, as in INT(3), is ignored. */
 function widthOf({ type, originalName }: ResultColumn): number {
   const isWhole = type.class === 'int' && !isBitString(type) && originalName !== '';
   return columnLength(isWhole ? { ...type, length: -1 } : type, undefined);
@@ -50,11 +50,11 @@ export class OutfileRows {
   readonly #columns: readonly OutColumn[];
   readonly #lineEnd: string;
   readonly #escape: string;
-  /** The character that is doubled instead of escaped, since it would mean something else behind an escape. */
+  /** A separator that is doubled instead of escaped, because escaping would give it a special meaning. */
   readonly #doubled: string | undefined;
   #row = 0;
 
-  /** `charset`: as the statement names it. Warns of separators that make the file ambiguous. */
+  /** `charset` is the statement's CHARACTER SET, if any. Warns about separators that make the file ambiguous. */
   constructor(format: FileFormat, charset: Charset | undefined, columns: readonly ResultColumn[], warn: Warn) {
     const { fieldTerminator, lineTerminator } = format;
     this.#format = format;
@@ -102,7 +102,7 @@ export class OutfileRows {
     return matcherOf(characters);
   }
 
-  /** Lines for the rows of a batch, in pieces that are worth a write. */
+  /** Yields the lines for a batch, in chunks of a good size for writing. */
   *linesOf({ length, columns }: Batch): Generator<string> {
     const { lineStart, fieldTerminator } = this.#format;
     let lines = '';

@@ -1,4 +1,4 @@
-/** Rows on their way into a table, whatever file they come from. */
+/** The interface through which LOAD DATA reads rows from any file format. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { RowReader } from './delimited-rows.ts';
@@ -6,15 +6,15 @@ import type { FilePieces } from './input-file.ts';
 import { MAX_FILE_ROW_BYTES } from './limits.ts';
 
 export interface SourceRow {
-  /** Binary strings, or bytes that are no text; null is SQL NULL. Fields that the row lacks are missing. */
+  /** Each field is a binary string, raw bytes, or null for SQL NULL. A short row has fewer fields. */
   readonly fields: readonly (string | Uint8Array | null)[];
-  /** The row went on behind the last field that was asked for. */
+  /** The row has more fields than were requested. */
   readonly isTooLong: boolean;
 }
 
 export interface RowSource {
   isLongerThan(bytes: number): Promise<boolean>;
-  /** Waits for what `take` answers. */
+  /** Calls `take` for each row, and awaits its promise if it returns one. */
   eachRow(take: (row: SourceRow) => Promise<void> | undefined): Promise<void>;
 }
 

@@ -1,6 +1,6 @@
 /**
- * Files of the server's machine that statements name: INTO OUTFILE, LOAD DATA without LOCAL, LOAD_FILE(). As the variable
- * secure_file_priv has it, they are all below one folder, or anywhere. What counts is where a path ends once its links are followed.
+ * Access to the server's file system for INTO OUTFILE, LOAD DATA without LOCAL, and LOAD_FILE(). secure_file_priv can
+ * restrict it to one directory. The check applies to the real path, after symbolic links are resolved.
  */
 
 import { basename, dirname, join, resolve, sep } from 'node:path';
@@ -30,8 +30,8 @@ export class ServerFiles {
   readonly #dataDirectory: string;
 
   /**
-   * `folder`: without links in its path and with a separator at its end; empty: files may be anywhere. Names that are not absolute are
-   * relative to `dataDirectory`.
+   * `folder` is a real path that ends with a separator, or '' for no restriction. Relative names are resolved against
+   * `dataDirectory`.
    */
   constructor(files: OutsideFiles, folder: string, dataDirectory: string) {
     this.#files = files;
@@ -39,7 +39,7 @@ export class ServerFiles {
     this.#dataDirectory = dataDirectory;
   }
 
-  /** Throws 1290, 13, 1085 and 29; reading it may throw 2. */
+  /** Opens a file for sequential reading. Throws 1290, 13, 1085 or 29. Reads may throw error 2. */
   async open(name: string): Promise<SourceFile> {
     const path = await this.#allowed(name);
     const { kind } = await orRefuse(path, sqlErrors.cannotGetStat, this.#files.describe(path));
@@ -51,7 +51,7 @@ export class ServerFiles {
     };
   }
 
-  /** A file that is read at any place. Throws as `open` does; a pipe is no such file. */
+  /** Opens a file for random access. Throws like `open`, and also rejects pipes. */
   async openPlaces(name: string): Promise<PlacedFile> {
     const path = await this.#allowed(name);
     const { kind } = await orRefuse(path, sqlErrors.cannotGetStat, this.#files.describe(path));
@@ -64,7 +64,7 @@ export class ServerFiles {
     };
   }
 
-  /** Where a new file of that name goes. Throws 1290, and 1086 where there is something already. */
+  /** Returns the path for a new file. Throws 1290 if it is not allowed, and 1086 if it exists. */
   async placeFor(name: string): Promise<string> {
     const path = await this.#allowed(name);
     try {
@@ -75,7 +75,7 @@ export class ServerFiles {
     throw sqlErrors.fileExists(name);
   }
 
-  /** `path`: as `placeFor` answered it. Throws 1; writing may throw 3. */
+  /** `path` must come from `placeFor`. Throws error 1, and writes may throw error 3. */
   async create(path: string): Promise<NewFile> {
     const file = await orRefuse(path, sqlErrors.cannotCreateFile, this.#files.create(path));
     return {
@@ -96,7 +96,7 @@ export class ServerFiles {
     }
   }
 
-  /** All of a file. Throws 1085. */
+  /** Reads a whole file. Throws 1085 if it is not a regular file. */
   async load(name: string, maxBytes: number): Promise<FileContents> {
     const path = await this.#find(name);
     if (path === undefined) return null;
@@ -111,7 +111,7 @@ export class ServerFiles {
     }
   }
 
-  /** What grew meanwhile is cut off. */
+  /** Reads at most `sizeBytes`, even if the file has grown. */
   async #contents(path: string, sizeBytes: number): Promise<Uint8Array> {
     const file = await this.#files.open(path);
     const pieces: Uint8Array[] = [];
@@ -133,9 +133,9 @@ export class ServerFiles {
     return path;
   }
 
-  /** The path behind a name, undefined where it leads out of the folder. */
+  /** Resolves a name to a real path. Returns undefined if that is outside the allowed directory. */
   async #find(name: string): Promise<string | undefined> {
-    // To the system, and to MySQL, a name ends there.
+    // For the operating system and for MySQL, a name ends at the first NUL.
     const [visible = ''] = name.split('\0', 1);
     const path = resolve(this.#dataDirectory, visible);
     const real = await this.#realPath(path);
@@ -143,7 +143,7 @@ export class ServerFiles {
     return real !== undefined && `${real}${sep}`.startsWith(this.#folder) ? real : undefined;
   }
 
-  /** What is not there yet has its folder's. */
+  /** For a file that does not exist yet, resolves its directory instead. */
   async #realPath(path: string): Promise<string | undefined> {
     try {
       return await this.#files.realPath(path);
@@ -154,13 +154,13 @@ export class ServerFiles {
   }
 }
 
-/** Throws 1290 where there are none. */
+/** Throws 1290 if file access is disabled. */
 export function requireFiles({ files }: { readonly files?: ServerFiles | undefined }): ServerFiles {
   if (files === undefined) throw notAllowed();
   return files;
 }
 
-/** LOAD_FILE(), which says nothing to those who may not use it. */
+/** Implements LOAD_FILE(), which returns NULL without an error if access is not allowed. */
 export async function loadFile(
   { files }: { readonly files?: ServerFiles | undefined },
   access: StatementAccess,

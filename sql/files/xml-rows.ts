@@ -1,12 +1,13 @@
 /**
- * Rows of an XML file, for LOAD XML. Feed it pieces, take whole rows. The text is a binary string.
+ * A streaming parser for LOAD XML. The caller pushes chunks and takes complete rows. All text is a binary string.
  *
- * MySQL does not parse XML: it goes from one of the characters `<`, `>`, `/`, `=` and the next blank to another, and whatever stands
- * between them is a name or a value. So no file is wrong, documents need no root, several of them may follow each other, and
- * `a = "1"` or `</row >` mean nothing. A parser would refuse the one and read the other, hence this scanner of our own.
+ * MySQL does not really parse XML. It scans from one of `<`, `>`, `/`, `=` or whitespace to the next, and treats the
+ * text in between as a name or a value. No file is invalid, a root element is optional, documents can be concatenated,
+ * and `a = "1"` or `</row >` are not recognized. A real XML parser would behave differently, so this scanner imitates
+ * MySQL's.
  *
- * A value belongs to a level. It holds until an element begins above that level, so what stands outside of the rows is part of
- * each row behind it. Empty elements and attributes have no value: NULL.
+ * Each value belongs to a nesting level and stays in effect until an element starts at a shallower level, so values
+ * outside the row elements apply to all following rows. Empty elements and attributes give NULL.
  */
 
 import type { Charset } from '../../engine/index.ts';
@@ -16,7 +17,7 @@ import { sequenceLength } from './file-text.ts';
 export interface XmlFormat {
   /** The element that is a row. */
   readonly rowTag: string;
-  /** Elements and attributes that are asked for, in the order of the fields. */
+  /** The names of the elements and attributes to extract, in field order. */
   readonly names: readonly string[];
   readonly charset: Charset;
 }
@@ -27,7 +28,7 @@ interface XmlValue {
   readonly value: string;
 }
 
-/** `wait`: what comes next is not all there. */
+/** `wait` means that more input is needed. */
 type Step = 'on' | 'row' | 'wait';
 
 const CDATA = '<![CDATA[';
@@ -52,16 +53,18 @@ export class XmlReader implements RowReader {
   #text = '';
   #at = 0;
   #isLast = false;
-  /** A byte that begins no character: for MySQL the file ends there. */
+  /** An invalid lead byte was found. MySQL treats that as the end of the file. */
   #isBroken = false;
-  /** So much has to be there before something unfinished is looked at again: long values are not read over and over. */
+  /**
+   * The amount of input required before an incomplete token is parsed again. This avoids quadratic time on long values.
+   */
   #wantedBytes = 0;
   #level = 0;
   #values: readonly XmlValue[] = [];
-  /** Names that have been read, and are still without a value. */
+  /** The element and attribute names that are waiting for a value. */
   #tag = '';
   #attribute = '';
-  /** Between the name of an element and the end of its tag. */
+  /** True between an element's name and the end of its tag. */
   #isInTag = false;
 
   constructor(format: XmlFormat, ignoredRows: number) {
@@ -102,7 +105,7 @@ export class XmlReader implements RowReader {
     return undefined;
   }
 
-  /** Of several values of a name the last one counts. */
+  /** If a name has several values, the last one wins. */
   #fields(): (string | null)[] {
     const values = new Map(this.#values.map(({ name, value }) => [name, value]));
     return this.#format.names.map((name) => values.get(name) ?? null);
@@ -130,7 +133,7 @@ export class XmlReader implements RowReader {
     }
   }
 
-  /** Too little is there to tell whether `mark` stands at `at`. */
+  /** Returns whether more input is needed to know if `mark` starts at `at`. */
   #mayBecome(mark: string, at: number): boolean {
     const left = this.#text.length - at;
     return !this.#isLast && left < mark.length && this.#text.startsWith(mark.slice(0, left), at);
@@ -143,7 +146,10 @@ export class XmlReader implements RowReader {
     return 'on';
   }
 
-  /** An element's name begins at `from`. `quote`: it is that of `<field name="a">`, in the place of `field`. */
+  /**
+   * Opens the element whose name starts at `from`. `quote` is set for `<field name="a">`, where `a` replaces `field` as
+   * the name.
+   */
   #openElement(from: number, quote?: string): Step {
     const end = this.#find(from, (character) => character === '>' || character === '/' || isBlank(character));
     if (end === undefined) return 'wait';
@@ -196,7 +202,7 @@ export class XmlReader implements RowReader {
     return 'on';
   }
 
-  /** What stands behind a tag, up to the next one. Only the text before the first element inside is the element's value. */
+  /** Reads the text between two tags. Only the text before an element's first child is its value. */
   #content(): Step {
     let end = this.#find(this.#at + 1, (character) => !isBlank(character));
     if (end === undefined) return 'wait';
@@ -229,7 +235,7 @@ export class XmlReader implements RowReader {
     if (name !== '' && value !== '') this.#values = [...this.#values, { level, name, value }];
   }
 
-  /** `</a>`, or the end of `<a b="1"/>`. */
+  /** Handles `</a>`, or the end of `<a b="1"/>`. */
   #closeElement(): Step {
     const found = this.#text.indexOf('>', this.#at + 1);
     if (found < 0 && !this.#isLast) return 'wait';
@@ -242,7 +248,10 @@ export class XmlReader implements RowReader {
     return this.#tag === this.#format.rowTag ? 'row' : 'on';
   }
 
-  /** The text from `from` to `delimiter`, of which a blank stands for any. Undefined when it is not all there. */
+  /**
+   * Reads the text from `from` to `delimiter`, where a space matches any whitespace. Returns undefined if it is
+   * incomplete.
+   */
   #value(
     from: number,
     delimiter: string,

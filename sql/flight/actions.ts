@@ -1,4 +1,4 @@
-/** DoAction: prepared statements, transactions, options of the session. */
+/** Flight SQL's DoAction calls: prepared statements, transactions and session options. */
 
 import { encodeMessage, flight, flightSql, type MessageType, RpcError } from '../../base/rpc/index.ts';
 import type { FieldType } from '../../engine/index.ts';
@@ -9,7 +9,7 @@ import type { FlightLogin } from './flight-login.ts';
 
 type Action = (login: FlightLogin, body: Uint8Array, arrow: Arrow) => Promise<Uint8Array | undefined>;
 
-/** The message inside the `Any` of an action of Flight SQL. */
+/** Decodes the message inside an action's protobuf `Any`. */
 function inside<T>(type: MessageType<T>, body: Uint8Array): T {
   return type.decode(commandIn(body).value);
 }
@@ -17,7 +17,7 @@ function inside<T>(type: MessageType<T>, body: Uint8Array): T {
 function parameterSchema(arrow: Arrow, types: readonly (FieldType | undefined)[]): Uint8Array {
   const isKnown = types.some((type) => type !== undefined);
   const fields = types.map((type, i) => ({ name: String(i + 1), type }));
-  // Clients convert their values to the types that they are told, so an unknown one must not become text.
+  // Clients convert their values to the announced types, so if any type is unknown, none is announced.
   return isKnown && fields.every(({ type }) => type !== undefined)
     ? schemaMessage(arrow, schemaOf(arrow, fields as { name: string; type: FieldType }[]))
     : new Uint8Array();
@@ -107,9 +107,9 @@ export const actions: Readonly<Record<string, Action>> = {
   },
 };
 
-/** Throws RpcError for an action that there is not. */
+/** Throws RpcError for an unknown action. */
 export function actionOf(type: string): Action {
   const action = Object.hasOwn(actions, type) ? actions[type] : undefined;
-  if (action === undefined) throw new RpcError('unimplemented', `there is no action ${type}`);
+  if (action === undefined) throw new RpcError('unimplemented', `unknown action ${type}`);
   return action;
 }

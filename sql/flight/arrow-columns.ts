@@ -1,6 +1,6 @@
 /**
- * MySQL's types as Arrow's, and values as Arrow's columns. Days that do not exist (0000-00-00, 2024-02-00) have no place in
- * Arrow and become NULL; a TIME may be longer than a day, so it is a duration.
+ * Maps MySQL types to Arrow types, and builds Arrow columns. Invalid dates (0000-00-00, 2024-02-00) cannot be
+ * represented and become NULL. A TIME may exceed a day, so it is a duration.
  */
 
 import type { DataType } from 'apache-arrow';
@@ -17,7 +17,7 @@ export interface ArrowColumn {
 type Value = Exclude<Datum, null>;
 
 const MICROS_PER_DAY = 86_400_000_000n;
-/** What fits 128 bits; MySQL's DECIMAL has up to 65 digits. */
+/** The precision that fits in 128 bits. MySQL's DECIMAL has up to 65 digits. */
 const MAX_SHORT_DIGITS = 38;
 
 export function arrowColumn(arrow: Arrow, type: FieldType): ArrowColumn {
@@ -60,7 +60,7 @@ function integers(arrow: Arrow, { name, unsigned }: FieldType): ArrowColumn {
   }
 }
 
-/** Bit i is set where row i has a value. */
+/** Arrow's validity bitmap: bit i is set if row i is not NULL. */
 class Presence {
   readonly nullBitmap: Uint8Array;
   nullCount: number;
@@ -113,7 +113,7 @@ function longs(arrow: Arrow, type: DataType, longOf: (value: Value) => bigint | 
   return {
     type,
     data: (values) => {
-      // The same bits, whether they are read with a sign or without.
+      // Signed and unsigned values have the same bit patterns.
       const data = new BigInt64Array(values.length);
       const presence = new Presence(values.length);
       for (let row = 0; row < values.length; row++) {

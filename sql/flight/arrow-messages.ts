@@ -1,7 +1,8 @@
 /**
- * Record batches as Arrow Flight carries them: the messages of the IPC format, headers and bodies apart.
+ * Encodes record batches for Arrow Flight, which carries the header and the body of each IPC message separately.
  *
- * A message of the stream format is `ffffffff ‖ i32 length of the header ‖ header ‖ body`, its end a header of no length.
+ * In the IPC stream format a message is `ffffffff ‖ i32 header length ‖ header ‖ body`, and a zero-length header ends
+ * the stream.
  */
 
 import type { Field, RecordBatch, Schema } from 'apache-arrow';
@@ -19,18 +20,20 @@ const PREFIX_BYTES = 8;
 const CONTINUATION = 0xffff_ffff;
 const NO_BYTES = new Uint8Array();
 
-/** What clients ask of columns beside their types. */
+/** The column metadata that goes into an Arrow schema. */
 export type ColumnLabel = Pick<ResultColumn, 'name' | 'type'> &
   Partial<Pick<ResultColumn, 'database' | 'originalTable'>>;
 
 function fieldOf(arrow: Arrow, column: ColumnLabel): Field {
   const { name, type } = column;
-  // A day that does not exist is NULL in a column without NULLs, too.
+  // An invalid date becomes NULL even in a NOT NULL column.
   const isNullable = type.nullable || type.class === 'datetime';
   return new arrow.Field(name, arrowColumn(arrow, type).type, isNullable, labelsOf(column));
 }
 
-/** Answers about the catalog have none: their clients compare them with the protocol's text. */
+/**
+ * Returns a field's metadata. Catalog results have none, because clients compare their schemas with the specification.
+ */
 function labelsOf({ type, database, originalTable }: ColumnLabel): Map<string, string> {
   const labels = new Map<string, string>();
   if (database === undefined || originalTable === undefined) return labels;
@@ -53,13 +56,13 @@ function lengthOfHeader(stream: Uint8Array, at: number): number {
   return new DataView(stream.buffer, stream.byteOffset + at).getInt32(4, true);
 }
 
-/** The whole message with its prefix, as descriptions of results have it. */
+/** Returns the schema message including its prefix, as FlightInfo carries it. */
 export function schemaMessage(arrow: Arrow, schema: Schema): Uint8Array {
   const stream = arrow.tableToIPC(new arrow.Table(schema), 'stream');
   return stream.subarray(0, PREFIX_BYTES + lengthOfHeader(stream, 0));
 }
 
-/** The first message of each stream. */
+/** Returns the schema message that starts every stream. */
 export function openingMessage(arrow: Arrow, schema: Schema): ArrowMessage {
   return { dataHeader: schemaMessage(arrow, schema).subarray(PREFIX_BYTES), dataBody: NO_BYTES };
 }
@@ -68,7 +71,7 @@ export function batchMessage(arrow: Arrow, schema: Schema, columns: readonly Arr
   const type = new arrow.Struct(schema.fields);
   const data = arrow.makeData({ type, length: rows, nullCount: 0, children: columns } as never);
   const batch = new arrow.RecordBatch(schema, data as never) as RecordBatch;
-  // Not as a table, which cannot have two columns of one name.
+  // An Arrow Table is not used, because it cannot have two columns with the same name.
   const stream = arrow.RecordBatchStreamWriter.writeAll([batch]).toUint8Array(true);
   const begin = PREFIX_BYTES + lengthOfHeader(stream, 0);
   const body = begin + PREFIX_BYTES + lengthOfHeader(stream, begin);
@@ -78,7 +81,7 @@ export function batchMessage(arrow: Arrow, schema: Schema, columns: readonly Arr
   };
 }
 
-/** What came in a client's messages, as one stream. */
+/** Converts a client's Flight message back to the IPC stream format. */
 export function streamPart({ dataHeader, dataBody }: ArrowMessage): Uint8Array {
   const prefix = new DataView(new ArrayBuffer(PREFIX_BYTES));
   const padding = -dataHeader.length & 7;
@@ -87,7 +90,7 @@ export function streamPart({ dataHeader, dataBody }: ArrowMessage): Uint8Array {
   return Buffer.concat([new Uint8Array(prefix.buffer), dataHeader, new Uint8Array(padding), dataBody]);
 }
 
-/** Collects the rows of a result until they are worth a record batch. */
+/** Buffers result rows until they fill a record batch. */
 export class BatchWriter {
   readonly schema: Schema;
   readonly #arrow: Arrow;
@@ -105,7 +108,7 @@ export class BatchWriter {
     this.#values = this.#types.map(() => []);
   }
 
-  /** The message that has become full, if one has. */
+  /** Adds rows, and returns a message if the record batch is full. */
   add(batch: Batch): ArrowMessage | undefined {
     for (const [i, values] of this.#values.entries()) {
       const source = batch.columns[i]?.values ?? [];
@@ -119,7 +122,7 @@ export class BatchWriter {
     return this.#rows >= BATCH_ROWS || this.#textBytes >= BATCH_TEXT_BYTES ? this.finish() : undefined;
   }
 
-  /** What is left. */
+  /** Returns a message with the buffered rows, if there are any. */
   finish(): ArrowMessage | undefined {
     if (this.#rows === 0) return undefined;
     const data = this.#columns.map((column, i) => column.data(this.#values[i] ?? []));

@@ -1,4 +1,4 @@
-/** What clients send as Arrow: rows of values for statements, and tables to be made for them. */
+/** Converts Arrow data from clients into statement parameters and column definitions. */
 
 import type { DataType, Field, RecordBatch, Schema, Vector } from 'apache-arrow';
 import { RpcError } from '../../base/rpc/index.ts';
@@ -19,7 +19,7 @@ export interface ArrowRows {
   readonly batches: AsyncIterable<RecordBatch>;
 }
 
-/** Reads the messages of a client as they come. Rejects with RpcError for what is no Arrow. */
+/** Reads a client's messages as they arrive. Rejects with RpcError if they are not valid Arrow. */
 export async function readArrow(arrow: Arrow, messages: AsyncIterable<ArrowMessage>): Promise<ArrowRows | undefined> {
   const parts = partsOf(messages);
   const first = await parts.next();
@@ -30,7 +30,7 @@ export async function readArrow(arrow: Arrow, messages: AsyncIterable<ArrowMessa
     await reader.open();
     return { schema: reader.schema, batches: reader as unknown as AsyncIterable<RecordBatch> };
   } catch (error) {
-    throw new RpcError('invalid-argument', `the data is no Arrow stream: ${String(error)}`);
+    throw new RpcError('invalid-argument', `the data is not a valid Arrow stream: ${String(error)}`);
   }
 }
 
@@ -43,7 +43,7 @@ async function* startingWith(first: Uint8Array, rest: AsyncIterable<Uint8Array>)
   yield* rest;
 }
 
-/** The rows of a batch as parameters of statements. */
+/** Converts the rows of a record batch to statement parameters. */
 export function parameterRows(arrow: Arrow, batch: RecordBatch): BoundParameter[][] {
   const columns = batch.schema.fields.map((field, i) => valuesOf(arrow, field.type, batch.getChildAt(i)));
   return Array.from({ length: batch.numRows }, (_, row) => columns.map((valueAt) => valueAt(row)));
@@ -55,7 +55,7 @@ function valuesOf(arrow: Arrow, type: DataType, vector: Vector | null): ValueOf 
   return (row) => (vector.isValid(row) ? convert(vector, row) : NULL);
 }
 
-/** The numbers of a column where Arrow would give them rounded. */
+/** Reads the raw integer, which Arrow's own accessor would round. */
 function rawOf(vector: Vector, row: number): bigint {
   const data = vector.data[0]!;
   return BigInt((data.values as BigInt64Array | Int32Array)[row]!);
@@ -116,7 +116,7 @@ function dictionaryValue(arrow: Arrow, type: DataType): (vector: Vector, row: nu
   }
   if (arrow.DataType.isInt(type)) return (vector, row) => integer(vector.get(row) as number | bigint);
   if (arrow.DataType.isFloat(type)) return (vector, row) => real(vector.get(row) as number);
-  throw new RpcError('invalid-argument', `a dictionary of ${String(type)} cannot be taken`);
+  throw new RpcError('invalid-argument', `a dictionary of ${String(type)} is not supported`);
 }
 
 function plainJson(_: string, value: unknown): unknown {
@@ -153,11 +153,11 @@ function moment(micros: bigint, type: FieldType): BoundParameter {
   const rest = ((micros % MICROS_PER_DAY) + MICROS_PER_DAY) % MICROS_PER_DAY;
   const day = DateTime.fromEpochMicros(0)!.dayNumber + Number((micros - rest) / MICROS_PER_DAY);
   const value = DateTime.fromDayNumber(day, Number(rest));
-  if (value === undefined) throw new RpcError('out-of-range', 'a date outside the years 0 to 9999');
+  if (value === undefined) throw new RpcError('out-of-range', 'a date is outside the years 0 to 9999');
   return { value, type };
 }
 
-/** How a column of a new table is declared. */
+/** Returns the SQL column definition for an Arrow field. */
 export function columnDefinition(arrow: Arrow, { name, type, nullable }: Field): string {
   return `\`${name.replaceAll('`', '``')}\` ${typeName(arrow, type)}${nullable ? '' : ' NOT NULL'}`;
 }

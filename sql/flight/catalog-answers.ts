@@ -1,4 +1,4 @@
-/** Answers what clients ask of the catalog and of the server; their tickets are the questions themselves. */
+/** Serves Flight SQL's metadata commands about the catalog and the server. The command itself is the ticket. */
 
 import type { Schema } from 'apache-arrow';
 import { flightSql } from '../../base/rpc/index.ts';
@@ -13,7 +13,7 @@ import { factsMessage, factsSchema } from './server-facts.ts';
 
 const FACTS = 'CommandGetSqlInfo';
 
-/** Undefined where the command is no question of this kind. */
+/** Returns the result schema, or undefined if the command is not a metadata command. */
 export function answerSchema(arrow: Arrow, { name, value }: Command): Schema | undefined {
   if (name === FACTS) return factsSchema(arrow);
   const query = catalogQueries[name]?.(value);
@@ -51,7 +51,7 @@ async function* batchesOf(arrow: Arrow, session: FlightSession, query: CatalogQu
   }
 }
 
-/** Each table's own columns, as a query over all of them answers them. */
+/** Appends a column with each table's Arrow schema, as `SELECT *` would return it. */
 async function withSchemas(arrow: Arrow, session: FlightSession, batch: Batch): Promise<Batch> {
   const values: Datum[] = [];
   for (let row = 0; row < batch.length; row++) {
@@ -68,7 +68,7 @@ async function schemaOfTable(arrow: Arrow, session: FlightSession, table: string
     await session.closeStatement(statementId);
     return schemaMessage(arrow, schemaOf(arrow, columns));
   } catch {
-    // A view whose tables are gone, or columns that the caller may not read.
+    // The table is an invalid view, or has columns that the caller may not read.
     return schemaMessage(arrow, schemaOf(arrow, []));
   }
 }

@@ -1,14 +1,16 @@
-/** What Flight SQL's clients ask of databases, tables and keys: answered by information_schema, in the columns they expect. */
+/** Translates Flight SQL's metadata commands for schemas, tables and keys into queries on information_schema. */
 
 import { flightSql } from '../../base/rpc/index.ts';
 import { type FieldType, fieldTypes, notNull } from '../../engine/index.ts';
 import type { ColumnLabel } from './arrow-messages.ts';
 
-/** MySQL has one catalog, `def`; its databases are schemas. */
+/** MySQL has one catalog, `def`. Its databases are Flight SQL's schemas. */
 export interface CatalogQuery {
   readonly columns: readonly ColumnLabel[];
   readonly sql: string;
-  /** Tables whose own columns are to be told in a last column; `sql` answers database and name beside. */
+  /**
+   * Whether each table's Arrow schema is appended as a last column. `sql` must return the database and the table name.
+   */
   readonly describesTables?: boolean;
 }
 
@@ -24,7 +26,7 @@ function quoted(value: string): string {
   return `'${value.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-/** Conditions for what the client named; an empty name is that of no catalog. */
+/** Builds a WHERE clause from the filters that the client specified. */
 function where(...conditions: readonly (string | undefined)[]): string {
   const given = conditions.filter((condition) => condition !== undefined);
   return given.length === 0 ? '' : ` WHERE ${given.join(' AND ')}`;
@@ -96,7 +98,7 @@ const KEY_COLUMNS = [
 const ruleOf = (name: string): string =>
   `FIELD(r.${name}, 'CASCADE', 'RESTRICT', 'SET NULL', 'NO ACTION', 'SET DEFAULT') - 1`;
 
-/** `order`: the side that the client did not name. */
+/** `order` sorts by the side of the key that the client did not specify. */
 function foreignKeys(conditions: string, order: string): CatalogQuery {
   return {
     columns: KEY_COLUMNS,
@@ -123,7 +125,7 @@ const childIs = (catalog: string | undefined, schema: string | undefined, table:
 const BY_CHILD = '6, 7, 10';
 const BY_PARENT = '2, 3, 11';
 
-/** By the name of the command; the others have no rows of information_schema. */
+/** The queries by command name. Other commands do not use information_schema. */
 export const catalogQueries: Readonly<Record<string, (command: Uint8Array) => CatalogQuery>> = {
   CommandGetCatalogs: () => ({ columns: [textNotNull('catalog_name')], sql: "SELECT 'def'" }),
   CommandGetDbSchemas: (bytes) => {

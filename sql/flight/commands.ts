@@ -1,25 +1,25 @@
-/** The messages inside commands, tickets and actions: an `Any` that names what it holds. */
+/** Encodes and decodes the protobuf `Any` messages inside Flight SQL commands, tickets and actions. */
 
 import { encodeMessage, flightSql, type MessageType, RpcError } from '../../base/rpc/index.ts';
 
 const PREFIX = 'type.googleapis.com/arrow.flight.protocol.sql.';
 
 export interface Command {
-  /** Without its package. */
+  /** The message type, without its package. */
   readonly name: string;
   readonly value: Uint8Array;
 }
 
-/** Throws RpcError for what is no command of Flight SQL. */
+/** Throws RpcError if the bytes are not a Flight SQL command. */
 export function commandIn(bytes: Uint8Array): Command {
   let any: flightSql.Any;
   try {
     any = flightSql.Any.decode(bytes);
   } catch {
-    throw new RpcError('invalid-argument', 'the command is not one of Flight SQL');
+    throw new RpcError('invalid-argument', 'the command is not a Flight SQL command');
   }
   const name = any.typeUrl.slice(any.typeUrl.lastIndexOf('.') + 1);
-  if (name === '') throw new RpcError('invalid-argument', 'the command is not one of Flight SQL');
+  if (name === '') throw new RpcError('invalid-argument', 'the command is not a Flight SQL command');
   return { name, value: any.value };
 }
 

@@ -1,6 +1,6 @@
 /**
- * Somebody who has shown a password, and what belongs to them: sessions, results to be fetched, prepared statements,
- * transactions. Statements that come one after the other share a session, so SET and USE hold for those that follow.
+ * An authenticated Flight SQL client and its state: sessions, unfetched results, prepared statements and transactions.
+ * Sequential statements share a session, so SET and USE affect later ones.
  */
 
 import type { Clock, Random } from '../../base/index.ts';
@@ -59,7 +59,10 @@ export class FlightLogin {
 
   // ---- sessions -------------------------------------------------------------------------------------------------------
 
-  /** One for a statement of its own; the first of them, unless it is at work. Throws SqlError. */
+  /**
+   * Returns a session for a statement outside a transaction. It is the first idle one, or a new one if all are busy.
+   * Throws SqlError.
+   */
   async session(): Promise<FlightSession> {
     const free = this.#sessions.filter(({ inTransaction }) => !inTransaction);
     const idle = free.find(({ isBusy }) => !isBusy);
@@ -87,7 +90,7 @@ export class FlightLogin {
     return session;
   }
 
-  /** The database of sessions to come, and of the first one there is. Throws 1049. */
+  /** Sets the default database of the first idle session and of future ones. Throws 1049. */
   async use(database: string): Promise<void> {
     const session = await this.session();
     await session.query(`USE ${quotedName(database)}`).affectedRows();
@@ -107,7 +110,7 @@ export class FlightLogin {
     await session.close();
   }
 
-  /** Gives back what nobody has used for long; open transactions are rolled back. */
+  /** Closes sessions that have been idle for too long, which rolls back their transactions. */
   tidy(nowMs: number): void {
     for (const session of [...this.#sessions]) {
       if (session.isIdle && nowMs - session.usedMs > SESSION_IDLE_MS) void this.#drop(session);
@@ -134,8 +137,7 @@ export class FlightLogin {
 
   find<Kind extends keyof Kinds>(kind: Kind, handle: Uint8Array): Kinds[Kind] {
     const found = this.#handles.get(Buffer.from(handle).toString('latin1'));
-    if (found?.kind !== kind)
-      throw new RpcError('not-found', `the ${kind} is not known, or was given up after a while`);
+    if (found?.kind !== kind) throw new RpcError('not-found', `the ${kind} handle is unknown or has expired`);
     const value = found.value as Kinds[Kind];
     value.session.usedMs = this.#context.clock.monotonicMs();
     return value;
@@ -153,7 +155,7 @@ export class FlightLogin {
 
   // ---- statements -----------------------------------------------------------------------------------------------------
 
-  /** Where a statement runs: in its transaction, or by itself. */
+  /** Returns the session of the given transaction, or any free session if there is none. */
   async sessionOf(transaction: Uint8Array | undefined): Promise<FlightSession> {
     return transaction === undefined || transaction.length === 0
       ? this.session()
@@ -208,7 +210,7 @@ export class FlightLogin {
     return { handle: this.keep('statement', { session, statementId, parameterCount, rows }), info };
   }
 
-  /** Begun; its rows are fetched with the handle, once. */
+  /** Starts a query. Its rows can be fetched once. */
   async query(sql: string, transaction: Uint8Array | undefined): Promise<Kinds['result']> {
     const session = await this.sessionOf(transaction);
     return { session, result: session.query(sql) };

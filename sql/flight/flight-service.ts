@@ -1,6 +1,6 @@
 /**
- * Arrow Flight SQL: each call names its caller by a token; a query is begun by GetFlightInfo, and its rows are fetched by
- * DoGet with the ticket that was answered.
+ * The Arrow Flight SQL gRPC service. Each call carries a bearer token. GetFlightInfo starts a query and returns a
+ * ticket, with which DoGet fetches the rows.
  */
 
 import {
@@ -60,7 +60,7 @@ export class FlightService {
     };
   }
 
-  /** Ends the call as `work` ends. */
+  /** Runs `work`, then ends the stream or fails it with the error. */
   #answer<In, Out>(stream: MessageStream<In, Out>, work: () => Promise<void>): void {
     work().then(
       () => stream.end(),
@@ -73,7 +73,7 @@ export class FlightService {
     stream.resume();
   }
 
-  /** A query at work. Questions about the catalog do not come here: they are answered when they are fetched. */
+  /** Starts a query. Metadata commands do not come here, because they run when they are fetched. */
   async #begin(login: FlightLogin, { name, value }: Command): Promise<Kinds['result']> {
     if (name === 'CommandStatementQuery') {
       const { query, transactionId } = flightSql.CommandStatementQuery.decode(value);
@@ -83,7 +83,7 @@ export class FlightService {
       const { preparedStatementHandle } = flightSql.CommandPreparedStatementQuery.decode(value);
       return login.execute(login.find('statement', preparedStatementHandle));
     }
-    throw new RpcError('unimplemented', `${name} is not answered here`);
+    throw new RpcError('unimplemented', `${name} is not supported by GetFlightInfo`);
   }
 
   async #info(descriptor: flight.FlightDescriptor, caller: Caller): Promise<flight.FlightInfo> {
@@ -115,7 +115,7 @@ export class FlightService {
     const known = answerSchema(arrow, command);
     if (known !== undefined) return { schema: schemaMessage(arrow, known) };
     if (command.name !== 'CommandStatementQuery') {
-      throw new RpcError('unimplemented', `${command.name} is not described here`);
+      throw new RpcError('unimplemented', `${command.name} is not supported by GetSchema`);
     }
     const { query, transactionId } = flightSql.CommandStatementQuery.decode(command.value);
     const session = await login.sessionOf(transactionId);
@@ -163,7 +163,8 @@ export class FlightService {
     const login = await this.#context.logins.of(stream);
     const first = await messages.next();
     const descriptor = first.done === true ? undefined : first.value.flightDescriptor;
-    if (first.done === true || descriptor === undefined) throw new RpcError('invalid-argument', 'no command came');
+    if (first.done === true || descriptor === undefined)
+      throw new RpcError('invalid-argument', 'the DoPut stream has no command');
     const command = commandIn(descriptor.cmd);
     const count = await this.#take(login, command, startingWith(first.value, messages));
     if (count === undefined) return;
@@ -171,7 +172,7 @@ export class FlightService {
     stream.send({ appMetadata: encodeMessage(flightSql.DoPutUpdateResult, { recordCount }) });
   }
 
-  /** How many rows were changed; undefined where values came for later. */
+  /** Handles a DoPut command. Returns the number of affected rows, or undefined if it only bound parameters. */
   async #take(
     login: FlightLogin,
     { name, value }: Command,
@@ -192,11 +193,11 @@ export class FlightService {
       }
       case 'CommandStatementIngest': {
         const rows = await readArrow(arrow, messages);
-        if (rows === undefined) throw new RpcError('invalid-argument', 'no data came');
+        if (rows === undefined) throw new RpcError('invalid-argument', 'the DoPut stream has no data');
         return ingest(arrow, login, flightSql.CommandStatementIngest.decode(value), rows);
       }
       default:
-        throw new RpcError('unimplemented', `${name} is not taken here`);
+        throw new RpcError('unimplemented', `${name} is not supported by DoPut`);
     }
   }
 
@@ -212,7 +213,10 @@ export class FlightService {
     const rows: Kinds['statement']['rows'][number][] = [];
     for await (const batch of sent.batches) {
       if (rows.length + batch.numRows > MAX_PARAMETER_ROWS) {
-        throw new RpcError('out-of-range', `more than ${MAX_PARAMETER_ROWS} rows of values; ingest them instead`);
+        throw new RpcError(
+          'out-of-range',
+          `more than ${MAX_PARAMETER_ROWS} parameter rows; use bulk ingestion instead`,
+        );
       }
       rows.push(...parameterRows(arrow, batch));
     }
@@ -229,7 +233,7 @@ async function* startingWith<T>(first: T, rest: AsyncIterable<T>): AsyncGenerato
   yield* rest;
 }
 
-/** As fast as the client reads; ends early when it is gone. */
+/** Sends messages with backpressure, and stops if the client disconnects. */
 async function sendAll(
   stream: MessageStream<never, flight.FlightData>,
   messages: AsyncIterable<ArrowMessage>,

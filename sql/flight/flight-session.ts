@@ -1,4 +1,4 @@
-/** A session of the SQL layer whose results are fetched by later calls: one statement after the other, whoever asks. */
+/** A SQL session whose results are fetched by later gRPC calls. Its statements run serially. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { BoundParameter, PreparedStatementInfo, ResultWriter, SqlSession } from '../server/session-port.ts';
@@ -7,14 +7,14 @@ import { QueryResult } from './query-result.ts';
 export class FlightSession {
   readonly #session: SqlSession;
   #last: Promise<unknown> = Promise.resolve();
-  /** Statements that have not ended. */
+  /** The number of unfinished statements. */
   #running = 0;
-  /** Of statements that have not ended. */
+  /** The results of unfinished statements. */
   readonly #results = new Set<QueryResult>();
-  /** What USE and others made the current database. */
+  /** The current database. */
   database: string | undefined;
   inTransaction = false;
-  /** Monotonic. */
+  /** The time of last use, on the monotonic clock. */
   usedMs: number;
 
   constructor(session: SqlSession, database: string | undefined, nowMs: number) {
@@ -27,12 +27,12 @@ export class FlightSession {
     return this.#running > 0;
   }
 
-  /** Nothing runs, or what runs waits for a reader. */
+  /** True if no statement is running, or the running one is waiting for its reader. */
   get isIdle(): boolean {
     return !this.isBusy || [...this.#results].some(({ isStalled }) => isStalled);
   }
 
-  /** Its rows are to be fetched, or closed. */
+  /** Starts a query. The caller must fetch or close the result. */
   query(sql: string): QueryResult {
     const text = Buffer.from(sql, 'utf8');
     return this.run((writer) => this.#session.query(text, writer, { multiStatements: false }));
@@ -63,7 +63,7 @@ export class FlightSession {
     await this.#inTurn(() => this.#session.closeStatement(statementId));
   }
 
-  /** Nobody waits for the readers of statements before. */
+  /** Queues `work`. Earlier statements stop waiting for their readers and buffer their rows instead. */
   #inTurn<T>(work: () => ValueOrPromise<T>): Promise<T> {
     for (const result of this.#results) result.release();
     this.#running++;
@@ -81,7 +81,7 @@ export class FlightSession {
     return done;
   }
 
-  /** Ends what runs with error 1317. */
+  /** Aborts the running statement with error 1317. */
   interrupt(): void {
     this.#session.kill('query');
   }

@@ -1,4 +1,7 @@
-/** The endpoint for Arrow Flight SQL, apart from `sql/index.ts`: gRPC and Arrow are loaded where it is switched on. */
+/**
+ * The Arrow Flight SQL endpoint. It is separate from `sql/index.ts`, so that gRPC and Arrow are loaded only when it is
+ * enabled.
+ */
 
 import { type Address, type Env, type Opened, Rounds } from '../../base/index.ts';
 import { flight, GrpcServer, type RpcCertificate } from '../../base/rpc/index.ts';
@@ -11,13 +14,13 @@ export interface FlightOptions {
   readonly address: Address;
   readonly sessions: SessionFactory;
   newConnectionId(): number;
-  /** Absent: nothing is encrypted. */
+  /** If absent, connections are not encrypted. */
   readonly certificate?: RpcCertificate | undefined;
-  /** As clients are told it. */
+  /** The server version reported to clients. */
   readonly version: string;
 }
 
-/** Answers the address with the port that was chosen. The caller closes `opened`. */
+/** Starts the server and returns its address, with the actual port. The caller closes `opened`. */
 export async function openFlightServer(env: Env, options: FlightOptions, opened: Opened): Promise<Address> {
   const { address, sessions, certificate, version, newConnectionId } = options;
   const arrow = await import('apache-arrow');

@@ -1,4 +1,4 @@
-/** Takes a table in that a client sends as Arrow: makes it, where that is wanted, and inserts its rows, all or none. */
+/** Flight SQL bulk ingestion. It creates the table if requested, and inserts the client's Arrow rows atomically. */
 
 import { flightSql, RpcError } from '../../base/rpc/index.ts';
 import type { Arrow } from './arrow-columns.ts';
@@ -11,7 +11,7 @@ const { TABLE_NOT_EXIST_OPTION_CREATE: CREATE } = flightSql.TableDefinitionOptio
 const { TABLE_EXISTS_OPTION_APPEND: APPEND, TABLE_EXISTS_OPTION_REPLACE: REPLACE } =
   flightSql.TableDefinitionOptions_TableExistsOption;
 
-/** How many rows were taken. */
+/** Returns the number of inserted rows. */
 export async function ingest(
   arrow: Arrow,
   login: FlightLogin,

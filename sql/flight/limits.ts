@@ -1,27 +1,27 @@
-/** Bounds of the Flight SQL endpoint, and what happens at them. */
+/** The limits of the Flight SQL endpoint, and what happens when they are reached. */
 
-/** Rows of one record batch. */
+/** The number of rows in one record batch. */
 export const BATCH_ROWS = 8192;
-/** Texts and bytes of one column of a record batch; then the batch ends early. */
+/** A record batch ends early when its string and binary values reach this size. */
 export const BATCH_TEXT_BYTES = 16 * 1024 * 1024;
-/** Batches of a result that wait for its reader; then the query does. */
+/** The number of result batches buffered for a reader. When the buffer is full, the query waits. */
 export const MAX_WAITING_BATCHES = 8;
 
-/** Logins at a time; the one used least recently has to log in again. */
+/** The maximum number of logins. Beyond it, the least recently used one must log in again. */
 export const MAX_LOGINS = 10_000;
-/** Sessions of one login; with more statements at a time results are kept aside for those that read slowly. */
+/** The maximum number of sessions per login. Further statements share a session, and unread results are spilled. */
 export const MAX_SESSIONS = 16;
-/** Results, prepared statements and transactions of one login together. */
+/** The maximum total of open results, prepared statements and transactions per login. */
 export const MAX_HANDLES = 1000;
 
-/** A login that nobody has used for so long gives its sessions back; a transaction that is open is rolled back. */
+/** A session that is idle for this long is closed, and its transaction is rolled back. */
 export const SESSION_IDLE_MS = 600_000;
-/** After this time a token is no longer good. */
+/** A token expires after this much idle time. */
 export const LOGIN_IDLE_MS = 86_400_000;
 export const LOOK_MS = 10_000;
 
-/** Executions of a prepared statement that a client may ask for at once. */
+/** The maximum number of parameter rows for one execution of a prepared statement. */
 export const MAX_PARAMETER_ROWS = 100_000;
-/** Of an INSERT that takes rows in. */
+/** The maximum number of rows and of parameters in one INSERT of a bulk ingestion. */
 export const INSERT_ROWS = 1000;
 export const INSERT_PARAMETERS = 65_000;

@@ -1,6 +1,6 @@
 /**
- * Who is calling. A password is hashed once, and after that a token stands for it. Calls may come over any connection, so each one
- * checks that the account would still be let in.
+ * Authenticates Flight SQL calls. The password is verified once and exchanged for a bearer token. Calls can arrive on
+ * any connection, so each one checks that the account is still allowed to log in.
  */
 
 import { createHash } from 'node:crypto';
@@ -47,10 +47,10 @@ export class Logins {
     this.#isEncrypted = isEncrypted;
   }
 
-  /** The token for calls to come. Throws RpcError. */
+  /** Authenticates the caller and returns a token for later calls. Throws RpcError. */
   async enter(caller: Caller): Promise<string> {
     const header = caller.header('authorization') ?? '';
-    if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user and a password are asked for');
+    if (!header.startsWith(BASIC)) throw new RpcError('unauthenticated', 'a user name and password are required');
     const token = Buffer.from(this.#context.random.bytes(32)).toString('hex');
     await this.#add(token, header, hostOf(caller.peer));
     return `${BEARER}${token}`;
@@ -75,7 +75,7 @@ export class Logins {
       if (error instanceof SqlError) sessions.refused?.({ ...identity, connectionId: 0, database: undefined }, error);
       throw error;
     }
-    // Two calls with the same password may have come at once.
+    // A concurrent call with the same credentials may have added the login already.
     const admitted = this.#logins.get(token) ?? { login: new FlightLogin(this.#context, identity), admission };
     this.#logins.set(token, admitted);
     await this.#evicted.pop()?.close();
@@ -87,9 +87,10 @@ export class Logins {
     const header = caller.header('authorization') ?? '';
     const isToken = header.startsWith(BEARER);
     if (!isToken && !header.startsWith(BASIC)) {
-      throw new RpcError('unauthenticated', 'a user and a password are asked for');
+      throw new RpcError('unauthenticated', 'a user name and password are required');
     }
-    // Some clients send the password with each call; checking it takes milliseconds, on purpose.
+    // Some clients send the password with every call. Verifying it is deliberately slow, so the login is cached under a
+    // hash.
     const host = hostOf(caller.peer);
     const token = isToken
       ? header.slice(BEARER.length)
@@ -98,7 +99,8 @@ export class Logins {
     if (known !== undefined && !(await isStillAdmitted(this.#context.sessions, known.admission)))
       await this.#forget(token);
     const admitted = this.#logins.get(token) ?? (isToken ? undefined : await this.#add(token, header, host));
-    if (admitted === undefined) throw new RpcError('unauthenticated', 'the login is over; log in again');
+    if (admitted === undefined)
+      throw new RpcError('unauthenticated', 'the token is invalid or has expired; log in again');
     admitted.login.usedMs = this.#context.clock.monotonicMs();
     return admitted.login;
   }

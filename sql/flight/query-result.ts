@@ -1,6 +1,7 @@
 /**
- * The rows of one statement between the session that makes them and the client that fetches them later. The query waits for a
- * slow reader; where the session is wanted for another statement, what is left is kept aside.
+ * Buffers a statement's rows between the session that produces them and the client that fetches them later. A slow
+ * reader applies backpressure. If the session is needed for another statement, the remaining rows go to a spillable
+ * buffer.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -12,7 +13,7 @@ import { MAX_WAITING_BATCHES } from './limits.ts';
 export class QueryResult implements ResultWriter {
   readonly #hold: (types: readonly FieldType[]) => HeldRows;
   #columns: readonly ResultColumn[] | undefined;
-  /** A procedure may answer several results; the first one counts. */
+  /** A procedure may return several result sets. Only the first is kept. */
   #isLater = false;
   #affectedRows = 0;
   #batches: Batch[] = [];
@@ -56,7 +57,7 @@ export class QueryResult implements ResultWriter {
 
   end(): void {}
 
-  /** The statement is over. */
+  /** Marks the statement as finished. */
   settle(error?: unknown): void {
     this.#end = { error };
     if (this.#isAbandoned) void this.#held?.close();
@@ -72,7 +73,7 @@ export class QueryResult implements ResultWriter {
     return this.#end !== undefined;
   }
 
-  /** The session has other things to do: nobody waits for the reader any more. */
+  /** Stops applying backpressure, because the session is needed for another statement. */
   release(): void {
     this.#isWanted = true;
     this.#makeRoom();
@@ -98,14 +99,17 @@ export class QueryResult implements ResultWriter {
     });
   }
 
-  /** Its columns, as soon as they are known; none where the statement answers no rows. Rejects with what went wrong. */
+  /**
+   * Resolves to the columns once they are known, or to an empty list if the statement returns no rows. Rejects with the
+   * statement's error.
+   */
   async described(): Promise<readonly ResultColumn[]> {
     while (this.#columns === undefined && this.#end === undefined) await this.#untilNews();
     if (this.#columns === undefined && this.#end?.error !== undefined) throw this.#end.error;
     return this.#columns ?? [];
   }
 
-  /** Rejects with what went wrong. */
+  /** Waits for the statement to finish. Rejects with its error. */
   async affectedRows(): Promise<number> {
     while (this.#end === undefined) await this.#untilNews();
     if (this.#end.error !== undefined) throw this.#end.error;
@@ -136,7 +140,7 @@ export class QueryResult implements ResultWriter {
     return this.#heldReader.next();
   }
 
-  /** Nobody reads it any more. */
+  /** Discards the result. */
   async close(): Promise<void> {
     this.#isAbandoned = true;
     this.#batches = [];

@@ -1,4 +1,4 @@
-/** Errors of SQL as gRPC's; MySQL's number stands in the text. */
+/** Maps SQL errors to gRPC status codes. The MySQL error number is included in the message. */
 
 import { RpcError, type RpcErrorCode } from '../../base/rpc/index.ts';
 import { SqlError } from '../../engine/index.ts';

@@ -1,4 +1,4 @@
-/** What Flight SQL's clients ask of the server itself: a table of numbered facts, whose values are of several types. */
+/** The result of Flight SQL's GetSqlInfo: numbered server properties with values of a union type. */
 
 import type { Schema } from 'apache-arrow';
 import type { Arrow } from './arrow-columns.ts';
@@ -7,7 +7,7 @@ import { SESSION_IDLE_MS } from './limits.ts';
 
 type Fact = string | boolean | number;
 
-/** Places in the union. */
+/** The type ids of the union's members. */
 const [TEXT, BOOL, LONG, BITS] = [0, 1, 2, 3];
 const TRANSACTIONS_AND_SAVEPOINTS = 2;
 const CASE_INSENSITIVE = 1;
@@ -76,7 +76,7 @@ function placeOf(fact: Fact): number {
   return Number.isInteger(fact) ? BITS : LONG;
 }
 
-/** `wanted`: numbers of facts; empty for all. */
+/** `wanted` lists the `SqlInfo` numbers to return. Empty means all. */
 export function factsMessage(arrow: Arrow, version: string, wanted: readonly number[]): ArrowMessage {
   const facts = [...factsOf(version)].filter(([name]) => wanted.length === 0 || wanted.includes(name));
   const values: Fact[][] = Array.from({ length: 6 }, () => []);

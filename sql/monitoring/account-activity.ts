@@ -1,6 +1,6 @@
 /**
- * What the connections of each account have done since the start, by kind of statement: performance_schema's summaries by
- * account, user and host. Counting is a look-up and a few additions for each statement.
+ * Statement counters per account and statement type, for performance_schema's summaries by account, user and host. Each
+ * statement costs one map lookup and a few additions.
  */
 
 import { MAX_KNOWN_ACCOUNTS } from './limits.ts';
@@ -11,7 +11,7 @@ export class StatementTotals {
   warnings = 0;
   rowsAffected = 0;
   rowsSent = 0;
-  /** Those that read a whole table without an index. */
+  /** The number of statements that did a full table scan. */
   scans = 0;
   totalMs = 0;
   leastMs = Number.POSITIVE_INFINITY;
@@ -27,7 +27,7 @@ export class StatementTotals {
     this.warnings += warnings;
   }
 
-  /** What others have counted. */
+  /** Adds the counts of `other`. */
   join(other: StatementTotals): void {
     this.count += other.count;
     this.errors += other.errors;
@@ -42,11 +42,11 @@ export class StatementTotals {
 }
 
 export class AccountActivity {
-  /** Null: of all accounts for which there was no place. */
+  /** Null in the overflow entry, which counts all accounts beyond the limit. */
   readonly user: string | null;
   readonly host: string | null;
   connections = 0;
-  /** By the name of the event. */
+  /** Keyed by event name. */
   readonly statements = new Map<string, StatementTotals>();
 
   constructor(user: string | null, host: string | null) {
@@ -68,7 +68,7 @@ export class AccountActivities {
   readonly #byAccount = new Map<string, AccountActivity>();
   readonly #others = new AccountActivity(null, null);
 
-  /** `host`: where the client is. */
+  /** `host` is the client's host. */
   of(user: string, host: string): AccountActivity {
     const key = `${user}\0${host}`;
     let activity = this.#byAccount.get(key);
@@ -80,12 +80,12 @@ export class AccountActivities {
     return activity;
   }
 
-  /** Those that have connected. */
+  /** Returns the accounts that have connected. */
   all(): readonly AccountActivity[] {
     return [...this.#byAccount.values(), this.#others].filter(({ connections }) => connections > 0);
   }
 
-  /** TRUNCATE TABLE of one of the summaries. */
+  /** Implements TRUNCATE TABLE on a summary table. */
   clearStatements(): void {
     for (const { statements } of this.#byAccount.values()) statements.clear();
     this.#others.statements.clear();

@@ -1,25 +1,27 @@
 /** Limits of statement summaries and of the general, slow and audit logs. */
 
-/** Statements told apart by performance_schema.events_statements_summary_by_digest; all others are counted as one. */
+/**
+ * The maximum number of rows in performance_schema.events_statements_summary_by_digest. Further digests share one row.
+ */
 export const MAX_STATEMENT_SUMMARIES = 2_000;
 
-/** Users of one host each whose statements performance_schema counts apart; all others are counted as one. */
+/** The maximum number of user and host pairs that performance_schema counts separately. Further ones share one row. */
 export const MAX_KNOWN_ACCOUNTS = 1_000;
 
 export const MAX_SUMMARY_SAMPLE_CHARACTERS = 1_024;
 
-/** Of the general, slow and audit log: what waits for the disk; more is lost, and counted. */
+/** The write buffer limit of the general, slow and audit logs. Entries beyond it are dropped and counted. */
 export const MAX_UNWRITTEN_LOG_BYTES = 16 * 1024 * 1024;
 
-/** Characters of a statement in a log. */
+/** The maximum length of a statement in a log. */
 export const MAX_LOGGED_CHARACTERS = 65_536;
 
-/** Of the files of the general and the slow log, and of what their tables are made of. */
+/** The rotation size of the general and slow log files. The next constant limits the data behind their tables. */
 export const MAX_LOG_FILE_BYTES = 256 * 1024 * 1024;
 export const MAX_LOG_TABLE_BYTES = 8 * 1024 * 1024;
 
-/** Of the audit log, what one look at its table reads. */
+/** The maximum amount of the audit log that one query of its table reads. */
 export const MAX_AUDIT_TABLE_BYTES = 16 * 1024 * 1024;
 
-/** Slow statements that a gateway tells another one of. */
+/** The maximum number of slow statements that a gateway sends to another. */
 export const MAX_TOLD_SLOW_STATEMENTS = 512;

@@ -3,15 +3,15 @@
 import type { Clock, Ts } from '../../base/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
 
-/** What system tables show of a session's transaction. */
+/** The transaction state that system tables show for a session. */
 export interface OpenTransaction {
   /** Undefined while none is open. */
   readonly open: Pick<Transaction, 'startTs' | 'activity'> | undefined;
-  /** What was committed up to then is all it sees of others; undefined while it has no such view. */
+  /** The snapshot timestamp, or undefined while the transaction has no read view. */
   readonly viewTs: Ts | undefined;
   readonly isolation: string;
   readonly isReadOnly: boolean;
-  /** Until a COMMIT or ROLLBACK; else it ends with its statement. */
+  /** True if the transaction lasts until COMMIT or ROLLBACK, and false for autocommit. */
   readonly inTransaction: boolean;
 }
 
@@ -28,11 +28,11 @@ export interface Process {
   readonly isSystemUser: boolean;
   database(): string | null;
   command(): ProcessCommand;
-  /** Monotonic milliseconds since which the command runs. */
+  /** The start of the current command, on the monotonic clock. */
   readonly sinceMs: number;
-  /** What it does just now, as SHOW PROCESSLIST says it; '' between commands. */
+  /** Returns the State column of SHOW PROCESSLIST, or '' between commands. */
   stage(): string;
-  /** By SET RESOURCE GROUP; undefined: that of its account. */
+  /** Set by SET RESOURCE GROUP. If undefined, the account's group applies. */
   resourceGroup: string | undefined;
   /** The open transaction. */
   readonly transaction: OpenTransaction;
@@ -42,7 +42,7 @@ export interface Process {
   statementText(): string | null;
   kill(target: 'connection' | 'query'): void;
   isCompressed(): boolean;
-  /** What its client said of itself at login. */
+  /** The connection attributes that the client sent at login. */
   readonly identity: { readonly attributes: ReadonlyMap<string, string> };
   /** Undefined without TLS. */
   tlsDetails(): { readonly version: string; readonly cipher: string } | undefined;
@@ -60,7 +60,7 @@ export class ProcessList {
     this.#processes.set(process.connectionId, process);
   }
 
-  /** Only if it is still this one: COM_CHANGE_USER opens the next session under the same id. */
+  /** Removes the process unless it was replaced, because COM_CHANGE_USER opens a new session with the same id. */
   remove(process: Process): void {
     if (this.#processes.get(process.connectionId) === process) this.#processes.delete(process.connectionId);
   }

@@ -1,4 +1,4 @@
-/** Counters of the server that SHOW STATUS answers from. */
+/** The server's counters for SHOW STATUS. */
 
 import type { Clock } from '../../base/index.ts';
 

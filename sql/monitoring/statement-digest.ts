@@ -1,12 +1,15 @@
-/** STATEMENT_DIGEST_TEXT(): what performance_schema shows of a statement, for any text. */
+/** STATEMENT_DIGEST_TEXT(), which returns the normalized form that performance_schema shows for a statement. */
 
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { digestText, parse } from '../../parser/index.ts';
 
-/** As parser_max_mem_size counts it, with a plan that is never made here. */
+/**
+ * The parser's memory limit. Like parser_max_mem_size it includes an estimate for the plan, although none is built
+ * here.
+ */
 const MAX_MEMORY_BYTES = 128 << 20;
 
-/** Throws 3676 for a text that is no statement. */
+/** Throws 3676 if the text is not a valid statement. */
 export function statementDigestText(text: string): string {
   try {
     parse(text, { acceptsParameters: false, maxMemoryBytes: MAX_MEMORY_BYTES });

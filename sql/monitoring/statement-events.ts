@@ -1,8 +1,8 @@
-/** What performance_schema calls the kinds of statements. */
+/** Maps statements to performance_schema event names. */
 
 const PREFIX = 'statement/sql/';
 
-/** Statements that are told apart by their first word alone. */
+/** Statements that are identified by their first word alone. */
 const FIRST_WORDS: ReadonlyMap<string, string> = new Map([
   ...[
     ...['select', 'insert', 'update', 'delete', 'replace', 'truncate', 'load', 'do', 'signal', 'resignal'],
@@ -24,7 +24,7 @@ const FIRST_WORDS: ReadonlyMap<string, string> = new Map([
   ['deallocate', 'dealloc_sql'],
 ]);
 
-/** The second word of the others, where MySQL has another one for it. */
+/** Second words that MySQL spells differently in event names. */
 const SECOND_WORDS: ReadonlyMap<string, string> = new Map([
   ['database', 'db'],
   ['schema', 'db'],
@@ -38,9 +38,9 @@ const SECOND_WORDS: ReadonlyMap<string, string> = new Map([
 const SHOW_OPTIONS = /^show (?:full|global|session|local|extended) /;
 const WORDS = /^([a-z]+)(?: ([a-z_]+))?/;
 
-/** By the text without values, in which keywords stand first and in capitals. */
+/** Returns the event name for a digest text, which starts with the statement's keywords. */
 export function statementEvent(digest: string | null): string {
-  // Nobody knows which statement it was.
+  // The statement is unknown.
   if (digest === null) return 'statement/abstract/Query';
   const text = digest
     .slice(0, 80)

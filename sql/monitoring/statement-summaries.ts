@@ -1,7 +1,6 @@
 /**
- * What statements took since the start, one summary for all that differ in their values only: performance_schema's
- * events_statements_summary_by_digest. Counting is a look-up and a few additions for each statement; the digest's text is
- * made when a statement is seen for the first time.
+ * Statement statistics by digest, for performance_schema.events_statements_summary_by_digest. Each statement costs one
+ * map lookup and a few additions. The digest text is built only the first time that a statement is seen.
  */
 
 import type { Clock } from '../../base/index.ts';
@@ -10,15 +9,15 @@ import { StatementTotals } from './account-activity.ts';
 import { MAX_STATEMENT_SUMMARIES, MAX_SUMMARY_SAMPLE_CHARACTERS } from './limits.ts';
 import { statementEvent } from './statement-events.ts';
 
-/** Durations by classes that are 19 % apart, from a microsecond to half an hour. */
+/** The latency histogram has buckets that are 19 % apart, starting at one microsecond. */
 const CLASSES_PER_OCTAVE = 4;
 const CLASSES = 32 * CLASSES_PER_OCTAVE;
 const MICROSECONDS = 1_000;
 
-/** Texts of statements that nothing else tells apart (SET, COMMIT …) with their summaries. */
+/** The limits of the cache from exact SQL text to summary, for statements that have no hash (SET, COMMIT, …). */
 const MAX_KNOWN_TEXTS = 1_024;
 const MAX_KNOWN_TEXT_BYTES = 256;
-/** Skeletons with their summaries; many of them may have one digest. */
+/** The limit of the cache from normalized-text hash to summary. Many hashes can share one digest. */
 const MAX_KNOWN_HASHES = 4 * MAX_STATEMENT_SUMMARIES;
 
 export interface StatementFailure {
@@ -29,7 +28,7 @@ export interface StatementFailure {
 export class StatementSummary extends StatementTotals {
   /** The current database. */
   readonly schema: string | null;
-  /** Null: all statements for which there was no place. */
+  /** Null in the overflow summary, which counts all digests beyond the limit. */
   readonly text: string | null;
   readonly sample: string | null;
   /** The kind of statement, as performance_schema names it. */
@@ -47,7 +46,7 @@ export class StatementSummary extends StatementTotals {
     this.event = statementEvent(text);
   }
 
-  /** `own`: what the account has counted of such statements; `endedMs` in monotonic milliseconds. */
+  /** Counts one execution here and in `own`, the account's totals. `endedMs` is on the monotonic clock. */
   addWith(
     own: StatementTotals,
     endedMs: number,
@@ -63,7 +62,7 @@ export class StatementSummary extends StatementTotals {
     this.#counts[classOf(tookMs)]!++;
   }
 
-  /** It read a whole table. */
+  /** Counts a full table scan. */
   scanWith(own: StatementTotals): void {
     this.scans++;
     own.scans++;
@@ -74,11 +73,11 @@ export class StatementSummary extends StatementTotals {
     this.errors++;
     own.errors++;
     const isSecret = this.text === null || namesPassword(sent);
-    // An error holds on to all that was on its stack, and its message to the texts that it was cut from.
+    // Copy the message. An error object retains its stack, and a sliced string retains its source.
     this.lastFailure = { errno: failure.errno, message: isSecret ? '' : Buffer.from(failure.message).toString() };
   }
 
-  /** What `share` of them took at most. */
+  /** Returns the latency quantile `share`, rounded up to a histogram bucket. */
   quantileMs(share: number): number {
     let missing = Math.ceil(this.count * share);
     for (let at = 0; at < CLASSES; at++) {
@@ -107,7 +106,7 @@ export class StatementSummaries {
     this.#clock = clock;
   }
 
-  /** Of a statement whose text without its values has this hash. */
+  /** Returns the summary for a statement, given the hash of its normalized text. */
   ofHash(schema: string | null, hash: number, text: Buffer, mode: ParserMode): StatementSummary {
     const known = this.#byHash.get(schema)?.get(hash);
     if (known !== undefined) return known;
@@ -146,12 +145,12 @@ export class StatementSummaries {
     return summary;
   }
 
-  /** Those that ran. */
+  /** Returns the summaries that have at least one execution. */
   all(): readonly StatementSummary[] {
     return [...this.#byDigest.values(), this.#others].filter(({ count }) => count > 0);
   }
 
-  /** Milliseconds since 1970 for a time of the summaries. */
+  /** Converts a monotonic time to Unix milliseconds. */
   dateOf(monotonicMs: number): number {
     return this.#clock.nowMs() - (this.#clock.monotonicMs() - monotonicMs);
   }

@@ -1,9 +1,12 @@
-/** The span of a statement, below the one that its client names in a comment: sqlcommenter's `traceparent='00-…'`. */
+/**
+ * Creates the tracing span of a statement. Its parent is taken from a sqlcommenter comment (`traceparent='00-…'`), if
+ * there is one.
+ */
 
 import { type Tracer, traceParentOf, type ValueOrPromise } from '../../base/index.ts';
 import { digestText, type ParserMode } from '../../parser/index.ts';
 
-/** Comments stand at the beginning or at the end. */
+/** Only the start and the end of the statement are searched for the comment. */
 const SEARCHED_BYTES = 1024;
 const TRACE_PARENT = /traceparent\s*=\s*['"]?(00-[0-9a-f]{32}-[0-9a-f]{16}-[0-9a-f]{2})/;
 
@@ -32,7 +35,7 @@ export function tracedStatement(
   const attributes = () => ({
     'db.system.name': 'mysql',
     'db.namespace': state.database ?? '',
-    // Without its values.
+    // The digest text contains no literal values.
     'db.query.text': digestText(text, state.sqlMode),
     'db.operation.name': name,
     'db.user': user,

@@ -1,8 +1,8 @@
 /**
- * Access paths: which conditions of a table a key can answer. For each index the leading parts with an equality (or IN
- * list) become points; what is known of the parts behind them becomes bounds, or a condition that each execution makes
- * ranges of. Ranges may be wider than the conditions (other types, prefixes), so every condition that is not answered
- * exactly stays a filter.
+ * Access path selection: finds the index ranges that a table's conditions allow. For each index, leading key parts with
+ * an equality or IN list become points. Conditions on the following parts become bounds, or a condition that each
+ * execution expands to ranges. Ranges may be wider than the conditions (type conversions, prefix indexes), so every
+ * condition that they do not cover exactly remains as a filter.
  */
 
 import {
@@ -36,17 +36,17 @@ import { MAX_RANGES, rangeCount, rangesBehind } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
 export interface AccessPath {
-  /** Undefined: the records in handle order. */
+  /** Undefined for a table scan in handle order. */
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
-  /** The records that a text search finds, whatever the ranges say. */
+  /** Set if a full-text search supplies the rows. The ranges are then ignored. */
   readonly search?: { readonly number: number; readonly match: Expression } | undefined;
   readonly array?: ArraySearch | undefined;
   readonly merged?: readonly KeyAccess[] | undefined;
-  /** All parts of a unique key are equal to one value each: at most one row. */
+  /** Every part of a unique key equals a single value, so there is at most one row. */
   readonly isPoint: boolean;
   readonly covering: boolean;
-  /** Conditions that the ranges do not answer exactly. */
+  /** The conditions that the ranges do not cover exactly. */
   readonly residual: readonly Expression[];
   readonly estimatedRows: number;
   readonly cost: number;
@@ -61,7 +61,7 @@ export function choosePath(source: DataSource, order: readonly SortItem[] | unde
   return ordered.reduce((left, right) => (right.cost < left.cost ? right : left));
 }
 
-/** 'forward' or 'reverse' when rows of the path come in the wanted order. */
+/** Returns the scan direction in which the path delivers `order`, or undefined if it cannot. */
 export function providesOrder(
   source: DataSource,
   path: AccessPath,
@@ -70,10 +70,10 @@ export function providesOrder(
   if (readsColumns(source)) return undefined;
   if (path.isPoint) return 'forward';
   if (path.search !== undefined || findsRecords(path)) return undefined;
-  // Each partition has an order of its own.
+  // Rows are ordered only within each partition.
   if (source.table.partitioning !== undefined) return undefined;
   const { parts, isUnique } = entryOrder(source.table, path.index);
-  // Rows come in the order of the whole key, whatever its ranges are; parts with one value can be left out.
+  // Rows arrive in the order of the whole key. Parts that are fixed to one value can be skipped.
   const fixed = new Set(path.ranges.points.flatMap(({ values }, i) => (values.length === 1 ? [parts[i]?.offset] : [])));
   let at = 0;
   let direction: 'forward' | 'reverse' | undefined;
@@ -83,7 +83,7 @@ export function providesOrder(
     if (offset === undefined) return undefined;
     if (fixed.has(offset)) continue;
     while (fixed.has(parts[at]?.offset)) at++;
-    // No two rows are equal so far.
+    // The order is already total, so the remaining items are irrelevant.
     if (at === parts.length && isUnique) break;
     const part = parts[at];
     if (part === undefined || part.offset !== offset || part.prefix) return undefined;
@@ -102,22 +102,22 @@ interface KeyPart {
   readonly descending: boolean;
 }
 
-/** Of tables without a key that could be the handle. */
+/** The key part of a table whose handle is the hidden row id. */
 const ROW_ID: KeyPart = { offset: -1, type: fieldTypes.bigint(), prefix: false, descending: false };
 
-/** The columns of an index, or of the record key; none for hidden row ids. */
+/** Returns the parts of an index, or of the clustered primary key. A hidden row id has none. */
 export function keyParts(table: TableInfo, index: IndexInfo | undefined): readonly KeyPart[] {
   const chosen = index ?? (hasOwnHandle(table) ? table.indexes.find((candidate) => candidate.primary) : undefined);
   return (chosen?.columns ?? []).map((part) => ({
     offset: part.columnOffset,
     type: (table.columns[part.columnOffset] as { readonly type: FieldType }).type,
     prefix: part.prefixLength >= 0,
-    // Records lie in ascending order, whatever their key says.
+    // Rows are stored in ascending order even if the primary key is declared DESC.
     descending: index !== undefined && part.descending,
   }));
 }
 
-/** How the entries of an index, or the records, lie: by the key, and equal ones by the handle behind it. */
+/** Returns the storage order of an index or of the table: its key parts, followed by the handle. */
 function entryOrder(
   table: TableInfo,
   index: IndexInfo | undefined,
@@ -127,7 +127,7 @@ function entryOrder(
   if (isWhole && (index === undefined || index.unique)) return { parts, isUnique: true };
   const known = new Set(parts.map(({ offset }) => offset));
   const handle = hasOwnHandle(table) ? keyParts(table, undefined) : [ROW_ID];
-  // Behind an index, unsigned handles lie by their bits: those from 2^63 on come first.
+  // In an index entry, unsigned handles are ordered as signed values, so those from 2^63 on come first.
   const [first] = handle;
   if (table.pkIsHandle && first?.type.name === 'bigint' && first.type.unsigned) return { parts, isUnique: false };
   return { parts: [...parts, ...handle.filter(({ offset }) => !known.has(offset))], isUnique: true };
@@ -158,11 +158,11 @@ export function accessPaths(source: DataSource): readonly AccessPath[] {
     : [search, ...[records, ...indexes].filter((path) => path.isPoint)];
 }
 
-/** Conditions with OR that are looked at, and sides of each. */
+/** The limits for index merge: the number of OR conditions considered, and the number of branches in each. */
 const MAX_MERGED = 2;
 const MAX_SIDES = 16;
 
-/** Index merge: one for each OR whose sides all have a key, and not the same one. */
+/** Returns an index merge path for each OR whose branches can all use a key, unless they all use the same one. */
 function mergedPaths(source: DataSource): readonly AccessPath[] {
   const alternatives = source.conditions.filter((condition) => condition.kind === 'call' && condition.name === 'or');
   if (alternatives.length === 0) return [];
@@ -194,7 +194,7 @@ function mergedPaths(source: DataSource): readonly AccessPath[] {
   });
 }
 
-/** MATCH as a condition of its own: its search has found all rows that can pass. */
+/** Returns a full-text path if MATCH is a top-level condition, because its search finds every row that can pass. */
 function searchPath(source: DataSource): AccessPath | undefined {
   for (const match of source.conditions) {
     const figures = match.kind === 'call' && match.name === MATCH ? match.args[0] : undefined;
@@ -215,10 +215,13 @@ function searchPath(source: DataSource): AccessPath | undefined {
 }
 
 const MATCHING_SHARE = 0.05;
-/** Of the rows, those that have a given element. */
+/** The assumed fraction of rows whose array contains a given element. */
 const ELEMENT_SHARE = 0.01;
 
-/** One for each condition on the array of a multi-valued index, where the parts before it are given. */
+/**
+ * Returns a path for each condition on the array of a multi-valued index, provided that the preceding key parts have
+ * equalities.
+ */
 function arrayPaths(source: DataSource, index: IndexInfo, conjuncts: readonly Conjunct[]): readonly AccessPath[] {
   const position = arrayPosition(source.table, index);
   const offset = index.columns[position]?.columnOffset ?? -1;
@@ -252,7 +255,7 @@ function asDocument(condition: string, wanted: Expression): Expression {
   return wanted.type.class === 'json' ? wanted : resolveCast(wanted, type);
 }
 
-/** Locks are taken on rows. */
+/** Returns whether the table is read from its columnar replica. Locking reads always use the row store. */
 export function readsColumns({ isColumnar, lock }: DataSource): boolean {
   return isColumnar === true && lock === undefined;
 }
@@ -286,7 +289,7 @@ function usableIndexes(source: DataSource): readonly IndexInfo[] {
   });
 }
 
-/** One of the things that a condition says: all of them together are the condition. */
+/** One conjunct of the key condition derived from a filter. */
 interface Conjunct {
   readonly condition: KeyCondition;
   readonly fact: KeyFact;
@@ -328,7 +331,7 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
   const rows = full ? Math.min(alternatives, found) : found;
   const perRow = scannedRowCost(index, covering);
   const seeks = alternatives * (rest.condition === undefined ? 1 : rangeCount(rest.condition));
-  // Rows that are locked are read themselves in any case.
+  // A locking read fetches the rows anyway, so a covering index saves nothing.
   const saved = covering && source.lock === undefined ? 0.1 : 0;
   const cost = (isPoint ? 0 : SEEK_COST * Math.min(seeks, 100)) + rows * perRow - saved;
   return { index, ranges, isPoint, covering, residual, estimatedRows: rows, cost };
@@ -358,13 +361,16 @@ function pickEquality(conjuncts: readonly Conjunct[], part: KeyPart, alternative
   return best;
 }
 
-/** An index holds its columns and the handle; text in the handle comes back only where the key keeps it. */
+/** Returns whether the index covers all columns that are read. */
 function covers(source: DataSource, index: IndexInfo): boolean {
   const held = heldColumns(source.table, index);
   return source.offsets.every((offset) => held.has(offset));
 }
 
-/** Offsets of the columns whose values an entry of the index gives back; −1 is the hidden row id. */
+/**
+ * Returns the offsets of the columns that can be read from an index entry: its full columns and the handle, except
+ * handle strings that the key does not preserve. −1 is the hidden row id.
+ */
 export function heldColumns(table: TableInfo, index: IndexInfo): ReadonlySet<number> {
   const held = new Set<number>();
   for (const part of index.columns) {

@@ -1,4 +1,6 @@
-/** How many rows plans answer: from the statistics of their tables, through conditions, joins and groups. */
+/**
+ * Cardinality estimation: derives the row count of a plan from table statistics, through filters, joins and grouping.
+ */
 
 import type { Expression } from '../../engine/index.ts';
 import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/column-origins.ts';
@@ -93,7 +95,7 @@ function estimateSource(source: DataSource): number {
 
 /* ------------------------------------------------------------------ joins */
 
-/** One side of a join: its rows may be fewer than the plan's where more is known. */
+/** One input of a join. `rows` may be lower than the plan's own estimate if more is known. */
 export interface JoinSide {
   readonly plan: LogicalPlan;
   readonly rows: number;
@@ -108,7 +110,7 @@ function estimateJoin(plan: Join): number {
   return Math.max(1, plan.type === 'semi' ? matching : left.rows - matching);
 }
 
-/** Rows of left ⋈ right. */
+/** Estimates the row count of an inner join. */
 export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const origins = joinedOrigins(left.plan, right.plan);
   const others: Expression[] = [];
@@ -140,7 +142,10 @@ export function joinRows(left: JoinSide, right: JoinSide, conditions: readonly E
   return Math.max(1, rows);
 }
 
-/** An equality of expressions finds about one row of the smaller side for each of the larger one. */
+/**
+ * Returns the selectivity of a condition that is not an equality of two columns. An equality of expressions is assumed
+ * to match a few rows of the smaller side for each row of the larger.
+ */
 function otherShare(condition: Expression, origins: ColumnOrigins, left: JoinSide, right: JoinSide): number {
   const isEquality = condition.kind === 'call' && (condition.name === '=' || condition.name === '<=>');
   if (!isEquality || columnUids(condition).size < 2) return shareOf(condition, origins);
@@ -173,14 +178,17 @@ function joinedOrigins(left: LogicalPlan, right: LogicalPlan): ColumnOrigins {
   return new Map([...columnOrigins(left), ...columnOrigins(right)]);
 }
 
-/** Different values that the columns have in the whole table: those that conditions leave out find nobody either. */
+/**
+ * Returns the number of distinct values of the columns in the whole table. Filters are ignored, because filtered-out
+ * values still lower the chance of a match.
+ */
 function combinations({ figures, table }: DataSource, offsets: readonly number[], rows: number): number {
   if (figures.isCollected) return figures.distinct(offsets);
   const isKey = uniqueKeys(table).some((key) => key.every((offset) => offsets.includes(offset)));
   return isKey ? Math.max(figures.rows, 1) : Math.min(figures.rows, rows) / 2;
 }
 
-/** Share of the left rows that have a partner. */
+/** Returns the fraction of left rows that have a match. */
 function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Expression[]): number {
   const pair = conditions.map((condition) => columnPair(condition, left.plan, right.plan)).find((found) => found);
   if (pair === undefined || !pair.left.source.figures.isCollected || !pair.right.source.figures.isCollected) {
@@ -194,13 +202,13 @@ function matchingShare(left: JoinSide, right: JoinSide, conditions: readonly Exp
 
 /* ------------------------------------------------------------------ groups */
 
-/** How many different values are left of `distinct` in so many of the table's rows. */
+/** Returns the expected number of distinct values in a random subset of `rows` of the table's `total` rows. */
 function seen(distinct: number, rows: number, total: number): number {
   if (rows >= total || distinct <= 0) return distinct;
   return distinct * (1 - (1 - rows / total) ** (total / distinct));
 }
 
-/** Parts of dates and truth values: there are no more of them, however many rows there are. */
+/** Upper bounds on the distinct values of date parts and boolean expressions. */
 const MOST_VALUES: Readonly<Record<string, number>> = {
   year: 20,
   quarter: 4,

@@ -1,7 +1,7 @@
 /**
- * What the conditions of a table say of single columns, in the words of key ranges: comparisons of a bare column with values
- * that are fixed while the table is read, joined by AND and OR. NOT is resolved on the way. Here `part` is a column's offset
- * in its table; `access-path.ts` looks for them in the keys of each index.
+ * Range analysis: converts a table's filters to conditions on single columns. It recognizes comparisons of a plain
+ * column with values that are constant during the scan, combined with AND and OR, and pushes NOT down. Here `part` is a
+ * column's offset in the table. `access-path.ts` matches the result against each index.
  */
 
 import {
@@ -17,10 +17,10 @@ import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition } from '../plan/physical-plan.ts';
 
 export interface KeyFact {
-  /** The condition that it was read from. */
+  /** The filter that it was derived from. */
   readonly source: Expression;
   readonly condition: KeyCondition;
-  /** It says all that the condition says, so that rows of its ranges need no second look. */
+  /** True if it is equivalent to the filter, so that rows in its ranges need no recheck. */
   readonly exact: boolean;
 }
 
@@ -65,7 +65,10 @@ class FactReader {
     this.#offsets = new Map(source.columns.map((column, i) => [column.uid, source.offsets[i] as number]));
   }
 
-  /** Undefined where nothing is known of single columns. A condition that is NULL lets no row through, negated or not. */
+  /**
+   * Returns the key condition of an expression, or undefined if there is none. A NULL result rejects the row whether or
+   * not it is negated.
+   */
   read(node: Expression, negated: boolean): Fact | undefined {
     if (node.kind === 'column' && node.type.class === 'int') return this.#comparison(node, negated ? '=' : '<>', ZERO);
     if (node.kind !== 'call') return undefined;
@@ -142,7 +145,7 @@ class FactReader {
     return this.#fact(column, values, make) ?? this.#narrowerFact(column, values, make);
   }
 
-  /** Of a column that is compared as something else, where equal values have one key all the same: see `keyBound`. */
+  /** Handles a column that is compared as another type, if equal values still map to one key. See `keyBound`. */
   #narrowerFact(
     compared: Expression,
     values: readonly Expression[],
@@ -169,14 +172,14 @@ class FactReader {
     if (escaping !== undefined && (escaping.kind !== 'constant' || typeof escaping.value !== 'string'))
       return undefined;
     const mark = escaping === undefined ? '\\' : (escaping.value as string);
-    // The text's collation decides, whichever the pattern has.
+    // The collation of the column applies, not that of the pattern.
     const compared = { ...pattern, type: { ...pattern.type, collation: text.type.collation } };
     const make = (part: number): KeyPartCondition => ({ kind: 'like', part, pattern, mark });
     const fact = this.#fact(text, [compared], make) ?? this.#narrowerFact(text, [compared], make);
     return fact && { ...fact, exact: false };
   }
 
-  /** `isOrder`: the order of the column's keys matters, not only which are equal. */
+  /** `isOrder` means that the comparison depends on key order, not only on equality. */
   #fact(
     column: Expression,
     values: readonly Expression[],
@@ -193,22 +196,25 @@ class FactReader {
   }
 }
 
-/** A truth that the statement's values decide alone. */
+/** Returns whether the expression is a boolean that depends only on the statement's parameters. */
 function isSwitch(node: Expression): boolean {
   return (node.type.class === 'int' || node.type.class === 'null') && columnUids(node).size === 0 && !isVolatile(node);
 }
 
-/** The plan may serve other values, for which the switches are on. Each part has them: a key may use any without the rest. */
+/**
+ * Adds the switches as OR alternatives, because a cached plan may run with parameters that make them true. Every leaf
+ * gets them, since an index may use any leaf alone.
+ */
 function switched(condition: KeyCondition, values: readonly Expression[]): KeyCondition {
   if (condition.kind === 'and' || condition.kind === 'or')
     return { ...condition, conditions: condition.conditions.map((part) => switched(part, values)) };
   return { kind: 'or', conditions: [condition, { kind: 'switch', part: condition.part, values }] };
 }
 
-/** Collations in which the key of a text starts with the key of each start of it: no letters that sort as one. */
+/** Collations without contractions, in which the sort key of a prefix is a prefix of the sort key. */
 const PREFIX_ORDER = /^(\w+_bin|\w+_general_ci|utf8mb\d_unicode(_520)?_ci|utf8mb4_0900_\w+|latin1_swedish_ci)$/;
 
-/** The column itself, or a numeric cast of it that keeps its order. */
+/** Returns the column if the node is a column or an order-preserving numeric cast of one. */
 function bareColumn(
   node: Expression,
 ): { readonly column: Extract<Expression, { kind: 'column' }>; readonly wrapped: boolean } | undefined {
@@ -222,20 +228,23 @@ function bareColumn(
   return node.type.class === 'real' || node.type.class === 'decimal' ? { column: inner, wrapped: true } : undefined;
 }
 
-/** Decimals of no more digits are all different doubles. */
+/** Distinct decimals with at most this many digits convert to distinct doubles. */
 const DOUBLE_DIGITS = 15;
 
-/** Below the casts that comparisons put around it; those that users write may cut, and have other names. */
+/** Strips the implicit casts that comparisons add. Explicit casts may truncate, and have other names. */
 function withoutCasts(node: Expression): Expression {
   const [inner] = node.kind === 'call' && node.name === 'cast' ? node.args : [];
   const isSameText = node.type.class === 'bytes' || node.type.collation.charset === inner?.type.collation.charset;
   return inner !== undefined && isSameText ? withoutCasts(inner) : node;
 }
 
-/** Each text is one sequence of bytes, and the other way round. */
+/** Character sets in which strings and byte sequences correspond one to one. */
 const PLAIN_CHARSETS = /^(utf8mb[34]|ascii|latin1)$/;
 
-/** An ENUM as the text of its member, and a text as its bytes or in the order of these. */
+/**
+ * Returns whether each compared value maps to one key of the column: an ENUM compared as a string, or a string compared
+ * as bytes or with a binary collation.
+ */
 function hasOneKeyPerValue(column: FieldType, { type }: Expression): boolean {
   if (column.class === 'enum') return type.class === 'string' && areDistinct(['', ...column.elements], type.collation);
   if (column.class !== 'string' || !PLAIN_CHARSETS.test(column.collation.charset)) return false;
@@ -249,7 +258,7 @@ function areDistinct(texts: readonly string[], collation: Collation): boolean {
 
 const NUMERIC: ReadonlySet<string> = new Set(['int', 'real', 'decimal']);
 
-/** Can a value of this type be turned into bounds in the column's key order? */
+/** Returns whether a value of this type can be converted to bounds in the column's key order. */
 function isComparable(column: FieldType, value: FieldType): boolean {
   if (value.class === 'null') return true;
   if (column.class === 'int') return column.name === 'bit' ? value.class === 'int' : NUMERIC.has(value.class);
@@ -260,7 +269,10 @@ function isComparable(column: FieldType, value: FieldType): boolean {
   return column.class === 'time' && value.class === 'time';
 }
 
-/** Keys have no trailing spaces: beside control characters their order is not that of the texts. */
+/**
+ * Returns whether the collation is PAD SPACE. Its keys drop trailing spaces, so their order differs from string order
+ * around control characters.
+ */
 export function isPadded(column: FieldType): boolean {
   return column.class === 'string' && column.collation.padSpace;
 }
@@ -270,16 +282,16 @@ function isExact(column: FieldType, value: FieldType): boolean {
   return column.class === 'int' || column.class === 'string' || column.class === 'bytes' || column.class === 'real';
 }
 
-/* ------------------------------------------------------------------ joining */
+/* ---- combining conditions ---- */
 
 function flat(kind: 'and' | 'or', conditions: readonly KeyCondition[]): readonly KeyCondition[] {
   return conditions.flatMap((condition) => (condition.kind === kind ? condition.conditions : [condition]));
 }
 
-/** How far back a bound looks for the one at the other end: long chains of conditions stay linear. */
+/** How far back a bound searches for its opposite bound. The limit keeps long chains of conditions linear. */
 const MAX_DISTANCE = 8;
 
-/** A lower and an upper bound of one column become one range. */
+/** Returns the conjunction. A lower and an upper bound on one column are merged into one range. */
 export function allOf(conditions: readonly KeyCondition[]): KeyCondition {
   const merged: KeyCondition[] = [];
   for (const next of flat('and', conditions)) {
@@ -298,7 +310,7 @@ function complement(left: KeyCondition, right: KeyCondition): KeyCondition | und
   return overlaps ? undefined : { ...left, low: left.low ?? right.low, high: left.high ?? right.high };
 }
 
-/** a = 1 OR a IN (2, 3) is a IN (1, 2, 3). */
+/** Returns the disjunction. Equalities on one column are merged, so a = 1 OR a IN (2, 3) becomes a IN (1, 2, 3). */
 function anyOf(conditions: readonly KeyCondition[]): KeyCondition {
   const merged: KeyCondition[] = [];
   const values = new Map<number, Expression[]>();

@@ -1,4 +1,4 @@
-/** The cost of reading all rows of a logical plan, in the units of `cost-units.ts`. */
+/** The optimizer's cost model. The unit is one row read in key order and decoded. */
 
 import { childrenOf, type LogicalPlan } from '../plan/logical-plan.ts';
 import { accessPaths } from './access-path.ts';
@@ -6,7 +6,7 @@ import { estimateRows } from './cardinality.ts';
 
 const known = new WeakMap<LogicalPlan, number>();
 
-/** To read all rows of a plan. */
+/** Returns the cost of reading all rows of a plan. */
 export function readCost(plan: LogicalPlan): number {
   let cost = known.get(plan);
   if (cost === undefined) {

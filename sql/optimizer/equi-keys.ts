@@ -1,4 +1,4 @@
-/** Equalities between the two sides of a join: the keys that it can hash by. */
+/** Extracts the equi-join keys from a join's conditions. */
 
 import type { Expression } from '../../engine/index.ts';
 import { touches, uidsOf } from '../plan/expressions.ts';
@@ -36,7 +36,7 @@ interface EquiPair {
   readonly nullSafe: boolean;
 }
 
-/** `isOperand`: the sides of NOT IN are keys also where one is a constant. */
+/** With `isOperand`, the operands of NOT IN count as keys even if one is a constant. */
 function equality(
   condition: Expression,
   leftUids: ReadonlySet<number>,

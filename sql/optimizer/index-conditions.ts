@@ -1,20 +1,20 @@
 /**
- * What a key can use of the conditions behind its points: bounds of the next part, or a condition over several parts. It
- * must say something of the next part, or there is nothing to start from. The number of ranges that it can become is
- * bounded; what goes beyond stays a filter.
+ * Builds the part of an index range that follows the equality prefix: bounds on the next key part, or a condition over
+ * several parts. The condition must restrict the next part to be usable. The number of resulting ranges is bounded, and
+ * anything beyond the bound remains a filter.
  */
 
 import type { KeyCondition, RangeBound } from '../plan/physical-plan.ts';
 import { allOf } from './column-conditions.ts';
 
-/** Ranges of one scan at most. */
+/** The maximum number of ranges in one scan. */
 export const MAX_RANGES = 32_768;
 
 export interface KeyTail<C> {
   readonly low: RangeBound | undefined;
   readonly high: RangeBound | undefined;
   readonly condition: KeyCondition | undefined;
-  /** What the ranges say completely, provided that values can be compared exactly. */
+  /** The conjuncts that the ranges cover completely, provided that their values compare exactly. */
   readonly answered: readonly C[];
 }
 
@@ -25,7 +25,7 @@ interface Part {
   readonly prefix: boolean;
 }
 
-/** `alternatives`: ranges that the points before make of each of these. */
+/** `alternatives` is the number of point combinations in the prefix, which multiplies the number of ranges. */
 export function rangesBehind<C extends { readonly condition: KeyCondition }>(
   parts: readonly Part[],
   first: number,
@@ -63,7 +63,7 @@ export function rangesBehind<C extends { readonly condition: KeyCondition }>(
   return { ...NOTHING, condition: allOf([whole, ...further.map(({ condition }) => condition)]), answered };
 }
 
-/** What the conditions say of these columns together; undefined for nothing, or for more ranges than are worth it. */
+/** Returns the combined condition on these columns, or undefined if there is none or it gives too many ranges. */
 export function conditionOver(
   offsets: readonly number[],
   conditions: readonly KeyCondition[],
@@ -79,7 +79,9 @@ function notNull(bounds: Extract<KeyCondition, { kind: 'bounds' }>): KeyConditio
   return bounds.low === undefined && bounds.high === undefined ? bounds : undefined;
 }
 
-/** The condition over positions in the key; undefined when it says nothing of these parts alone. */
+/**
+ * Renumbers a condition from column offsets to key positions. Returns undefined if it does not restrict these parts.
+ */
 function place(condition: KeyCondition, positions: ReadonlyMap<number, number>): KeyCondition | undefined {
   switch (condition.kind) {
     case 'and': {
@@ -102,7 +104,7 @@ function place(condition: KeyCondition, positions: ReadonlyMap<number, number>):
   }
 }
 
-/** Does it bound this part whatever else holds? */
+/** Returns whether every branch of the condition restricts this part. */
 function leads(condition: KeyCondition, part: number): boolean {
   if (condition.kind === 'and') return condition.conditions.some((other) => leads(other, part));
   if (condition.kind === 'or') return condition.conditions.every((other) => leads(other, part));
@@ -126,7 +128,10 @@ function partOf(condition: KeyCondition): number {
     : condition.part;
 }
 
-/** The ranges that the condition becomes at most. Sets of ranges over one part cut each other at their ends only. */
+/**
+ * Returns an upper bound on the number of ranges. Intersecting ranges on one part adds their counts instead of
+ * multiplying them.
+ */
 export function rangeCount(condition: KeyCondition): number {
   switch (condition.kind) {
     case 'or':

@@ -1,4 +1,4 @@
-/** What one join costs beyond reading its left side, by the method that `physical-join.ts` would take. */
+/** The cost of one join step, excluding its left input, with the method that `physical-join.ts` would choose. */
 
 import type { Expression } from '../../engine/index.ts';
 import type { JoinType, LogicalPlan } from '../plan/logical-plan.ts';
@@ -13,7 +13,7 @@ export interface JoinStep {
   readonly conditions: readonly Expression[];
 }
 
-/** `rows`: what the join answers; `lookupCost`: what each left row pays that asks a key of the right side. */
+/** `rows` is the join's output size, and `lookupCost` is the cost of an index lookup per left row. */
 export function stepCost({ left, right, type }: JoinStep, rows: number, lookupCost: number): number {
   const [asking, kept] = [estimateRows(left), estimateRows(right)];
   const hashed = readCost(right) + hashJoinCost(type === 'inner' ? Math.min(asking, kept) : kept, asking);

@@ -1,9 +1,9 @@
-/** How many rows lie in the ranges of a key, by the statistics of its columns. */
+/** Estimates the number of rows in the ranges of an index from the column statistics. */
 
 import type { DataSource } from '../plan/logical-plan.ts';
 import type { KeyCondition, KeyPartCondition, KeyRanges } from '../plan/physical-plan.ts';
 
-/** `offsets`: the key's columns in the table. At least 1. */
+/** `offsets` are the table offsets of the key columns. The result is at least 1. */
 export function rowsInRanges({ figures }: DataSource, offsets: readonly number[], ranges: KeyRanges): number {
   if (figures.rows === 0) return 1;
   const { condition } = ranges;

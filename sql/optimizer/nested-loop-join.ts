@@ -1,4 +1,7 @@
-/** Joins whose right side runs on its own for each left row: where the order of these has to stay, or no equality pairs the rows. */
+/**
+ * Correlated nested-loop joins, which run the right side once per left row. They are used when the left order must be
+ * preserved or when the join has no equality.
+ */
 
 import { type Expression, fieldTypes } from '../../engine/index.ts';
 import type { Join } from '../plan/logical-plan.ts';
@@ -10,10 +13,10 @@ import { askedSource, type BuildStep, joinRowByRow } from './physical-index-join
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
-/** A row for which the other side runs on its own, beside what it finds there. */
+/** The cost of running the right side for one left row, excluding the rows that it reads. */
 export const APPLIED_ROW = 12;
 
-/** Of all left rows, where each finds its partners by an index merge: `ON b.x = a.id OR b.y = a.id`. */
+/** Returns the total cost of finding each left row's matches by index merge, as in `ON b.x = a.id OR b.y = a.id`. */
 export function mergedLookupCost(plan: Join): number | undefined {
   const hasAlternatives = plan.conditions.some((condition) => condition.kind === 'call' && condition.name === 'or');
   const asked = hasAlternatives ? askedSource(plan) : undefined;
@@ -21,7 +24,7 @@ export function mergedLookupCost(plan: Join): number | undefined {
   return path?.merged && estimateRows(plan.left) * (APPLIED_ROW + path.cost);
 }
 
-/** Over its left side as it was built, whose order the rows keep. */
+/** Builds the join over an already built left side, and preserves its order. */
 export function buildAppliedJoin(
   plan: Join,
   left: PhysicalPlan,

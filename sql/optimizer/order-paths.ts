@@ -1,4 +1,4 @@
-/** Is the order of a key worth its price? Orders and groups that a table can give, against a scan and a sort. */
+/** Decides whether to get an order or a grouping from an index instead of a scan followed by a sort or hash. */
 
 import { type Expression, fieldTypes } from '../../engine/index.ts';
 import { columnOf } from '../plan/expressions.ts';
@@ -9,16 +9,16 @@ import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { HASHED_ROW, sortCost } from './cost-units.ts';
 
-/** The table whose rows `plan` passes on. */
+/** Returns the table below a chain of filters and projections. */
 function sourceBelow(plan: LogicalPlan): DataSource | undefined {
   if (plan.kind === 'data-source') return plan;
   return plan.kind === 'selection' || plan.kind === 'projection' ? sourceBelow(plan.child) : undefined;
 }
 
-/** `wanted`: how many rows are taken; all of them where undefined. */
+/** `wanted` is the number of rows that are consumed, or undefined for all. */
 export function isOrderWorth(plan: LogicalPlan, order: readonly SortItem[], wanted: number | undefined): boolean {
   const source = sourceBelow(plan);
-  // Locks are taken on what is read: in order, that is no more than is wanted.
+  // A locking read locks every row that it reads, and an ordered scan reads no more than needed.
   if (source === undefined || source.lock !== undefined) return true;
   const path = choosePath(source, order);
   if (providesOrder(source, path, order) === undefined) return true;
@@ -27,7 +27,7 @@ export function isOrderWorth(plan: LogicalPlan, order: readonly SortItem[], want
   return path.cost * share <= readCost(source) + sortCost(rows, wanted);
 }
 
-/** A path whose rows come group by group, where it costs less than to hash the groups. */
+/** Returns a path that delivers rows group by group, if that is cheaper than hash aggregation. */
 export function groupedPath(source: DataSource, groupBy: readonly Expression[]): AccessPath | undefined {
   const offsets = groupBy.map((expression) => {
     const at = expression.kind === 'column' ? source.columns.findIndex(({ uid }) => uid === expression.index) : -1;
@@ -54,7 +54,10 @@ function comesInGroups(source: DataSource, path: AccessPath, groups: Set<number>
   return groups.size === 0;
 }
 
-/** MIN and MAX of columns alone: for each the first row of a key in its order; undefined where no key leads to one at once. */
+/**
+ * Optimizes ungrouped MIN and MAX of plain columns to read only the first index entry for each. Returns undefined if no
+ * index allows that.
+ */
 export function firstRowsOf({ child, groupBy, aggregates }: Aggregation): LogicalPlan | undefined {
   if (groupBy.length > 0 || child.kind !== 'data-source' || child.lock !== undefined) return undefined;
   const children: LogicalPlan[] = [];
@@ -70,7 +73,7 @@ export function firstRowsOf({ child, groupBy, aggregates }: Aggregation): Logica
 function firstRowOf(child: DataSource, name: string, column: Expression | undefined): LogicalPlan | undefined {
   if ((name !== 'min' && name !== 'max') || column?.kind !== 'column') return undefined;
   const own = child.columns.find(({ uid }) => uid === column.index);
-  // The least ENUM is the first text, not the first member.
+  // MIN and MAX compare ENUM and SET values as strings, not in index order.
   if (own === undefined || own.type.class === 'enum' || own.type.class === 'set') return undefined;
   const type = fieldTypes.boolean();
   const isNull: Expression = { kind: 'call', name: 'is null', args: [columnOf(own)], type };

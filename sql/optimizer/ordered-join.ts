@@ -1,6 +1,6 @@
 /**
- * Joins below ORDER BY … LIMIT: one table is read in the order of a key, and the others are asked row by row until there are
- * enough. A join of batches would be faster for each row, but leaves that order when it runs out of memory.
+ * Plans joins under ORDER BY … LIMIT: one table is read in index order, and the others are looked up row by row until
+ * the limit is reached. A batched join would be faster per row, but loses the order when it spills.
  */
 
 import { coveredBy, uidsOf } from '../plan/expressions.ts';
@@ -13,14 +13,17 @@ import { findLookup } from './physical-index-join.ts';
 import { joinCost, turned } from './physical-join.ts';
 
 interface InOrder {
-  /** The table with the order stands leftmost. */
+  /** The table that provides the order is leftmost. */
   readonly plan: LogicalPlan;
-  /** For all rows. */
+  /** The cost of producing all rows. */
   readonly cost: number;
   readonly hasJoin: boolean;
 }
 
-/** `plan` with its joins turned for that; undefined where it has none, or where to sort all rows costs less than to find `wanted`. */
+/**
+ * Returns `plan` with its joins rearranged in that way. Returns undefined if it has no join, or if a full sort is
+ * cheaper than finding `wanted` rows.
+ */
 export function joinedInOrder(plan: LogicalPlan, order: readonly SortItem[], wanted: number): LogicalPlan | undefined {
   const found = inOrder(plan, order);
   if (found?.hasJoin !== true) return undefined;

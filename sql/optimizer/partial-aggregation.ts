@@ -1,6 +1,6 @@
 /**
- * Aggregation in two halves: one where the rows are, whose groups are few, and one that merges the groups of all places. The
- * merged groups are those of the whole aggregation, with the same values and types.
+ * Splits an aggregation into a partial phase, which runs where the data is, and a final phase, which merges the partial
+ * groups. The result has the same values and types as the unsplit aggregation.
  */
 
 import {
@@ -14,23 +14,23 @@ import type { PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 
 export interface AggregateHalves {
-  /** Computed where the rows are: the groups, and what is known of each. */
+  /** The grouping expressions of the partial phase. */
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateDescriptor[];
   readonly columns: readonly PlanColumn[];
-  /** Merges them. */
+  /** Builds the final phase over the partial results. */
   final(partials: PhysicalPlan): PhysicalAggregate;
 }
 
-/** What the place of the rows can do. */
+/** The capabilities of the node that runs the partial phase. */
 export interface FarSide {
   readonly resolve: ResolveOptions;
-  /** The expressions as they are computed there; undefined where one of them cannot be. */
+  /** Rewrites expressions for that node. Returns undefined if it cannot evaluate one of them. */
   all(expressions: readonly Expression[]): Expression[] | undefined;
   computes(aggregate: AggregateDescriptor): boolean;
 }
 
-/** Undefined for aggregates that need all rows in one place. */
+/** Returns undefined if an aggregate cannot be split. */
 export function aggregateHalves(plan: PhysicalAggregate, far: FarSide): AggregateHalves | undefined {
   const groupBy = far.all(plan.groupBy);
   if (groupBy === undefined) return undefined;
@@ -70,12 +70,13 @@ export function aggregateHalves(plan: PhysicalAggregate, far: FarSide): Aggregat
   };
 }
 
-/** Aggregates whose value is that over distinct arguments. */
+/** Aggregates whose result is unaffected by duplicate inputs. */
 const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit_and', 'bit_or']);
 
 /**
- * DISTINCT aggregates, all of them over values that may come once as well as often: each place answers each combination of
- * group and arguments once, in the order in which it finds them, and the aggregates themselves are computed here.
+ * Splits an aggregation whose aggregates are all DISTINCT or unaffected by duplicates. The partial phase only
+ * deduplicates the combinations of group and arguments, in first-seen order, and the final phase computes the
+ * aggregates.
  */
 function distinctValues(
   plan: PhysicalAggregate,

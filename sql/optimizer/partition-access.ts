@@ -1,4 +1,4 @@
-/** What a statement and its conditions say of the partitions of a table that it reads. */
+/** Plan-time partition selection, from a PARTITION clause and from the conditions on the partition columns. */
 
 import { type Expression, partitionLeaves, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { Identifier } from '../../parser/index.ts';
@@ -9,7 +9,10 @@ import type { KeyCondition, PartitionAccess } from '../plan/physical-plan.ts';
 import { keyFacts } from './column-conditions.ts';
 import { conditionOver } from './index-conditions.ts';
 
-/** The positions of what PARTITION (…) names among the leaves; undefined without one. Throws 1735 and 1747. */
+/**
+ * Returns the positions of the leaf partitions that a PARTITION clause names, or undefined without a clause. Throws
+ * 1735 or 1747.
+ */
 export function namedPartitions(
   { partitioning, name: table }: TableInfo,
   names: readonly Identifier[],
@@ -34,7 +37,7 @@ export function namedPartitions(
   return [...found].sort((left, right) => left - right);
 }
 
-/** `map` makes the plan's expressions of those in the conditions. */
+/** `map` converts the expressions in the conditions to those of the physical plan. */
 export function partitionAccess(
   source: DataSource,
   map: (expression: Expression) => Expression,

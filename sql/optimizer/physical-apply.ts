@@ -1,4 +1,4 @@
-/** Subqueries that have not become joins. */
+/** Builds the physical Apply for subqueries that were not converted to joins. */
 
 import type { Expression } from '../../engine/index.ts';
 import { conjuncts } from '../plan/expressions.ts';

@@ -1,4 +1,4 @@
-/** Chooses how each logical node is computed. Children first; orders that an index gives make a Sort disappear. */
+/** Converts a logical plan to a physical plan, bottom-up. A Sort is eliminated if an index provides its order. */
 
 import type { Expression } from '../../engine/index.ts';
 import { columnUids } from '../plan/expressions.ts';
@@ -136,7 +136,7 @@ export function buildPhysical(plan: LogicalPlan, context: BuildContext): Physica
   }
 }
 
-/** The built input's columns (a join may have turned its sides round), then what the node adds to them. */
+/** Returns the built input's columns (a join may have swapped its sides), followed by those that the node adds. */
 function appended(plan: LogicalPlan, input: LogicalPlan, built: PhysicalPlan): readonly PlanColumn[] {
   return [...built.columns, ...plan.columns.slice(input.columns.length)];
 }
@@ -174,7 +174,7 @@ function project(
 
 /* ------------------------------------------------------------------ tables */
 
-/** `order`: wanted by a Sort above, used as a preference. */
+/** `order` is the order that a Sort above wants, and is used as a preference. */
 function buildSource(plan: DataSource, context: BuildContext, order: readonly SortItem[] | undefined): PhysicalPlan {
   const path = context.given?.get(plan)?.path ?? choosePath(plan, order);
   return buildPath(plan, path, context, order);
@@ -224,7 +224,7 @@ function buildPath(
   return { kind: 'sort', columns, estimatedRows, child: scan, items };
 }
 
-/** Without those whose conditions are all part of the ranges. */
+/** Omits the columns that are needed only by conditions that the ranges fully cover. */
 function columnsToRead(plan: DataSource, path: AccessPath): Pick<DataSource, 'columns' | 'offsets'> {
   const { columns, offsets, onlyTested, lock } = plan;
   const isPlain = !path.isPoint && path.search === undefined && path.array === undefined && path.merged === undefined;
@@ -249,7 +249,7 @@ function aggregate(
     descriptor: { ...descriptor, args: resolver.all(descriptor.args), orderBy: resolver.order(descriptor.orderBy) },
   }));
   const { columns } = plan;
-  // A row that asks for groups gets those of the rows that it finds.
+  // On the inner side of an index join, there cannot be more groups than the lookup finds rows.
   const most = context.given === undefined ? Number.POSITIVE_INFINITY : Math.max(1, child.estimatedRows);
   const estimatedRows = Math.min(most, Math.round(estimateRows(plan)));
   const groupBy = resolver.all(plan.groupBy);
@@ -266,7 +266,7 @@ function aggregate(
   };
 }
 
-/** The groups in the order of their columns, where a key gives it. */
+/** Builds a stream aggregation whose groups arrive in `order`, if an index provides it. */
 function buildOrderedGroups(
   plan: Aggregation,
   order: readonly SortItem[],
@@ -287,7 +287,10 @@ function buildOrderedGroups(
   return child && aggregate(plan, child, true, context);
 }
 
-/** The plan in the wanted order without a Sort, where an index gives it; else undefined. `isJoined`: it is one of `joinedInOrder`. */
+/**
+ * Builds the plan so that an index provides `order` without a Sort, or returns undefined. `isJoined` means that the
+ * plan comes from `joinedInOrder`.
+ */
 function buildOrdered(
   plan: LogicalPlan,
   order: readonly SortItem[],
@@ -335,7 +338,7 @@ function buildSort(plan: Sort, context: BuildContext): PhysicalPlan {
   return { kind: 'sort', columns: child.columns, estimatedRows: child.estimatedRows, child, items };
 }
 
-/** Of an OFFSET that each execution names anew. */
+/** The assumed value of an OFFSET that is a parameter. */
 const UNKNOWN_OFFSET = 200;
 
 function skipped({ offset }: Limit): number {
@@ -365,5 +368,3 @@ function buildLimit(plan: Limit, context: BuildContext): PhysicalPlan {
   const input = buildPhysical(child, context);
   return { kind: 'limit', columns: input.columns, estimatedRows, child: input, count, offset, found };
 }
-
-/* ------------------------------------------------------------------ apply */

@@ -1,6 +1,6 @@
 /**
- * Joins that ask one table for the keys of the other side's rows. The join conditions are looked at as if the left row was
- * fixed: what a key can answer of them becomes ranges with parameters for the left columns.
+ * Index joins, which look up the inner table by the keys of the outer rows. The join conditions are analyzed as if the
+ * left row were constant, and the indexable ones become ranges with parameters for the left columns.
  */
 
 import type { Expression } from '../../engine/index.ts';
@@ -20,11 +20,11 @@ import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 export type BuildStep = (plan: LogicalPlan, context: BuildContext) => PhysicalPlan;
 
 export interface KeyLookup {
-  /** The table that is asked, as it stands in the plan. */
+  /** The inner table, as it appears in the plan. */
   readonly source: DataSource;
   readonly path: AccessPath;
   readonly costPerRow: number;
-  /** For all left rows. */
+  /** The total cost for all left rows. */
   readonly cost: number;
 }
 
@@ -34,7 +34,7 @@ export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPla
   return [...left.columns, ...right.columns].map((column) => types.get(column.uid) ?? column);
 }
 
-/** The cheapest key of the right side that the left rows name; undefined where there is none. */
+/** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
 export function findLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);
   const asked = askedSource(plan);
@@ -49,16 +49,16 @@ export function findLookup(plan: Join): KeyLookup | undefined {
   return { source, path, costPerRow, cost: estimateRows(plan.left) * costPerRow };
 }
 
-/** The one table of the right side, with the join's conditions as its own. */
+/** Returns the right side's single table, with the join conditions pushed into it. */
 export function askedSource({ type, right, conditions }: Join): DataSource | undefined {
   if (sourceOf(right) === undefined || type === 'null-aware-anti' || conditions.length === 0) return undefined;
   return sourceOf(pushDownPredicates(select(right, conditions)));
 }
 
-/** Rows of a table that a server's cache has room for. */
+/** The number of rows of a table that are assumed to fit in the cache. */
 const ROWS_AT_HAND = 300_000;
 
-/** Beyond what the path costs in memory: the larger the table, the less of it is at hand. */
+/** Returns the I/O cost on top of the path's cost. The larger the table, the less of it is cached. */
 function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: AccessPath): number {
   const missing = Math.max(0, 1 - ROWS_AT_HAND / Math.max(1, figures.rows));
   const lookedUp = index === undefined || covering ? 0 : estimatedRows;
@@ -66,8 +66,8 @@ function diskCost({ figures }: DataSource, { index, covering, estimatedRows }: A
 }
 
 /**
- * The one table of a side. Groups are whole, too, when only some keys are asked for: conditions reach the table below them
- * only where they are over what is grouped by.
+ * Returns the single table of a join side. It may be below a grouping, because only conditions on the group columns are
+ * pushed through, so groups stay complete.
  */
 function sourceOf(plan: LogicalPlan): DataSource | undefined {
   if (plan.kind === 'data-source') return plan;
@@ -126,7 +126,7 @@ function forEachFree(expression: Expression, visit: (uid: number) => void): void
   else if (expression.kind === 'call') for (const arg of expression.args) forEachFree(arg, visit);
 }
 
-/** Rows that are locked are looked up one by one, so that none is locked that the join leaves out. */
+/** Builds a row-by-row lookup for a locking read, so that no row is locked that the join does not match. */
 export function buildLockedLookup(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
   if (plan.type !== 'inner' && plan.type !== 'left') return undefined;
   if (sourceOf(plan.right)?.lock === undefined) return undefined;
@@ -135,7 +135,7 @@ export function buildLockedLookup(plan: Join, context: BuildContext, build: Buil
   return joinRowByRow(plan, build(plan.left, context), context, build);
 }
 
-/** An inner or left join as an Apply: the rows keep the order of `left`. */
+/** Builds an inner or left join as an Apply, which preserves the order of `left`. */
 export function joinRowByRow(plan: Join, left: PhysicalPlan, context: BuildContext, build: BuildStep): PhysicalPlan {
   const inner = pushDownPredicates(select(plan.right, plan.conditions));
   const built = buildInner(inner, left, context, build);

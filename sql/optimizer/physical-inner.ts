@@ -1,4 +1,4 @@
-/** Building the inner side of an Apply: the left columns it refers to become parameters. */
+/** Builds the inner side of an Apply. The left columns that it references become parameters. */
 
 import type { CteDefinition, DataSource, LogicalPlan } from '../plan/logical-plan.ts';
 import type { PhysicalPlan } from '../plan/physical-plan.ts';
@@ -12,14 +12,14 @@ export interface BuildContext {
   /** Each common table expression is planned once. */
   readonly ctes: Map<CteDefinition, PhysicalPlan>;
   readonly outer: OuterSlots;
-  /** Tables whose ranges come from an index join, and how they are read. */
+  /** The tables whose ranges are supplied by an index join, with their access paths. */
   readonly given?: ReadonlyMap<DataSource, GivenScan> | undefined;
 }
 
 export interface GivenScan {
   readonly number: number;
   readonly path: AccessPath;
-  /** With the parameters of its ranges. */
+  /** The outer slots, including the parameters of its ranges. */
   readonly outer: OuterSlots;
 }
 

@@ -1,6 +1,7 @@
 /**
- * Join methods: an index join where few rows ask for keys of the other side, a hash join for other equalities, nested loops
- * for the rest. Inner joins may turn their sides round. The right side of a hash join is the one kept in memory.
+ * Chooses the join method: an index join if few rows look up keys of the other side, a hash join for other equalities,
+ * and nested loops otherwise. The sides of an inner join may be swapped. The right side of a hash join is the build
+ * side.
  */
 
 import type { Join, LogicalPlan } from '../plan/logical-plan.ts';
@@ -38,7 +39,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
     if (merged !== undefined) candidates.push(applied(merged));
     const lookup = findLookup(join);
     if (lookup === undefined) continue;
-    // Without an equality each row of a batch would be compared with all that the batch has found.
+    // Without an equality, a batched lookup would compare each left row with every row that the batch found.
     if (equiKeys(join).left.length === 0) candidates.push(applied(lookup.cost + estimateRows(join.left) * APPLIED_ROW));
     else
       candidates.push({
@@ -49,7 +50,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
   return candidates.reduce((best, next) => (next.cost < best.cost ? next : best)).build();
 }
 
-/** A subquery's join with no more than the rows that decide it. */
+/** Builds a semi or anti join that reads only the subquery rows that can decide its result. */
 function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): PhysicalPlan | undefined {
   const [comparison, ...others] = plan.conditions;
   if (comparison === undefined || plan.type === 'inner' || plan.type === 'left') return undefined;
@@ -68,7 +69,7 @@ export function turned(plan: Join): Join {
   return { ...plan, left: plan.right, right: plan.left, columns };
 }
 
-/** Of all rows, by the cheapest methods: a side that is asked for keys is not read. */
+/** Returns the total cost with the cheapest join methods. A side that is looked up by index is not scanned. */
 export function joinCost(plan: LogicalPlan): number {
   if (plan.kind === 'selection' || plan.kind === 'projection') return joinCost(plan.child);
   if (plan.kind !== 'join') return readCost(plan);

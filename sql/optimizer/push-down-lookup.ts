@@ -1,7 +1,7 @@
 /**
- * Readers of an index that leads to records: conditions over what the entries hold are computed over the index, the others
- * and what is projected over the records. Both halves end with the handle, which says where a row belongs in the order of
- * the index; so only what is computed row by row goes to the records.
+ * Pushdown for index lookups (TiDB's IndexLookUp). Conditions on indexed columns are evaluated in the index scan, and
+ * other conditions and projections in the table lookup. Both halves output the handle last, which restores the index
+ * order, so only row-by-row operators are pushed to the table half.
  */
 
 import type { ColumnExpression, Expression, FieldType } from '../../engine/index.ts';
@@ -14,13 +14,13 @@ export interface LookupReader extends PhysicalReader {
   readonly lookup: PhysicalLookup;
 }
 
-/** Where the handle of a table without a common handle is: its primary key column, or the hidden row id. */
+/** Returns the offset of an integer handle: the primary key column, or -1 for the hidden row id. */
 function handleOffset({ table }: PhysicalScan): number {
   if (!table.pkIsHandle) return -1;
   return table.indexes.find((index) => index.primary)?.columns[0]?.columnOffset ?? -1;
 }
 
-/** A reader of records as one of index entries and the records they lead to. `rowIdType`: of the hidden row id. */
+/** Converts a table reader to an index lookup reader. `rowIdType` is the type of the hidden row id. */
 export function lookupReader(reader: PhysicalReader, rowIdType: FieldType): LookupReader {
   const { scan } = reader;
   const { table, offsets, columns } = scan;
@@ -68,7 +68,7 @@ export function isLookup(plan: PhysicalPlan): plan is LookupReader {
   return plan.kind === 'reader' && plan.lookup !== undefined;
 }
 
-/** Whether the entries of the index hold what the condition needs. */
+/** Returns whether the index contains every column of the condition. */
 export function isForIndex(reader: PhysicalReader, condition: Expression): boolean {
   const { scan, dag } = reader;
   if (scan.index === undefined || reader.lookup === undefined) return false;
@@ -96,13 +96,13 @@ export function withConditions(
   };
 }
 
-/** Entries beyond a limit need not be read, when every entry becomes a row. */
+/** Pushes a limit into the index half, provided that the table half filters nothing. */
 export function withLimit(reader: LookupReader, limit: DagLimit): PhysicalReader {
   if (reader.dag.executors.some(({ kind }) => kind === 'selection')) return reader;
   return { ...reader, lookup: indexHalf(reader.scan, handleTypeOf(reader), reader.lookup.conditions, limit) };
 }
 
-/** The handle, behind the columns of the reader. */
+/** Returns the handle column, which follows the reader's columns. */
 export function handleColumn(reader: PhysicalReader): ColumnExpression {
   return { kind: 'column', index: reader.columns.length, type: handleTypeOf(reader), name: 'handle' };
 }

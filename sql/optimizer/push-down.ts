@@ -1,11 +1,11 @@
 /**
- * Moves work to the stores: the conditions, computed columns, partial aggregates, orders with a limit, and limits above a
- * scan become parts of what the stores compute over their rows. What merges their answers stays above the reader, so the
- * rows, their order and their types are those of the plan without it.
+ * Coprocessor pushdown. Filters, projections, partial aggregates, top-N and limits above a scan become a request that
+ * the stores evaluate. The merging operators stay above the reader, so rows, order and types are the same as without
+ * pushdown.
  *
- * Runs over finished physical plans: columns are positions, free columns are parameters. A part that cannot be computed on a
- * store (`isPushable`) stays where it is, and so does everything above it; a part without columns is computed here, once
- * per execution, and handed over as a parameter.
+ * It runs on finished physical plans, in which columns are positions and outer columns are parameters. An operator that
+ * a store cannot evaluate (`isPushable`) stays on the gateway, with everything above it. A constant subexpression that
+ * a store cannot evaluate is computed on the gateway once per execution and sent as a parameter.
  */
 
 import type { ColumnExpression, Expression } from '../../engine/index.ts';
@@ -25,11 +25,11 @@ import type { OptimizerContext } from './optimizer-context.ts';
 import { aggregateHalves } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
 
-/** Branches of these may never be taken: what they hold is not computed beforehand. */
+/** Functions with branches that may never be taken, so their arguments are not precomputed. */
 const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif']);
 const CONDITION_SHARE = 0.5;
 
-/** The rule for the plans of one statement; a plan that is used in several places stays shared. */
+/** Returns the pushdown rule for one statement. A subplan that is used in several places stays shared. */
 export function pushDown(context: OptimizerContext): (plan: PhysicalPlan) => PhysicalPlan {
   const rule = new PushDown(context);
   return (plan) => settled(rule.place(plan));
@@ -97,8 +97,8 @@ class PushDown {
   }
 
   /**
-   * Scans that lock rows stay: their rows are read one by one. So do indexes with descending parts, of which tipb knows
-   * nothing, and indexes that lead to records whose handles are no integers, or that lie in partitions.
+   * Converts a scan to a reader if possible. Not pushed down are locking scans, which read rows one by one, indexes
+   * with descending parts, which tipb does not support, and index lookups in tables with a common handle or partitions.
    */
   #scan(plan: PhysicalScan): PhysicalPlan {
     if (findsRecords(plan)) return plan;
@@ -179,7 +179,7 @@ class PushDown {
   }
 }
 
-/** Rewrites expressions for a store, collecting what this side has to compute for them. */
+/** Rewrites expressions for a store, and collects the subexpressions that the gateway must precompute. */
 class Parts {
   readonly computed: { slot: number; expression: Expression }[] = [];
   readonly #context: OptimizerContext;
@@ -218,7 +218,10 @@ class Parts {
   }
 }
 
-/** Rows of which most columns are wanted and nothing is computed travel best as they are. */
+/**
+ * Reverts a reader to a plain scan if nothing was pushed and most columns are read, because raw rows are cheaper to
+ * send.
+ */
 function settled(plan: PhysicalPlan): PhysicalPlan {
   if (plan.kind !== 'reader' || plan.dag.executors.length > 0) return plan;
   const { offsets, table } = plan.scan;
@@ -226,14 +229,14 @@ function settled(plan: PhysicalPlan): PhysicalPlan {
   return offsets.length * 2 > table.columns.length ? plan.scan : plan;
 }
 
-/** A reader whose rows are still those of the plan, so that more may be put into it. */
+/** Returns whether the plan is a reader to which more operators can be added. */
 function isOpen(plan: PhysicalPlan): plan is PhysicalReader {
   if (plan.kind !== 'reader') return false;
   const last = plan.dag.executors.at(-1);
   return last === undefined || last.kind === 'selection' || last.kind === 'projection';
 }
 
-/** A reader of one DAG, whose rows come in the order in which they are computed. */
+/** Like `isOpen`, but excludes index lookups, whose rows are reordered after they are computed. */
 function isWhole(plan: PhysicalPlan): plan is PhysicalReader {
   return isOpen(plan) && plan.lookup === undefined;
 }
@@ -256,7 +259,7 @@ function extend(
   };
 }
 
-/** Each store answers each row once; the same rows of several stores meet above. */
+/** Each store removes its own duplicates. The Distinct above removes those between stores. */
 function distinct(plan: PhysicalDistinct, reader: PhysicalReader): PhysicalDistinct {
   const groupBy = reader.columns.map(
     ({ type, name }, index): ColumnExpression => ({ kind: 'column', index, type, name }),

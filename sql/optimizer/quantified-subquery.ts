@@ -1,4 +1,4 @@
-/** The rows of a subquery that decide IN, ANY and ALL, so that not each of them is compared with each value. */
+/** Narrows an IN, ANY or ALL subquery to the rows that can decide the result, to avoid comparing every pair. */
 
 import { type Expression, fieldTypes } from '../../engine/index.ts';
 import { touches, uidsOf } from '../plan/expressions.ts';
@@ -18,8 +18,8 @@ function isNull(value: Expression): Expression {
 }
 
 /**
- * Of `value IN (subquery)` that has to tell FALSE from NULL: what the rows meet that decide it, where few values ask and a
- * key finds these for less than all rows cost.
+ * For a `value IN (subquery)` that must distinguish FALSE from NULL, returns a filter for the matching and NULL rows.
+ * Returns undefined unless index lookups with it are cheaper than reading the whole subquery.
  */
 export function decidingRows(left: LogicalPlan, right: LogicalPlan, comparison: Expression): Expression | undefined {
   const [value, column] = comparison.kind === 'call' && comparison.name === '=' ? comparison.args : [];
@@ -33,12 +33,15 @@ export function decidingRows(left: LogicalPlan, right: LogicalPlan, comparison: 
   return lookup.cost + estimateRows(left) * APPLIED_ROW < readCost(right) ? condition : undefined;
 }
 
-/** Whether the greatest value on the right side of the comparison is the most likely to make it true. */
+/** For each operator, whether the largest right-hand value is the one most likely to satisfy it. */
 const WANTS_GREATEST: Readonly<Record<string, boolean>> = { '<': true, '<=': true, '>': false, '>=': false };
-/** Fewer pairs are compared as they are. */
+/** Below this number of pairs, the rewrite is not worthwhile. */
 const MANY_PAIRS = 10_000;
 
-/** Of `value < ANY (subquery)` and its like: the row with the greatest or least value, and one with NULL where that counts. */
+/**
+ * For `value < ANY (subquery)` and similar, returns a plan for only the largest or smallest row, plus one NULL row if
+ * `countsNull` is set.
+ */
 export function extremeRows(
   left: LogicalPlan,
   right: LogicalPlan,
@@ -51,7 +54,7 @@ export function extremeRows(
   const side = comparison.args.findIndex((arg) => touches(arg, own));
   const [column, value] = [comparison.args[side], comparison.args[1 - side]];
   if (column?.kind !== 'column' || value === undefined || touches(value, own)) return undefined;
-  // These are sorted in another order than they are compared in.
+  // These types sort in a different order than they compare.
   if (['enum', 'set', 'json'].includes(column.type.class) || column.type.class !== value.type.class) return undefined;
   if (estimateRows(left) * estimateRows(right) < MANY_PAIRS || hasSideEffects(right)) return undefined;
   if ([...freeUids(right)].some((uid) => asking.has(uid))) return undefined;

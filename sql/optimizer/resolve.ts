@@ -1,11 +1,14 @@
-/** From uids to positions: the last step before execution. Free columns become the parameters their Apply fills. */
+/**
+ * Resolves column uids to positions, as the last step of planning. Outer columns become the parameters that their Apply
+ * sets.
+ */
 
 import { assert } from '../../base/index.ts';
 import type { Expression, WindowDescriptor } from '../../engine/index.ts';
 import { rewrite } from '../plan/expressions.ts';
 import type { FrameBound, PlanColumn, SortItem, WindowFrame } from '../plan/logical-plan.ts';
 
-/** Parameter slots of the columns that enclosing Applies hand down. */
+/** The parameter slots of the columns that enclosing Apply operators supply, by uid. */
 export type OuterSlots = ReadonlyMap<number, number>;
 
 export function positionsOf(columns: readonly PlanColumn[]): Map<number, number> {
@@ -31,7 +34,7 @@ export class Resolver {
       const position = this.#positions.get(node.index);
       if (position !== undefined) return position === node.index ? node : { ...node, index: position };
       const slot = this.#outer.get(node.index);
-      assert(slot !== undefined, `column ${node.name} (${node.index}) is neither in the input nor outside it`);
+      assert(slot !== undefined, `column ${node.name} (${node.index}) is neither an input column nor an outer column`);
       return { kind: 'parameter', index: slot, type: node.type };
     });
 

@@ -1,4 +1,4 @@
-/** Shares of rows that pass conditions, by what the statistics say of the columns in them. */
+/** Selectivity estimation: the fraction of rows that satisfy a condition, from column statistics. */
 
 import type { CallExpression, Expression } from '../../engine/index.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
@@ -11,7 +11,7 @@ const RANGE = 0.33;
 const OTHER = 0.5;
 const LIKE = 0.1;
 
-/** Share of rows that pass all conditions. */
+/** Returns the selectivity of a conjunction. */
 export function shareOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
   const facts = new Facts();
   let share = 1;
@@ -21,12 +21,15 @@ export function shareOfAll(conditions: readonly Expression[], origins: ColumnOri
   return share * facts.share();
 }
 
-/** What conditions that must all hold say of single columns: bounds belong together, and so do the columns of a key. */
+/**
+ * Collects conjuncts on single columns, so that the two bounds of a range, and the columns of an index, are estimated
+ * together.
+ */
 class Facts {
   readonly #bounds = new Map<ColumnFigures, { rows: number; low?: ValueBound; high?: ValueBound }>();
   readonly #equal = new Map<DataSource, Map<number, readonly Expression[]>>();
 
-  /** False where the condition is of another kind. */
+  /** Returns false if the condition is not a comparison that this class handles. */
   take(condition: Expression, origins: ColumnOrigins): boolean {
     const comparison = comparisonOf(condition, origins);
     if (comparison === undefined) return false;
@@ -73,7 +76,7 @@ function shareOfEqual(figures: TableFigures, columns: ReadonlyMap<number, readon
 
 /* ------------------------------------------------------------------ single conditions */
 
-/** A column of a table beside values that are fixed while its rows are read, or are columns of other tables. */
+/** A comparison of a table column with values that are constant during its scan, including columns of other tables. */
 interface Comparison {
   readonly origin: ColumnOrigin;
   readonly operator: string;
@@ -108,14 +111,14 @@ function compared(
     : { origin, operator, values };
 }
 
-/** Free columns are values that come from outside. */
+/** Returns whether the value is constant during the scan. Outer columns count as constants. */
 function isFixed(value: Expression, origins: ColumnOrigins): boolean {
   if (value.kind === 'column') return !origins.has(value.index);
   if (value.kind !== 'call') return true;
   return isExecutionConstant(value) || value.args.every((arg) => isFixed(arg, origins));
 }
 
-/** Also through the conversions that comparisons with other types put around a number or an ENUM. */
+/** Returns the table column behind an expression, looking through implicit casts of integers and ENUMs. */
 export function originOf(expression: Expression, origins: ColumnOrigins): ColumnOrigin | undefined {
   if (expression.kind === 'column') return origins.get(expression.index);
   if (expression.kind !== 'call' || (expression.name !== 'cast' && expression.name !== 'to decimal')) return undefined;
@@ -158,7 +161,7 @@ export function shareOf(condition: Expression, origins: ColumnOrigins): number {
   }
 }
 
-/** What is NULL passes neither the condition nor its opposite. */
+/** A row for which the condition is NULL passes neither it nor its negation. */
 function shareOfNot(condition: Expression, origins: ColumnOrigins): number {
   const passing = shareOf(condition, origins);
   if (condition.kind !== 'call' || condition.name === 'is null') return 1 - passing;
@@ -190,7 +193,7 @@ function shareOfComparison(condition: CallExpression, origins: ColumnOrigins): n
   return rows / figures.rows;
 }
 
-/** The side with more different values finds a partner for each of the other's. */
+/** Assumes that every value of the side with fewer distinct values also occurs on the other side. */
 function shareOfEqualColumns(sides: readonly Expression[], origins: ColumnOrigins): number {
   let most = 0;
   for (const side of sides) {

@@ -1,10 +1,13 @@
-/** Which aggregations ask for nothing but the number of a table's rows, which the store may know. */
+/** Recognizes aggregations that need only a table's row count, which the store may know without a scan. */
 
 import type { TableId } from '../../base/index.ts';
 import type { Expression } from '../../engine/index.ts';
 import type { Aggregation, DataSource } from '../plan/logical-plan.ts';
 
-/** Who names an index wants to know what that one holds. */
+/**
+ * Returns the table to count, if any. An index hint disables this, because the user then wants to count that index's
+ * entries.
+ */
 export function countedTable({ groupBy, aggregates }: Aggregation, source: DataSource): TableId | undefined {
   const { table, conditions, indexHints, isColumnar } = source;
   const hasHints = indexHints.use !== undefined || indexHints.force !== undefined || indexHints.ignore.length > 0;
@@ -16,7 +19,7 @@ export function countedTable({ groupBy, aggregates }: Aggregation, source: DataS
   return groupBy.length === 0 && aggregates.length > 0 && countsRows ? table.id : undefined;
 }
 
-/** A literal, or a column of the table that is declared so. */
+/** Returns whether the expression is a non-NULL literal or a NOT NULL column of the table. */
 function isNeverNull(expression: Expression, { columns }: DataSource): boolean {
   if (expression.kind === 'column') return columns.some(({ uid, type }) => uid === expression.index && !type.nullable);
   if (expression.kind === 'constant') return expression.value !== null;

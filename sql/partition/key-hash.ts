@@ -1,6 +1,6 @@
 /**
- * What PARTITION BY KEY makes of a row: MySQL's hash of the columns' values, as its storage has them (`Field::hash`). Only the
- * lower 32 bits count.
+ * MySQL's hash for PARTITION BY KEY (`Field::hash`), computed over the columns' values in MySQL's storage format. Only
+ * the low 32 bits are used.
  */
 
 import { defined } from '../../base/index.ts';
@@ -24,7 +24,7 @@ interface State {
 
 type ColumnHash = (state: State, value: Datum) => void;
 
-/** `offsets`: the columns, in the order of the definition. Values of TIMESTAMP columns are in UTC. */
+/** `offsets` lists the columns in definition order. TIMESTAMP values must be in UTC. */
 export function compileKeyHash(
   { columns }: Pick<TableInfo, 'columns'>,
   offsets: readonly number[],
@@ -51,7 +51,7 @@ function addByte(state: State, byte: number): void {
   state.salt += 3;
 }
 
-/** `isOld`: as MySQL 5.1 did it, which ALGORITHM = 1 asks for. */
+/** `isOld` selects the hash of MySQL 5.1 (ALGORITHM = 1). */
 function columnHash(type: FieldType, isOld: boolean): ColumnHash {
   if (type.class === 'string') return textHash(type);
   const image = imageOf(type);
@@ -68,7 +68,7 @@ function columnHash(type: FieldType, isOld: boolean): ColumnHash {
   };
 }
 
-/** MySQL takes the bytes of numbers, and of dates without a time, for text in latin1_swedish_ci. */
+/** MySQL hashes the bytes of numbers and DATE values as if they were a latin1_swedish_ci string. */
 function isNumeric({ class: kind, name }: FieldType): boolean {
   return (kind === 'int' && name !== 'bit') || kind === 'real' || kind === 'decimal' || name === 'date';
 }
@@ -78,25 +78,25 @@ function isListed({ class: kind }: FieldType): boolean {
 }
 
 const SPACE = 0x20;
-const LATIN1 = defined(findCollation('latin1_swedish_ci'), 'latin1 has a collation');
+const LATIN1 = defined(findCollation('latin1_swedish_ci'), 'collation latin1_swedish_ci is missing');
 const LATIN1_WEIGHTS: readonly number[] = Array.from({ length: 256 }, (_, byte) => {
   if (byte >= 0x80 && byte < 0xa0) return byte;
   const letter = new TextDecoder('windows-1252').decode(Uint8Array.of(byte));
   return byte === SPACE ? SPACE : LATIN1.sortKey(letter).charCodeAt(0);
 });
 
-/* ------------------------------------------------------------------ texts */
+/* ---- strings ---- */
 
 const FNV_BASIS = 0x84222325;
 const FNV_PRIME = 0x1b3;
 
-/** Equal texts have equal hashes: their weights are hashed. */
+/** Hashes collation weights, so that equal strings have equal hashes. */
 function textHash(type: FieldType): ColumnHash {
   const { collation, charset: stored, length } = type;
   const { name, charset } = collation;
   const isBytes = /^utf8mb\d_(0900_)?bin$/.test(name);
   if (name.includes('_0900_') && !isBytes) {
-    // The room that a CHAR takes is full of spaces, which count.
+    // A CHAR is padded with spaces to its full byte length, and the padding is hashed.
     const room = type.name === 'char' ? length * stored.maxBytes : 0;
     return (state, value) => {
       const text = value as string;
@@ -133,7 +133,7 @@ function hashWeights(start: number, weights: string): number {
   return hash >>> 0;
 }
 
-/* ------------------------------------------------------------------ everything else, as it is stored */
+/* ---- other types, in MySQL's storage format ---- */
 
 const INTEGER_BYTES: Readonly<Record<string, number>> = {
   tinyint: 1,
@@ -186,7 +186,7 @@ function bigEndian(value: bigint, size: number): Uint8Array {
   return Buffer.from(bytes.subarray(8 - size));
 }
 
-/** Parts of a second, two digits a byte. */
+/** Encodes fractional seconds, with two digits per byte. */
 function fraction(micros: number, scale: number): Uint8Array {
   const size = Math.ceil(scale / 2);
   return bigEndian(BigInt(Math.floor(micros / 10 ** (6 - 2 * size))), size);

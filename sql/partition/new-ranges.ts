@@ -1,4 +1,4 @@
-/** The same table over other key ranges, which hold nothing yet. */
+/** Gives a table and its partitions new, empty key ranges. */
 
 import type { TableId } from '../../base/index.ts';
 import type { PartitioningInfo, PartitionPart, TableInfo } from '../../engine/index.ts';

@@ -1,6 +1,6 @@
 /**
- * The function of a partitioned table as an expression over its rows. It is bound here and not by the planner: no session,
- * variable or sql_mode has a say in where a row belongs, and few functions are allowed.
+ * Binds a table's partition function. The planner's binder is not used, because the result must not depend on any
+ * session, variable or sql_mode, and only a few functions are allowed.
  */
 
 import {
@@ -24,7 +24,7 @@ const OPTIONS: ResolveOptions = {
   database: null,
 };
 
-/** Functions that MySQL allows: their answers depend on their arguments alone. */
+/** The deterministic functions that MySQL allows in a partition function. */
 const ALLOWED: ReadonlySet<string> = new Set([
   'abs',
   'ceil',
@@ -53,7 +53,7 @@ const ALLOWED: ReadonlySet<string> = new Set([
 
 const OPERATORS: ReadonlySet<string> = new Set(['+', '-', '*', 'div', '%']);
 
-/** Throws 1054 for a name that is no column, and 1564 for what may not stand in a partition function. */
+/** Throws 1054 for an unknown column, and 1564 for a construct that is not allowed. */
 export function bindPartitionExpression(text: string, columns: TableInfo['columns']): Expression {
   return bind(parseExpression(text), columns);
 }

@@ -1,6 +1,6 @@
 /**
- * Where a row belongs. Ranges and lists compare keys: the values that decide, encoded as in an index, so that their order is
- * that of the columns and bounds of several columns are one string.
+ * Maps rows to partitions. RANGE and LIST compare values in their memcomparable index encoding, so a multi-column bound
+ * is a single string with the right order.
  */
 
 import { assert, defined, partitionPoint } from '../../base/index.ts';
@@ -29,24 +29,24 @@ import { MAXVALUE, valuesOf } from './partition-value.ts';
 
 type Row = readonly Datum[];
 
-/** What decides between partitions, or between the subpartitions of one. */
+/** One level of partitioning: it chooses a partition, or a subpartition within one. */
 export interface Chooser {
   readonly rule: PartitionRule;
-  /** The table columns that decide, in the order of the rule. */
+  /** The offsets of the partition columns, in definition order. */
   readonly offsets: readonly number[];
-  /** Over the columns by offset; undefined where columns themselves decide. */
+  /** The partition function, which references columns by offset. Undefined for KEY and COLUMNS partitioning. */
   readonly expression: Expression | undefined;
   /** Types of the parts of a key. */
   readonly types: readonly FieldType[];
-  /** Upper bounds of ranges, ascending; empty for other methods. */
+  /** For RANGE, the upper bounds in ascending order. Otherwise empty. */
   readonly bounds: readonly string[];
-  /** Partition by key, of a list. */
+  /** For LIST, the partition of each encoded value. */
   readonly listed: ReadonlyMap<string, number>;
-  /** Position of the partition; -1 for none. TIMESTAMP values of the row are in UTC. */
+  /** Returns the position of the row's partition, or -1 if there is none. TIMESTAMP values must be in UTC. */
   choose(row: Row): number;
 }
 
-/** Above every value: no flag of a key is as large. */
+/** Sorts above every encoded value, because no type flag is this large. */
 const ABOVE_ALL = '\xff';
 
 export class PartitionFunction {
@@ -54,7 +54,7 @@ export class PartitionFunction {
   readonly partitions: Chooser;
   readonly subpartitions: Chooser | undefined;
   readonly #perPartition: number;
-  /** Offsets of TIMESTAMP columns that decide. */
+  /** The offsets of the partition columns that are TIMESTAMPs. */
   readonly #stamps: readonly number[];
 
   constructor(table: TableInfo, partitioning: PartitioningInfo) {
@@ -66,12 +66,15 @@ export class PartitionFunction {
     this.#stamps = this.offsets.filter((offset) => table.columns[offset]?.type.name === 'timestamp');
   }
 
-  /** All columns that decide. */
+  /** The offsets of all partition and subpartition columns. */
   get offsets(): readonly number[] {
     return [...new Set([...this.partitions.offsets, ...(this.subpartitions?.offsets ?? [])])];
   }
 
-  /** Position among the table's `partitionLeaves`; -1 where no partition takes the row. `row[i]` is table column i. */
+  /**
+   * Returns the row's position in the table's `partitionLeaves`, or -1 if no partition accepts it. `row[i]` is table
+   * column i.
+   */
   leafOf(row: Row, zone: TimeZone): number {
     const values = this.#inUtc(row, zone);
     const partition = this.partitions.choose(values);
@@ -79,7 +82,7 @@ export class PartitionFunction {
     return partition * this.#perPartition + this.subpartitions.choose(values);
   }
 
-  /** 1526. */
+  /** Returns error 1526 for a row that no partition accepts. */
   refusal(row: Row, zone: TimeZone): SqlError {
     const { expression } = this.partitions;
     if (expression === undefined) return sqlErrors.noPartitionForGivenValue('from column_list');
@@ -103,7 +106,7 @@ const functions = new WeakMap<TableInfo['columns'], PartitionFunction>();
 /** Compiled once per schema version. */
 export function partitionFunction(table: TableInfo): PartitionFunction {
   const { partitioning } = table;
-  assert(partitioning !== undefined, `${table.name} has partitions`);
+  assert(partitioning !== undefined, `table ${table.name} is not partitioned`);
   let found = functions.get(table.columns);
   if (found?.partitioning !== partitioning) {
     found = new PartitionFunction(table, partitioning);
@@ -127,7 +130,7 @@ function makeChooser(table: TableInfo, rule: PartitionRule, parts: readonly Part
   const own = { rule, offsets, expression, types, bounds: [], listed: new Map<string, number>() };
   const count = parts.length;
   if (rule.method === 'hash') {
-    const value = valueFunction(defined(expression, 'HASH has an expression'));
+    const value = valueFunction(defined(expression, 'HASH partitioning has no expression'));
     return { ...own, choose: (row) => byHash(value(row), count, rule.linear) };
   }
   if (rule.method === 'key') {
@@ -145,7 +148,7 @@ function makeChooser(table: TableInfo, rule: PartitionRule, parts: readonly Part
   return { ...own, bounds, choose: (row) => rangeOf(bounds, keyOf(row)) };
 }
 
-/** Position of the range that the key is in; -1 behind the last one. */
+/** Returns the position of the range that contains the key, or -1 if it is above the last one. */
 export function rangeOf(bounds: readonly string[], key: string): number {
   const at = partitionPoint(0, bounds.length, (index) => bounds[index]! <= key);
   return at === bounds.length ? -1 : at;
@@ -159,7 +162,7 @@ function ruleColumns(table: TableInfo, { columns }: PartitionRule): readonly num
   return columns.map((name) => {
     const wanted = name.toLowerCase();
     const found = table.columns.find((column) => column.name.toLowerCase() === wanted);
-    return defined(found, `the partitions of ${table.name} are by ${name}`).offset;
+    return defined(found, `partition column ${name} is missing from table ${table.name}`).offset;
   });
 }
 
@@ -203,14 +206,14 @@ function keyOfValues(text: string, types: readonly FieldType[]): string {
     .join('');
 }
 
-/** Of the values of VALUES LESS THAN. */
+/** Encodes the values of VALUES LESS THAN. */
 export function boundKey(values: readonly string[], types: readonly FieldType[]): string {
   return values.map((text, i) => (text === MAXVALUE ? ABOVE_ALL : keyOfValues(text, [types[i] as FieldType]))).join('');
 }
 
 const NULL_HASH = -(2n ** 63n);
 
-/** MySQL's remainder: numbers are taken as signed ones, NULL as the smallest. */
+/** Computes MySQL's HASH partition number. Values are treated as signed, and NULL as the smallest value. */
 export function byHash(value: number | bigint | null, count: number, linear: boolean): number {
   if (linear) return byLinearHash(value ?? NULL_HASH, count);
   if (typeof value === 'number') return Math.abs(value % count);

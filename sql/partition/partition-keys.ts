@@ -1,4 +1,6 @@
-/** Keys of rows in partitions, and their handles: those of any table, followed by the id of the partition. */
+/**
+ * Keys and handles of rows in partitioned tables. Such a handle is the ordinary handle followed by the partition id.
+ */
 
 import { encodeInt64, type Key, type TableId } from '../../base/index.ts';
 import {
@@ -17,7 +19,7 @@ const ID_START = 1;
 const TABLE = tablePrefix(0 as TableId)[0] as string;
 const INFIX = recordPrefix(0 as TableId).slice(ID_START + ID_LENGTH);
 
-/** An id as it ends a handle. */
+/** Encodes a partition id as the suffix of a handle. */
 export function idInHandle(id: TableId): string {
   return encodeInt64(id);
 }
@@ -34,7 +36,7 @@ function prefixIn(handle: Handle): Key {
   return (TABLE + handle.slice(-ID_LENGTH)) as Key;
 }
 
-/** The entries that an index has in the partitions of its rows. */
+/** The codec of a local index, whose entries are stored in the partition of their row. */
 export class LocalIndexCodec extends IndexCodec {
   override encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
     const entry = super.encode(row, handle.slice(0, -ID_LENGTH), zone);

@@ -1,4 +1,4 @@
-/** The values in definitions of partitions: as SHOW CREATE TABLE prints them, and as columns have them. */
+/** Converts the values in partition definitions between datums and the text that SHOW CREATE TABLE prints. */
 
 import {
   canonicalInt,
@@ -13,7 +13,7 @@ import { parseExpression } from '../../parser/index.ts';
 
 export const MAXVALUE = 'MAXVALUE';
 
-/** Of a column of this type. */
+/** Formats a value of a column of this type. */
 export function valueText(value: Datum, type: FieldType): string {
   if (value === null) return 'NULL';
   switch (type.class) {
@@ -26,12 +26,12 @@ export function valueText(value: Datum, type: FieldType): string {
   }
 }
 
-/** Control characters stand as they are. */
+/** Control characters are not escaped. */
 function quoteText(text: string): string {
   return `'${text.replaceAll('\\', '\\\\').replaceAll("'", "''")}'`;
 }
 
-/** Reads what `valueText` wrote: the values of (a, b, c), or a single one. */
+/** Parses the output of `valueText`: a single value or a tuple (a, b, c). */
 export function valuesOf(text: string, types: readonly FieldType[]): readonly Datum[] {
   const node = parseExpression(text);
   const items = node.kind === 'row' ? node.items : [node];

@@ -9,11 +9,11 @@ export interface LabelConstraint {
   readonly values: readonly string[];
 }
 
-/** Replicas of a dictionary: so many on stores with such labels. */
+/** One dictionary entry: a number of replicas on stores that satisfy the constraints. */
 export interface CountedConstraints {
   readonly constraints: readonly LabelConstraint[];
   readonly count: number;
-  /** `#evict-leader`: they had better not lead. */
+  /** Set by `#evict-leader`: these replicas should not be leaders. */
   readonly isFollower: boolean;
 }
 
@@ -23,7 +23,7 @@ function refuse(message: string): never {
   throw sqlErrors.unknownError(message);
 }
 
-/** Undefined for what is no list. Throws 1105. */
+/** Parses the list form. Returns undefined if the text is not a list, and throws 1105 for an invalid constraint. */
 export function listedConstraints(text: string): readonly LabelConstraint[] | undefined {
   const value = flowOf(text);
   if (value === null) return [];
@@ -34,7 +34,7 @@ export function listedConstraints(text: string): readonly LabelConstraint[] | un
   );
 }
 
-/** Throws 1105 for what is no dictionary of constraints and counts. */
+/** Parses the dictionary form. Throws 1105 if it is invalid. */
 export function countedConstraints(option: string, text: string): readonly CountedConstraints[] {
   const value = flowOf(text);
   if (value?.kind !== 'dictionary') {
@@ -84,7 +84,7 @@ function textOf({ key, op, values }: LabelConstraint): string {
   return `${op === 'in' ? '+' : '-'}${key}=${values.join(',')}`;
 }
 
-/** Throws 1105 for two that no store can meet together. */
+/** Adds a constraint. Throws 1105 if it conflicts with an existing one. */
 export function withConstraint(
   constraints: readonly LabelConstraint[],
   added: LabelConstraint,

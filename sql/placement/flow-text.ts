@@ -1,18 +1,20 @@
 /**
- * The lists and dictionaries of YAML on one line, which placement policies are written in: `[+region=a, -disk=hdd]`,
+ * Parses the YAML flow-style lists and dictionaries that placement policies use, such as `[+region=a, -disk=hdd]` and
  * `{"+region=a,+disk=ssd": 2, +region=b: 1}`.
  */
 
-/** A text, or a whole number where it looks like one. */
+/** A string, or an integer if it looks like one. */
 export type FlowValue = string | number | null;
 export type Flow =
   | { readonly kind: 'list'; readonly items: readonly FlowValue[] }
   | { readonly kind: 'dictionary'; readonly entries: ReadonlyMap<string, FlowValue> };
 
-/** A quoted text; or anything up to a mark of the list: a colon is one only before white space. */
+/**
+ * Matches a quoted string, or a plain scalar up to the next delimiter. A colon is a delimiter only before whitespace.
+ */
 const SCALAR = /\s*(?:"((?:[^"\\]|\\.)*)"|'((?:[^']|'')*)'|((?:[^\s,:[\]{}]|:(?!\s|$)|[^\S\n](?=[^\s,:[\]{}]))+))\s*/y;
 
-/** null for nothing at all, undefined for what is neither a list nor a dictionary. */
+/** Returns null for empty text, and undefined if it is neither a list nor a dictionary. */
 export function flowOf(text: string): Flow | null | undefined {
   const whole = text.trim();
   if (whole === '') return null;

@@ -1,4 +1,4 @@
-/** Which policy holds for which rows of a table, and the placement rules that follow. */
+/** Derives PD placement rules from the placement policies of a table and its partitions. */
 
 import type { KeyRange, TableId } from '../../base/index.ts';
 import { keyToBytes } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import { regionRangeOf } from '../../tikv-lite/index.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import { meaningOf } from './policy-rules.ts';
 
-/** Among the options of tables and partitions, which members of any version keep as they are. */
+/** The policy name is stored in the table or partition options, which cluster members of every version preserve. */
 const OPTION = 'placement';
 
 type Options = TableInfo['options'];
@@ -22,7 +22,7 @@ export function withPolicy(options: Options, policy: string | undefined): Option
   return policy === undefined ? others : { ...others, [OPTION]: policy };
 }
 
-/** All that the table and its partitions name. */
+/** Returns the names of all policies that the table and its partitions use. */
 export function policiesOf(table: TableInfo): readonly string[] {
   const parts = table.partitioning?.partitions.flatMap((partition) => [partition, ...partition.subpartitions]) ?? [];
   return [table, ...parts].flatMap((one) => policyOf(one) ?? []);
@@ -34,7 +34,7 @@ interface PlacedRange {
   last: TableId;
 }
 
-/** Neighbouring key ranges of one policy are one: there is no need to split regions between them. */
+/** Adjacent key ranges with the same policy are merged, so that regions need not be split between them. */
 function placedRanges(table: TableInfo): readonly PlacedRange[] {
   const own = policyOf(table);
   const { partitioning } = table;
@@ -55,7 +55,7 @@ function placedRanges(table: TableInfo): readonly PlacedRange[] {
   return ranges;
 }
 
-/** Groups of tables in TiDB's words: their names, and their order among the others. */
+/** TiDB's id prefix and index for the rule groups of tables. */
 export const TABLE_GROUPS = 'TiDB_DDL_';
 const GROUP_INDEX = 40;
 
@@ -63,7 +63,7 @@ export function groupIdOf(table: Pick<TableInfo, 'id' | 'identity'>): string {
   return `${TABLE_GROUPS}${identityOf(table)}`;
 }
 
-/** Undefined for a table without placement, and for policies that are gone. Throws 1105 for one that makes no sense. */
+/** Returns the table's rule group, or undefined if it has no existing policy. Throws 1105 for an invalid policy. */
 export function groupOf(table: TableInfo, policies: Policies): RuleGroupJson | undefined {
   const groupId = groupIdOf(table);
   const rules = placedRanges(table).flatMap(({ policy: name, first, last }): readonly RuleJson[] => {

@@ -1,7 +1,7 @@
 /**
- * Has the placement driver keep the rules that follow from policies and tables. A change of the schema is refused before it
- * commits when they cannot be kept, and its statement answers when the rules have changed, too. Whatever is missed, because a
- * process or the placement driver went down in between, is made up for by looking at everything now and then.
+ * Keeps PD's placement rules in sync with policies and tables. A schema change is rejected before it commits if PD
+ * cannot satisfy its rules, and the statement returns after the rules have been updated. A periodic full reconciliation
+ * repairs updates that were missed because a process or PD went down.
  */
 
 import { type Env, Rounds } from '../../base/index.ts';
@@ -12,18 +12,18 @@ import { newestPolicies, type Policies, policyNamed, readPolicies } from '../cat
 import { groupIdOf, groupOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
 
 const LOOK_MS = 300_000;
-/** Others may change the same tables at the same time; the next look at everything comes for sure. */
+/** Concurrent DDL may force retries. Beyond this many, the periodic reconciliation takes over. */
 const MAX_TRIES = 8;
 
 interface RuleChanges {
   readonly groups: readonly RuleGroupJson[];
-  /** Ids of groups that there shall not be. */
+  /** The ids of the rule groups to delete. */
   readonly dropped: readonly string[];
 }
 
 export class PlacementKeeper implements PlacementFollower {
   readonly #catalog: Catalog;
-  /** Undefined where there is one store: policies are kept and mean nothing. */
+  /** Undefined with a single store, where policies are stored but have no effect. */
   readonly #driver: PdAdmin | undefined;
   readonly #rounds: Rounds;
 
@@ -32,18 +32,18 @@ export class PlacementKeeper implements PlacementFollower {
     this.#driver = driver;
     catalog.placement = this;
     this.#rounds = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#lookAtAll() });
-    // The data may have come from where there was one store, or from a backup.
+    // Reconcile at startup, because the data may come from a single-store server or a backup.
     if (driver !== undefined) this.#rounds.startNow();
   }
 
-  /** Whether somebody places replicas at all. */
+  /** Whether there is a PD that places replicas. */
   get isEffective(): boolean {
     return this.#driver !== undefined;
   }
 
   /**
-   * Before a change of the schema commits: throws 8239 for unknown policies and 8236 for rules that cannot be kept. What it
-   * answers is to be called after the commit.
+   * Validates a schema change before it commits. Throws 8239 for an unknown policy and 8236 for rules that PD rejects.
+   * The returned function must be called after the commit.
    */
   async follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined> {
     const { tables } = schema.touched;
@@ -76,7 +76,7 @@ export class PlacementKeeper implements PlacementFollower {
     return () => this.#settle(identities);
   }
 
-  /** Until the rules are those of the newest schema: another gateway may be at the same tables. */
+  /** Updates the rules until they match the latest schema, because another gateway may be changing the same tables. */
   async #settle(identities: ReadonlySet<number>): Promise<void> {
     try {
       for (let tries = 0; tries < MAX_TRIES; tries++) {
@@ -91,7 +91,7 @@ export class PlacementKeeper implements PlacementFollower {
       }
     } catch (error) {
       if (!(error instanceof PdError)) throw error;
-      // The change is made; the next look at everything tells the placement driver.
+      // The schema change has committed. The next reconciliation updates PD.
     }
   }
 
@@ -118,10 +118,10 @@ export class PlacementKeeper implements PlacementFollower {
     const groups = wanted.filter((group) => !texts.has(JSON.stringify(group)));
     const ids = new Set(placed.map(groupIdOf));
     const dropped = known.map(({ group_id }) => group_id).filter((id) => !ids.has(id));
-    // Somebody is at it.
+    // The schema changed meanwhile, so this result is stale.
     if ((await this.#catalog.reload()).version !== version) return;
     await this.#change({ groups: [], dropped });
-    // One that lacks its stores by now does not keep the others back.
+    // Groups are sent separately, so that one that PD now rejects does not block the others.
     for (const group of groups) await this.#change({ groups: [group], dropped: [] }).catch(ignoreRefusal);
   }
 

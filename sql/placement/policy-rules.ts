@@ -1,4 +1,4 @@
-/** What a placement policy means: so many replicas in such roles on stores with such labels, as TiDB reads it. */
+/** Interprets a placement policy as TiDB does: as rules with a role, a replica count and label constraints. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import { type PlacementSettings, settingsText } from '../catalog/placement-policy.ts';
@@ -18,7 +18,7 @@ export interface PolicyRule {
 
 export interface PolicyMeaning {
   readonly rules: readonly PolicyRule[];
-  /** SURVIVAL_PREFERENCES; undefined for the location labels of the cluster. */
+  /** From SURVIVAL_PREFERENCES. If undefined, the cluster's location labels apply. */
   readonly locationLabels: readonly string[] | undefined;
 }
 
@@ -115,7 +115,10 @@ function byConstraints(settings: PlacementSettings, followers: number | undefine
   return rules.map(withCommon);
 }
 
-/** The list form for `count` replicas, or the dictionary, which has counts of its own. */
+/**
+ * Returns the rules of one role, from the list form with `count` replicas or from the dictionary form with its own
+ * counts.
+ */
 function roleRules(
   name: 'FOLLOWER' | 'LEARNER',
   text: string,

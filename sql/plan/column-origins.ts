@@ -1,4 +1,4 @@
-/** Which columns of stored tables the columns of a plan are: what statistics are asked about. */
+/** Traces plan columns back to the table columns that they come from, for looking up statistics. */
 
 import type { Expression } from '../../engine/index.ts';
 import { childrenOf, type DataSource, type LogicalPlan } from './logical-plan.ts';
@@ -13,7 +13,7 @@ export type ColumnOrigins = ReadonlyMap<number, ColumnOrigin>;
 
 const known = new WeakMap<LogicalPlan, ColumnOrigins>();
 
-/** Of all columns that come out of `plan` or lie below. Plans do not change, so each is walked once. */
+/** Returns the origins of all columns in `plan` and its descendants. Plans are immutable, so the result is cached. */
 export function columnOrigins(plan: LogicalPlan): ColumnOrigins {
   let origins = known.get(plan);
   if (origins === undefined) {

@@ -1,26 +1,26 @@
 /**
- * How much larger than its text a statement becomes. BETWEEN, NULLIF and their like name an operand twice, a view or a common
- * table expression may name another one twice: twenty of them in each other are a million, for everybody who walks the plan, and
- * planning gives way to nobody.
+ * Limits how much a statement can expand during binding. BETWEEN, NULLIF and similar forms repeat an operand, and a
+ * view or CTE may reference another one twice. Twenty such levels give a million nodes for every pass over the plan,
+ * and those passes do not yield the event loop.
  */
 
 import type { Expression } from '../../engine/index.ts';
 import { nestingTooDeep } from '../../parser/index.ts';
 import { childrenOf, type LogicalPlan } from './logical-plan.ts';
 
-/** Nodes that an expression may have in any case, and for each one that the statement spells out. */
+/** An expression may have this many nodes, plus `NODES_PER_WRITTEN` for each node in the SQL text. */
 const MAX_NODES = 1 << 17;
 const NODES_PER_WRITTEN = 64;
-/** Queries that are there once more because a name stands for them. */
+/** The maximum number of queries added by repeated references to views and CTEs. */
 const MAX_REPEATED_QUERIES = 1 << 15;
-/** A view is also parsed and bound each time. */
+/** A view counts as several queries, because it is parsed and bound at each reference. */
 const QUERIES_PER_VIEW = 8;
-/** Smaller expressions are counted faster than they are remembered. */
+/** Smaller expressions are cheaper to count again than to cache. */
 const REMEMBERED_NODES = 32;
 
 const counted = new WeakMap<Expression, number>();
 
-/** A part that stands in several places counts for each. */
+/** Counts nodes. A shared subexpression counts once per use. */
 export function nodeCount(expression: Expression): number {
   if (expression.kind !== 'call') return 1;
   let count = counted.get(expression);
@@ -31,7 +31,7 @@ export function nodeCount(expression: Expression): number {
   return count;
 }
 
-/** Of one statement. Its methods throw 1436 where it grows too much. */
+/** Tracks the expansion of one statement. Its methods throw 1436 if it grows too large. */
 export class Expansion {
   #written = 0;
   #namedQueries = 0;
@@ -41,13 +41,13 @@ export class Expansion {
     return this.#namedQueries;
   }
 
-  /** A node of the text has become `bound`, which is answered. */
+  /** Accounts for one AST node that was bound to `bound`, and returns `bound`. */
   expression(bound: Expression): Expression {
     if (nodeCount(bound) > MAX_NODES + NODES_PER_WRITTEN * ++this.#written) throw nestingTooDeep();
     return bound;
   }
 
-  /** A name stands for so many queries. */
+  /** Accounts for a name that expands to `queries` queries. */
   name(queries: number, { isRepeated }: { readonly isRepeated: boolean }): void {
     this.#namedQueries += queries;
     if (isRepeated) this.#repeatedQueries += queries;

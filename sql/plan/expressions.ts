@@ -42,7 +42,9 @@ export function touches(expression: Expression, uids: ReadonlySet<number>): bool
   return expression.kind === 'call' && expression.args.some((arg) => touches(arg, uids));
 }
 
-/** Rewrites bottom up: `replace` answers a new node, or undefined to keep the old one. */
+/**
+ * Rewrites an expression top-down. `replace` returns a new node, or undefined to keep the node and visit its arguments.
+ */
 export function rewrite(expression: Expression, replace: (node: Expression) => Expression | undefined): Expression {
   const replaced = replace(expression);
   if (replaced !== undefined) return replaced;

@@ -1,13 +1,13 @@
 /**
- * Which columns have one value per group: the closure of the grouping columns under the keys of the tables and the
- * equalities that every row of the plan satisfies.
+ * Functional dependency analysis. It finds the columns that have one value per group, as the closure of the grouping
+ * columns under unique keys and the equalities that every row satisfies.
  */
 
 import type { Expression, TableInfo } from '../../engine/index.ts';
 import { isExecutionConstant, touches } from './expressions.ts';
 import { type CteReference, childrenOf, type DataSource, type LogicalPlan } from './logical-plan.ts';
 
-/** More than any statement has. */
+/** An upper bound on the number of uids in a statement. */
 const MAX_UIDS = 2 ** 24;
 
 interface Dependency {
@@ -21,12 +21,12 @@ export function determinedColumns(plan: LogicalPlan, groupBy: readonly Expressio
   return closure(dependencies, groupBy);
 }
 
-/** Positions of group expressions that have one value for each combination of the others. */
+/** Returns the positions of the group expressions that are functionally dependent on the others. */
 export function determinedKeys(plan: LogicalPlan, groupBy: readonly Expression[]): readonly number[] {
   const dependencies: Dependency[] = [];
   collectKeys(plan, dependencies);
   const determined: number[] = [];
-  // Texts are dearer to compare than numbers.
+  // Strings cost more to compare than numbers, so they are eliminated first.
   const order = groupBy.map((_, i) => i).sort((a, b) => weightOf(groupBy[b]!) - weightOf(groupBy[a]!));
   for (const at of order) {
     const expression = groupBy[at]!;
@@ -40,7 +40,7 @@ function weightOf({ type }: Expression): number {
   return type.class === 'string' ? type.length : 0;
 }
 
-/** Only what keys say of their rows: it also holds where an outer join has none. */
+/** Collects only the dependencies that also hold for the NULL-extended rows of outer joins. */
 function collectKeys(plan: LogicalPlan, into: Dependency[]): void {
   if (plan.kind === 'data-source') into.push(...keyDependencies(plan));
   if (plan.kind === 'join' && plan.type === 'inner') for (const condition of plan.conditions) equality(condition, into);
@@ -116,14 +116,14 @@ function collect(plan: LogicalPlan, into: Dependency[]): void {
   for (const child of childrenOf(plan)) collect(child, into);
 }
 
-/** What holds for the rows of a common table expression, in columns that are this reference's own. */
+/** Returns the dependencies of a CTE, renamed to the columns of this reference. */
 function dependenciesOf({ definition, columns }: CteReference): Dependency[] {
   if (definition.plan === undefined) return [];
   const inner: Dependency[] = [];
   collect(definition.plan, inner);
   const names = new Map(definition.plan.columns.map(({ uid }, i) => [uid, columns[i]?.uid ?? -1]));
   const first = columns[0]?.uid ?? 0;
-  // No plan has negative uids, and no two references have a first column in common.
+  // Internal columns get negative uids, which no plan uses. The first column's uid makes them unique per reference.
   const own = (uid: number): number => names.get(uid) ?? -(first * MAX_UIDS + uid) - 2;
   return inner.map(({ determinants, determined }) => ({
     determinants: determinants.map(own),
@@ -170,7 +170,7 @@ function equality(condition: Expression, into: Dependency[]): void {
 
 /* ------------------------------------------------------------------ unique rows */
 
-/** Does each row of the other side find at most one row of `plan` by these join conditions? */
+/** Returns whether each row of the other side matches at most one row of `plan` under these join conditions. */
 export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expression[]): boolean {
   const own = new Set(plan.columns.map(({ uid }) => uid));
   const fixed = new Set<number>();
@@ -188,7 +188,7 @@ export function hasOneRowPerKey(plan: LogicalPlan, conditions: readonly Expressi
   return isUnique(plan, fixed);
 }
 
-/** Values that are equal for the comparison are equal for keys and groups. */
+/** Returns whether the comparison uses the same notion of equality as keys and grouping do. */
 function isSameOrder({ type: left }: Expression, { type: right }: Expression): boolean {
   return left.class === right.class && left.collation === right.collation;
 }

@@ -1,9 +1,9 @@
-/** Key ranges as data: what they hold and the expressions inside. */
+/** Helpers that inspect and rewrite the key ranges of a plan. */
 
 import type { Expression } from '../../engine/index.ts';
 import type { KeyCondition, KeyRanges, RangeBound } from './physical-plan.ts';
 
-/** Do they leave keys out? */
+/** Returns whether the ranges exclude any keys. */
 export function isRestricted({ points, low, high, condition }: KeyRanges): boolean {
   return points.length > 0 || low !== undefined || high !== undefined || condition !== undefined;
 }
@@ -37,7 +37,7 @@ export function mapCondition(condition: KeyCondition, map: Map): KeyCondition {
   }
 }
 
-/** The values that the ranges are made of. */
+/** Returns all expressions in the ranges. */
 export function rangeExpressions(ranges: KeyRanges): readonly Expression[] {
   const found: Expression[] = [];
   mapRanges(ranges, (expression) => {

@@ -1,10 +1,10 @@
 /**
- * Logical plans: what a query computes, not how.
+ * Logical plans, which describe what a query computes but not how.
  *
- * Columns have an identity of their own, the `uid`, unique in one statement; a ColumnExpression's `index` is a uid until
- * `resolve.ts` turns it into a position of the child's output. A uid that no child produces is a *free* column: it comes
- * from the enclosing Apply, which is what makes a plan correlated. Pass-through operators keep uids, so moving an
- * expression up or down never rewrites it.
+ * Each column has a `uid` that is unique within the statement. A ColumnExpression's `index` is a uid until `resolve.ts`
+ * converts it to a position in the child's output. A uid that no child produces is a *free* (outer) column. It is
+ * supplied by an enclosing Apply and makes the plan correlated. Pass-through operators keep uids, so an expression can
+ * move up or down without being rewritten.
  */
 
 import type {
@@ -26,7 +26,9 @@ export interface PlanColumn {
   readonly type: FieldType;
   /** For EXPLAIN and messages. */
   readonly name: string;
-  /** Of the expression behind it, where that is no column: for whoever compares with a subquery. */
+  /**
+   * The coercibility of the column's expression, if that is not a plain column. Comparisons with a subquery need it.
+   */
   readonly coercibility?: Coercibility | undefined;
 }
 
@@ -63,16 +65,16 @@ export interface DataSource {
   /** All must be true; pushed down here for access path selection. */
   readonly conditions: readonly Expression[];
   readonly estimatedRows: number;
-  /** What is known of its data. */
+  /** The table's statistics. */
   readonly figures: TableFigures;
   readonly indexHints: IndexHints;
   /** Rows it reads are locked: it is the target of a write or of FOR UPDATE / FOR SHARE. */
   readonly lock: RowLock | undefined;
-  /** Those that PARTITION (…) names, by their positions among the leaves. */
+  /** The leaf partitions named in a PARTITION clause, by position. */
   readonly partitions?: readonly number[] | undefined;
-  /** Read from the table's columnar copy, which has no keys and no order. */
+  /** Read from the table's columnar replica, which has no indexes and no order. */
   readonly isColumnar?: boolean | undefined;
-  /** Uids of the columns that nothing but `conditions` needs. */
+  /** The uids of the columns that only `conditions` needs. */
   readonly onlyTested?: ReadonlySet<number> | undefined;
 }
 
@@ -105,7 +107,7 @@ export interface ValuesPlan {
   readonly rows: readonly (readonly Expression[])[];
 }
 
-/** JSON_TABLE: rows out of a document, which may depend on the row of an enclosing Apply. */
+/** JSON_TABLE, which produces rows from a document. The document may depend on the row of an enclosing Apply. */
 export interface JsonTablePlan {
   readonly kind: 'json-table';
   readonly columns: readonly PlanColumn[];
@@ -114,10 +116,13 @@ export interface JsonTablePlan {
   readonly part: JsonTablePart;
 }
 
-/** A function that no expression can evaluate since it waits: a stored one, or LOAD_FILE(). */
+/** A function that may wait, and so cannot run inside an expression: a stored function or LOAD_FILE(). */
 export type WaitingFunction = ProgramInfo | 'load_file';
 
-/** A call of such a function: one row with its answer. The arguments may depend on the row of an enclosing Apply. */
+/**
+ * A call of such a function, which produces one row with the result. The arguments may depend on the row of an
+ * enclosing Apply.
+ */
 export interface StoredCall {
   readonly kind: 'stored-call';
   readonly columns: readonly PlanColumn[];
@@ -126,8 +131,8 @@ export interface StoredCall {
 }
 
 /**
- * What MATCH has to know of a table beside the row: one text. Where it is asked for, it also says which rows can match, as the ranges `number` of the
- * execution.
+ * A full-text search. It produces one string with the table-wide statistics that MATCH needs. On request it also
+ * supplies the key ranges of the candidate rows, to the scan whose `givenBy` is `number`.
  */
 export interface TextSearch {
   readonly kind: 'text-search';
@@ -137,7 +142,7 @@ export interface TextSearch {
   readonly against: Expression;
   readonly mode: 'natural' | 'expansion' | 'boolean';
   readonly number: number;
-  /** Of the table, by its statistics. */
+  /** The table's estimated row count. */
   readonly rows: number;
 }
 
@@ -146,7 +151,7 @@ export interface Selection {
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
   readonly conditions: readonly Expression[];
-  /** The conditions may see no other rows than those of `child`. */
+  /** The conditions must not be pushed down, so that they see only the output rows of `child`. */
   readonly isFixed?: boolean;
 }
 
@@ -194,11 +199,11 @@ export interface Apply {
 
 export interface AggregateCall {
   readonly uid: number;
-  /** Its arguments are the call's. */
+  /** Includes the call's arguments. */
   readonly descriptor: AggregateDescriptor;
 }
 
-/** Outputs the group expressions' columns, then the aggregates'. Without groupBy it answers exactly one row. */
+/** Outputs the group columns, then the aggregates. Without `groupBy` it returns exactly one row. */
 export interface Aggregation {
   readonly kind: 'aggregation';
   readonly child: LogicalPlan;
@@ -229,7 +234,7 @@ export type FrameBound =
   | { readonly kind: 'unbounded-following' }
   /** ROWS n PRECEDING (-1) or FOLLOWING (1). */
   | { readonly kind: 'rows'; readonly sign: 1 | -1; readonly count: Expression }
-  /** RANGE: the order key's value at the bound, over the current row. */
+  /** A RANGE bound. `target` computes the ORDER BY value at the bound from the current row. */
   | { readonly kind: 'range'; readonly target: Expression };
 
 export interface WindowFrame {
@@ -240,7 +245,7 @@ export interface WindowFrame {
 
 export interface WindowCall {
   readonly uid: number;
-  /** Its arguments are the call's. */
+  /** Includes the call's arguments. */
   readonly descriptor: WindowDescriptor;
 }
 
@@ -262,13 +267,13 @@ export interface Sort {
   readonly items: readonly SortItem[];
 }
 
-/** What FOUND_ROWS() will answer: the rows up to the limit, or with SQL_CALC_FOUND_ROWS all that there are without it. */
+/** What FOUND_ROWS() counts: the rows up to the limit, or, with SQL_CALC_FOUND_ROWS, all rows without the limit. */
 export type FoundRowsOf = 'limit' | 'all';
 
 /** Row counts are constants or parameters. */
 export interface Limit {
   readonly kind: 'limit';
-  /** Of the limit that ends a statement. */
+  /** Set only on the statement's outermost limit. */
   readonly found?: FoundRowsOf | undefined;
   readonly child: LogicalPlan;
   readonly columns: readonly PlanColumn[];
@@ -296,7 +301,7 @@ export interface CteDefinition {
   readonly name: string;
   plan: LogicalPlan | undefined;
   references: number;
-  /** Its rows are computed before they are read, and each column of them, though only one place reads them. */
+  /** It is materialized with all its columns even if it has only one reference. */
   readonly isKept?: boolean | undefined;
 }
 
@@ -307,7 +312,10 @@ export interface CteReference {
   readonly columns: readonly PlanColumn[];
 }
 
-/** seed, then step over the rows found last until none are new. Inside `step` a `cte-reference` to `working` reads those. */
+/**
+ * Runs `seed`, then repeats `step` until it finds no new rows. Inside `step`, a `cte-reference` to `working` reads the
+ * rows of the previous iteration.
+ */
 export interface RecursiveCte {
   readonly kind: 'recursive-cte';
   readonly seed: LogicalPlan;

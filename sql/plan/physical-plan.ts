@@ -62,13 +62,16 @@ export interface TableAccess {
   readonly lock: RowLock | undefined;
   /** Present for tables with partitions. */
   readonly partitions?: PartitionAccess | undefined;
-  /** Of the rows that are read, those that pass the conditions, for EXPLAIN. */
+  /** The estimated number of rows that pass the conditions, for EXPLAIN. */
   readonly passingRows?: number | undefined;
 }
 
-/** Which partitions are read: what each execution finds out of it. The parts of the conditions are the columns that decide. */
+/**
+ * The input of partition pruning, which runs at each execution. The key parts of the conditions are the partition
+ * columns.
+ */
 export interface PartitionAccess {
-  /** Positions among the table's `partitionLeaves`; undefined where the statement names none. */
+  /** The positions in `partitionLeaves` that a PARTITION clause names, or undefined without one. */
   readonly named: readonly number[] | undefined;
   readonly condition: KeyCondition | undefined;
   readonly subcondition: KeyCondition | undefined;
@@ -81,8 +84,8 @@ export interface RangeBound {
 }
 
 /**
- * Values of leading key parts: alternatives per part, then at most one part with bounds. What is more than that, such as
- * the ranges of an OR, is a condition over the parts behind the points; there are no bounds beside it.
+ * The ranges of a key: a list of values for each leading part, then bounds on at most one more part. Anything more
+ * complex, such as an OR of ranges, is a `condition` on the parts after the points, and then there are no bounds.
  */
 export interface KeyRanges {
   readonly points: readonly KeyPoint[];
@@ -97,7 +100,7 @@ export interface KeyPoint {
   readonly nullSafe: boolean;
 }
 
-/** What must hold of the parts of a key; each execution makes disjoint ranges of it, which may hold more rows. */
+/** A condition on the parts of a key. Each execution converts it to disjoint ranges, which may include extra rows. */
 export type KeyCondition =
   | KeyPartCondition
   | { readonly kind: 'and'; readonly conditions: readonly KeyCondition[] }
@@ -115,12 +118,12 @@ export type KeyPartCondition =
     }
   /** NOT IN, and <> with one value. */
   | { readonly kind: 'others'; readonly part: number; readonly values: readonly Expression[] }
-  /** All keys where one of the values is true, and else none: `? IS NULL OR …`. */
+  /** Matches all keys if one of the values is true, and otherwise none, as in `? IS NULL OR …`. */
   | { readonly kind: 'switch'; readonly part: number; readonly values: readonly Expression[] }
-  /** LIKE a pattern that may start with a text. */
+  /** A LIKE pattern, which gives a range if it has a literal prefix. */
   | { readonly kind: 'like'; readonly part: number; readonly pattern: Expression; readonly mark: string };
 
-/** At most one row by all parts of a unique key. */
+/** Reads at most one row, by all parts of a unique key. */
 export interface PhysicalPointGet extends PhysicalBase, TableAccess {
   readonly kind: 'point-get';
   /** Undefined: the integer primary key is the handle. */
@@ -130,8 +133,7 @@ export interface PhysicalPointGet extends PhysicalBase, TableAccess {
   readonly conditions: readonly Expression[];
 }
 
-/** Rows of ranges of the records or of an index, in key order. */
-/** What a multi-valued index is asked for, behind the parts that `ranges` give. */
+/** A lookup in a multi-valued index, on the key part after those that `ranges` fixes. */
 export interface ArraySearch {
   /** JSON: one element, or an array of them. */
   readonly wanted: Expression;
@@ -139,48 +141,48 @@ export interface ArraySearch {
   readonly needsAll: boolean;
 }
 
-/** Ranges of an index, or of the records. */
+/** Ranges of an index, or of the table's rows. */
 export interface KeyAccess {
   readonly index: IndexInfo | undefined;
   readonly ranges: KeyRanges;
 }
 
-/** Whether a scan, or the path for one, gathers the keys of its records before it reads any. */
+/** Returns whether a scan or access path collects all its row keys before it reads any row. */
 export function findsRecords({ array, merged }: Pick<PhysicalScan, 'array' | 'merged'>): boolean {
   return array !== undefined || merged !== undefined;
 }
 
 export interface PhysicalScan extends PhysicalBase, TableAccess {
   readonly kind: 'scan';
-  /** Undefined: the records themselves. */
+  /** Undefined for a table scan. */
   readonly index: IndexInfo | undefined;
   /** The index holds all output columns. */
   readonly covering: boolean;
   readonly ranges: KeyRanges;
   readonly reverse: boolean;
   readonly conditions: readonly Expression[];
-  /** Number of the index join, or of the text search, that says which ranges are read. */
+  /** The number of the index join or full-text search that supplies the ranges. */
   readonly givenBy?: number | undefined;
   readonly array?: ArraySearch | undefined;
-  /** Index merge: the records that any of them leads to. */
+  /** For an index merge, the accesses whose rows are united. */
   readonly merged?: readonly KeyAccess[] | undefined;
-  /** Where the table's columnar copy is at hand it answers the rows, in any order; else they are read as ever. */
+  /** Read from the columnar replica, in any order, if it is available. Otherwise the row store is used. */
   readonly isColumnar?: boolean | undefined;
 }
 
-/** A scan whose first steps run where the data lies; batches come in the order of the scan. */
+/** A scan whose first operators are pushed down to the stores. Batches arrive in scan order. */
 export interface PhysicalReader extends PhysicalBase {
   readonly kind: 'reader';
-  /** What the stores read; its conditions are part of the DAG. */
+  /** The scan that the stores run. Its conditions are part of the DAG. */
   readonly scan: PhysicalScan;
   readonly dag: DagRequest;
-  /** Present when the scan's index leads to records: then `dag` is over those records, with their handle as last column. */
+  /** Present for an index lookup. `dag` then runs on the table rows, with the handle as the last column. */
   readonly lookup?: PhysicalLookup | undefined;
-  /** Parameters of the DAG that hold what only this side can compute; filled before each execution. */
+  /** DAG parameters that only the gateway can compute. They are set before each execution. */
   readonly computed: readonly { readonly slot: number; readonly expression: Expression }[];
 }
 
-/** The index half of a reader: what the stores compute over its entries, the handle being the last column. */
+/** The index half of a lookup reader, which the stores evaluate on index entries. The handle is the last column. */
 export interface PhysicalLookup {
   /** Over the scan's columns, all of which the index holds. */
   readonly conditions: readonly Expression[];
@@ -193,7 +195,7 @@ export interface PhysicalVirtualScan extends PhysicalBase {
   readonly table: VirtualTable;
   readonly alias: string;
   readonly offsets: readonly number[];
-  /** Those of the filter above it: rows that it would drop may be left out. */
+  /** The conditions of the filter above. The table may omit rows that fail them. */
   readonly conditions?: readonly Expression[];
 }
 
@@ -244,7 +246,7 @@ export interface PhysicalHashJoin extends PhysicalBase {
   readonly conditions: readonly Expression[];
 }
 
-/** Every pair of rows; the right side is kept in memory. */
+/** A nested-loop join over all pairs of rows. The right side is kept in memory. */
 export interface PhysicalLoopJoin extends PhysicalBase {
   readonly kind: 'loop-join';
   readonly type: PhysicalJoinType;
@@ -254,8 +256,8 @@ export interface PhysicalLoopJoin extends PhysicalBase {
 }
 
 /**
- * A hash join whose right side reads only what a batch of left rows asks for: the scan in `right` with `givenBy` equal to
- * `number` is given the ranges that `bindings` make for each of them.
+ * A hash join whose right side reads only the keys of the current batch of left rows. The scan in `right` whose
+ * `givenBy` equals `number` receives the ranges that `bindings` produce for each left row.
  */
 export interface PhysicalIndexJoin extends PhysicalBase {
   readonly kind: 'index-join';
@@ -275,7 +277,7 @@ export type PhysicalApplyMode =
   | { readonly kind: 'scalar' }
   | { readonly kind: 'exists' }
   | { readonly kind: 'quantified'; readonly comparison: Expression }
-  /** Also the index join: `right` looks the left row's key up. */
+  /** A lateral join, or a row-by-row index join in which `right` looks up the left row's key. */
   | { readonly kind: 'join'; readonly outer: boolean; readonly conditions: readonly Expression[] };
 
 export interface PhysicalApply extends PhysicalBase {
@@ -289,9 +291,9 @@ export interface PhysicalApply extends PhysicalBase {
   readonly correlatedCtes: readonly CteDefinition[];
   /** `right` is computed for each left row, though it may refer to none of its columns. */
   readonly isRepeated: boolean;
-  /** `right` answers the same whenever the left columns that it refers to are the same. */
+  /** `right` is deterministic for given values of the left columns that it references. */
   readonly isSteady: boolean;
-  /** IN over rows that are the same for all left rows: the sides of its equalities, by which they are hashed. */
+  /** For an uncorrelated IN, the two sides of its equalities, which serve as hash keys. */
   readonly keys?: { readonly left: readonly Expression[]; readonly right: readonly Expression[] } | undefined;
 }
 
@@ -300,11 +302,11 @@ export interface PhysicalAggregate extends PhysicalBase {
   readonly child: PhysicalPlan;
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateCall[];
-  /** Rows of one group are neighbours. */
+  /** The rows of each group are adjacent, so stream aggregation is possible. */
   readonly isOrdered?: boolean | undefined;
-  /** Positions in `groupBy` whose values follow from the others. */
+  /** The positions in `groupBy` that are functionally dependent on the others. */
   readonly determined?: readonly number[] | undefined;
-  /** Each aggregate is the number of all records of this table. */
+  /** Set if every aggregate is just the row count of this table. */
   readonly countedTable?: TableId | undefined;
 }
 
@@ -362,7 +364,7 @@ export interface PhysicalCteScan extends PhysicalBase {
   readonly kind: 'cte-scan';
   readonly definition: CteDefinition;
   readonly alias: string;
-  /** Undefined inside the recursive step: the rows found last. */
+  /** Undefined inside the recursive step, where it reads the rows of the previous iteration. */
   readonly plan: PhysicalPlan | undefined;
 }
 
@@ -379,11 +381,11 @@ export interface PhysicalMaxOneRow extends PhysicalBase {
   readonly child: PhysicalPlan;
 }
 
-/** The rows of all columnar nodes, each of which computes `child` over its share of the tables; in any order. */
+/** Gathers, in any order, the rows of all columnar nodes, each of which runs `child` on its shard of the tables. */
 export interface PhysicalExchange extends PhysicalBase {
   readonly kind: 'exchange';
   readonly child: PhysicalPlan;
-  /** An integer: only those rows come whose value has the share of the node that asks for them. */
+  /** An integer shuffle key. Each node receives only the rows whose key belongs to its shard. */
   readonly key?: Expression | undefined;
 }
 
@@ -414,7 +416,7 @@ export function physicalChildren(plan: PhysicalPlan): readonly PhysicalPlan[] {
   }
 }
 
-/** The same step over other children. */
+/** Returns the same operator with mapped children. */
 export function mapPhysicalChildren(plan: PhysicalPlan, map: (child: PhysicalPlan) => PhysicalPlan): PhysicalPlan {
   switch (plan.kind) {
     case 'point-get':

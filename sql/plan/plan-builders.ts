@@ -1,4 +1,4 @@
-/** Small constructors of logical nodes that keep `columns` right. */
+/** Constructors of logical plan nodes that compute `columns` consistently. */
 
 import { type Expression, roundedToDeclaredScale } from '../../engine/index.ts';
 import type {

@@ -23,7 +23,7 @@ export function kindOf({ type, converted_type: converted, logical_type: logical 
   return isNumeric && !/^(DATE|TIME)/.test(meaning) ? 'number' : 'other';
 }
 
-/** `target` is undefined for a user variable. `unitNanos` is set where the column holds durations. */
+/** `target` is undefined for a user variable. `unitNanos` is set if the column holds durations. */
 export function fieldFor(column: FileColumn, target: FieldType | undefined, unitNanos: bigint | undefined): FieldOf {
   const { kind, fieldOf } = column;
   if (kind === 'uuid' && target?.class === 'bytes' && target.charset.name === 'binary' && target.length === UUID_BYTES)
@@ -47,7 +47,7 @@ function timeText(nanos: bigint): string {
   return `${nanos < 0n ? '-' : ''}${clock.join(':')}.${fraction}`;
 }
 
-/** Returns big-endian bytes, with a negative number in 64-bit two's complement. Throws 1235 for one that is not whole. */
+/** Returns big-endian bytes, with a negative number in 64-bit two's complement. Throws 1235 for a non-integer. */
 function bitsOf(digits: string, name: string): Uint8Array {
   const whole = /^(-?\d+)(\.0*)?$/.exec(digits)?.[1];
   if (whole === undefined)

@@ -5,7 +5,10 @@ import type { ColumnMetaData, RowGroup } from 'hyparquet';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
 import { type PlacedFile, viewOf } from '../../../base/index.ts';
 
-/** Most headers are shorter. One with statistics of long values is read again with more. */
+/**
+ * The initial read size for a page header. A longer header, with statistics of long values, is read again with a larger
+ * size.
+ */
 const HEADER_BYTES = 1024;
 
 interface PageHeader {
@@ -14,7 +17,7 @@ interface PageHeader {
   readonly checksum: number | undefined;
 }
 
-/** Rejects for the first page whose checksum is wrong. */
+/** Verifies all pages of a row group, and rejects at the first wrong checksum. */
 export async function verifyPages(file: PlacedFile, { columns }: RowGroup): Promise<void> {
   for (const { meta_data: chunk } of columns) if (chunk !== undefined) await verifyChunk(file, chunk);
 }
@@ -25,7 +28,7 @@ async function verifyChunk(file: PlacedFile, chunk: ColumnMetaData): Promise<voi
   for (let at = start; at < end && chunk.num_values > 0n; ) {
     const { headerBytes, pageBytes, checksum } = await readHeader(file, at, end);
     const page = `the page at ${at} of column ${chunk.path_in_schema.join('.')}`;
-    if (!(pageBytes >= 0 && at + headerBytes + pageBytes <= file.sizeBytes)) throw new Error(`${page} is cut off`);
+    if (!(pageBytes >= 0 && at + headerBytes + pageBytes <= file.sizeBytes)) throw new Error(`${page} is truncated`);
     if (checksum !== undefined && crc32(await file.read(at + headerBytes, pageBytes)) !== checksum >>> 0)
       throw new Error(`the checksum of ${page} is wrong`);
     at += headerBytes + pageBytes;

@@ -1,4 +1,4 @@
-/** Rows as a Parquet file: one row group after the other, so that no more than one is in memory. */
+/** Writes rows as a Parquet file, one row group at a time, so that only one is in memory. */
 
 import type { DecodedArray, SchemaElement } from 'hyparquet';
 import { type Batch, type Datum, sqlErrors, type TimeZone } from '../../../engine/index.ts';
@@ -8,7 +8,7 @@ import { type ParquetColumn, parquetColumn } from './write-values.ts';
 
 export type ParquetWriting = typeof import('hyparquet-writer');
 
-/** A row group is made at once, and others wait meanwhile: these take some 50 ms. */
+/** A row group is encoded synchronously and blocks the event loop. These limits keep that to about 50 ms. */
 const GROUP_ROWS = 16_384;
 const GROUP_VALUES = 65_536;
 const GROUP_BYTES = 4 * 1024 * 1024;
@@ -22,7 +22,7 @@ export class ParquetOutput implements FileOutput {
   #rows = 0;
   #size = 0;
 
-  /** Throws 1060: readers know columns by their names. */
+  /** Throws 1060 for duplicate column names, because Parquet readers identify columns by name. */
   constructor(writing: ParquetWriting, columns: readonly ResultColumn[], zone: TimeZone, createdBy: string) {
     const names = new Set<string>();
     for (const { name } of columns) {

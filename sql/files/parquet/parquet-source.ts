@@ -1,6 +1,6 @@
 /**
- * A Parquet file as rows for LOAD DATA. Some thousand rows are read at a time, column after column, so that memory holds a column of a
- * row group as it lies in the file, and little more.
+ * Reads a Parquet file as rows for LOAD DATA. It decodes a few thousand rows at a time, column by column, so memory
+ * holds little more than one encoded column chunk.
  */
 
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
@@ -15,19 +15,19 @@ import { uncompressHadoopLz4, uncompressLz4 } from './lz4.ts';
 import { verifyPages } from './page-checksums.ts';
 import { fieldOf } from './read-values.ts';
 
-/** Values of all columns that are read at a time. */
+/** The number of values, across all columns, that are decoded at a time. */
 const VALUES_AT_A_TIME = 65_536;
 const MAX_ROWS_AT_A_TIME = 8192;
-/** Pages have a megabyte mostly; one that says that it becomes more than this is not unpacked. */
+/** Pages are typically 1 MB. One that declares a larger uncompressed size than this is rejected. */
 const MAX_PAGE_BYTES = 256 * 1024 * 1024;
-/** An index of pandas without a name is no column. */
+/** Matches the unnamed index that pandas stores, which is not treated as a column. */
 const INDEX = /^__index_level_\d+__$/;
 
 function bounded(
   unpack: (input: Uint8Array, length: number) => Uint8Array,
 ): (input: Uint8Array, length: number) => Uint8Array {
   return (input, length) => {
-    if (length > MAX_PAGE_BYTES) throw new Error(`a page of ${length} bytes`);
+    if (length > MAX_PAGE_BYTES) throw new Error(`a page of ${length} bytes exceeds the size limit`);
     return unpack(input, length);
   };
 }
@@ -79,7 +79,7 @@ export class ParquetSource implements RowSource {
     this.#scan = scan;
   }
 
-  /** Throws 1105 for what is no Parquet file, and 1235 for columns that no table could hold. */
+  /** Throws 1105 if the file is not valid Parquet, and 1235 for unsupported column types. */
   static open(name: string, file: PlacedFile, zone: TimeZone): Promise<ParquetSource> {
     return orExplain(name, async () => {
       const buffer = bufferOf(file);
@@ -91,7 +91,7 @@ export class ParquetSource implements RowSource {
         fieldOf: fieldOf(element, zone),
         kind: kindOf(element),
       }));
-      // Without their meaning values come as they lie in the file.
+      // Without type annotations, the library returns the raw physical values.
       for (const element of elements) {
         delete element.converted_type;
         delete element.logical_type;
@@ -109,12 +109,12 @@ export class ParquetSource implements RowSource {
     });
   }
 
-  /** Of the columns, in their order. */
+  /** The column names, in file order. */
   get names(): readonly string[] {
     return this.#columns.map(({ name }) => name);
   }
 
-  /** Takes the types of the table columns that the file's columns go to, in their order. Call it once, before `eachRow`. */
+  /** Sets the types of the target columns, in file order. Call it once, before `eachRow`. */
   async convertFor(targets: readonly (FieldType | undefined)[]): Promise<void> {
     const hasTimes = this.#columns.some(({ kind }, at) => kind === 'number' && targets[at]?.name === 'time');
     const units = hasTimes ? await orExplain(this.#name, () => durationUnits(this.#scan.metadata)) : undefined;
@@ -157,7 +157,7 @@ export class ParquetSource implements RowSource {
   }
 }
 
-/** The others are parts of these. */
+/** Returns the top-level columns, and skips their nested elements. */
 function topLevel<Element extends { readonly num_children?: number | undefined }>(
   elements: readonly Element[],
 ): readonly Element[] {

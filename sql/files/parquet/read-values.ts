@@ -1,6 +1,6 @@
 /**
- * Values of Parquet files as fields of LOAD DATA: binary strings, which become what the table's columns want. Nothing is rounded on the
- * way: numbers are read as they lie in the file, not as the library would present them.
+ * Converts Parquet values to LOAD DATA fields, which are binary strings that are later converted to the column types.
+ * Numbers are decoded from their physical form rather than by the library, so nothing is rounded.
  */
 
 import { isUtf8 } from 'node:buffer';
@@ -17,14 +17,14 @@ import {
   textFunction,
 } from '../../../engine/index.ts';
 
-/** Of a value that is there; null where MySQL has no such value. */
+/** Converts a non-null value. Returns null if MySQL has no equivalent. */
 export type FieldOf = (value: unknown) => string | Uint8Array | null;
 
 const MICROS_PER_DAY = 86_400_000_000n;
 const EPOCH_DAY = DateTime.of(1970, 1, 1).dayNumber;
 const UUID = /^(.{8})(.{4})(.{4})(.{4})(.{12})$/;
 
-/** Units of a moment, and what they are in microseconds. */
+/** Converters from each time unit to microseconds. */
 const MICROS: Readonly<Record<string, (value: bigint) => bigint>> = {
   MILLIS: (value) => value * 1000n,
   MICROS: (value) => value,
@@ -41,13 +41,13 @@ function bufferOf(value: unknown): Buffer {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Texts are not always marked as such: bytes are what cannot be one. */
+/** Strings are not always annotated, so any valid UTF-8 is treated as a string. */
 function textOrBytes(value: unknown): string | Uint8Array {
   const bytes = bufferOf(value);
   return isUtf8(bytes) ? bytes.toString('latin1') : bytes;
 }
 
-/** Throws 1235 for columns whose values are no single ones of SQL. */
+/** Returns the converter for a column. Throws 1235 for nested and other unsupported types. */
 export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
   const { type, converted_type: converted, logical_type: logical, scale = 0 } = element;
   const isNested = (element.num_children ?? 0) > 0 || element.repetition_type === 'REPEATED';
@@ -61,7 +61,7 @@ export function fieldOf(element: SchemaElement, zone: TimeZone): FieldOf {
     return moments(MICROS[unit ?? 'MICROS']!, logical.isAdjustedToUTC ? zone : undefined);
   if (converted === 'TIMESTAMP_MILLIS') return moments(MICROS['MILLIS']!, zone);
   if (converted === 'TIMESTAMP_MICROS') return moments(MICROS['MICROS']!, zone);
-  // What Spark and Impala wrote before there were others.
+  // The legacy timestamp type of Spark and Impala.
   if (type === 'INT96') return moments(MICROS['NANOS']!, zone);
   if (converted === 'TIME_MILLIS' || converted === 'TIME_MICROS' || logical?.type === 'TIME') {
     const toMicros = MICROS[unit ?? (converted === 'TIME_MILLIS' ? 'MILLIS' : 'MICROS')]!;
@@ -100,7 +100,7 @@ function integers({ type, converted_type: converted, logical_type: logical }: Sc
     : (value) => String(BigInt.asUintN(64, value as bigint));
 }
 
-/** `zone`: that of the session, for moments that are told in UTC. */
+/** `zone` is the session's time zone if the timestamps are stored in UTC. */
 function moments(toMicros: (value: bigint) => bigint, zone: TimeZone | undefined): FieldOf {
   const type = fieldTypes.datetime(6);
   return (value) => {
@@ -110,14 +110,14 @@ function moments(toMicros: (value: bigint) => bigint, zone: TimeZone | undefined
   };
 }
 
-/** A year that MySQL does not have is told as a text that no column takes. */
+/** A date outside MySQL's range becomes a string that no date column accepts. */
 function moment(micros: bigint, type: FieldType): string {
   const day = floor(micros, MICROS_PER_DAY);
   const date = DateTime.fromDayNumber(Number(day) + EPOCH_DAY, Number(micros - day * MICROS_PER_DAY));
   return date === undefined ? `day ${day} since 1970-01-01` : textFunction(type)(date);
 }
 
-/** Big-endian two's complement where it is bytes. */
+/** Returns the unscaled value of a decimal. Bytes are big-endian two's complement. */
 function unscaled(value: unknown): bigint {
   if (typeof value === 'bigint' || typeof value === 'number') return BigInt(value);
   const bytes = bufferOf(value);

@@ -1,6 +1,6 @@
 /**
- * MySQL's types as Parquet's. Days that do not exist (0000-00-00, 2024-02-00) become NULL; a TIME may be negative or longer than a day,
- * so it is a text.
+ * Maps MySQL types to Parquet types. Invalid dates (0000-00-00, 2024-02-00) become NULL. A TIME may be negative or
+ * exceed a day, so it is written as a string.
  */
 
 import type { SchemaElement } from 'hyparquet';
@@ -17,12 +17,12 @@ import type { ResultColumn } from '../../statement/result.ts';
 
 export interface ParquetColumn {
   readonly element: SchemaElement;
-  /** Undefined: NULL. */
+  /** Returns undefined for NULL. */
   toParquet(value: NonNullable<Datum>): unknown;
 }
 
 const MICROS_PER_DAY = 86_400_000_000n;
-/** Digits that fit a number of 32 and of 64 bits. */
+/** The decimal precision that fits in 32 and in 64 bits. */
 const INT32_DIGITS = 9;
 const INT64_DIGITS = 18;
 
@@ -34,7 +34,7 @@ export function parquetColumn({ name, type }: ResultColumn, zone: TimeZone): Par
 }
 
 function formOf(type: FieldType, zone: TimeZone): readonly [Form, ParquetColumn['toParquet']] {
-  // As every file has them that statements write and read.
+  // BIT values are written as bytes, as in the other file formats.
   if (isBitString(type)) return [{ type: 'BYTE_ARRAY' }, bitsOf(type)];
   switch (type.class) {
     case 'int':
@@ -70,7 +70,7 @@ function integers(type: FieldType): readonly [Form, ParquetColumn['toParquet']] 
 function decimals({ length: precision, scale }: FieldType): readonly [Form, ParquetColumn['toParquet']] {
   const meaning = { converted_type: 'DECIMAL', precision, scale } as const;
   const logical = { logical_type: { type: 'DECIMAL', precision, scale } } as const;
-  // The writer takes whole numbers as what they are without the point.
+  // The writer treats a bigint as the unscaled value.
   const toParquet = (value: Datum): bigint => BigInt((value as Decimal).round(scale).coefficient);
   if (precision <= INT32_DIGITS) return [{ type: 'INT32', ...meaning, ...logical }, toParquet];
   if (precision <= INT64_DIGITS) return [{ type: 'INT64', ...meaning, ...logical }, toParquet];
@@ -83,7 +83,7 @@ function days(): readonly [Form, ParquetColumn['toParquet']] {
   return [form, (value) => (value as DateTime).epochDay];
 }
 
-/** `zone`: of moments, which are told in UTC; others are what a clock on the wall shows. */
+/** With `zone`, values are converted to UTC. Without it, they are written as local times. */
 function moments(zone: TimeZone | undefined): readonly [Form, ParquetColumn['toParquet']] {
   const logical = { type: 'TIMESTAMP', isAdjustedToUTC: zone !== undefined, unit: 'MICROS' } as const;
   const toParquet = (value: Datum): bigint | undefined => {

@@ -1,6 +1,6 @@
 /**
- * Which events the audit log has: audit_log_policy says of which sort, the lists of commands and accounts which of them, as in
- * Percona's server. Beside names of commands the lists take whole kinds: ddl, dcl, dml, select.
+ * Filters audit log events, as in Percona Server. audit_log_policy selects logins or statements, and include and
+ * exclude lists select commands and accounts. The command lists also accept the classes ddl, dcl, dml and select.
  */
 
 import { userOf } from './logged-session.ts';
@@ -8,7 +8,7 @@ import { userOf } from './logged-session.ts';
 const DML: ReadonlySet<string> = new Set(['insert', 'update', 'delete', 'replace', 'load', 'truncate']);
 const READS: ReadonlySet<string> = new Set(['select', 'do', 'checksum']);
 const DDL = /^(create|alter|drop|rename)_|^truncate$/;
-/** Who may do what, and what holds for everybody. */
+/** Commands that manage privileges or server-wide state. */
 const DCL =
   /^(grant|revoke|set_global|set_password|set_role|set_default|kill|shutdown|flush|purge|reset|restore|backup|binlog)|_(user|role|resource)$/;
 
@@ -19,7 +19,7 @@ const KINDS: Readonly<Record<string, (command: string) => boolean>> = {
   dcl: (command) => DCL.test(command),
 };
 
-/** MySQL has one name for both. */
+/** MySQL uses the name `set_option` for SET GLOBAL too. */
 function isSet(word: string, command: string): boolean {
   return word === 'set_option' && command === 'set_global';
 }
@@ -36,7 +36,7 @@ export class AuditFilter {
   readonly hasLogins: boolean;
   readonly hasStatements: boolean;
   readonly #settings: AuditSettings;
-  /** What was found of a command; there are some hundred. */
+  /** Caches the decision per command. There are a few hundred commands. */
   readonly #commands = new Map<string, boolean>();
   readonly #includedAccounts: ReadonlySet<string>;
   readonly #excludedAccounts: ReadonlySet<string>;
@@ -50,7 +50,7 @@ export class AuditFilter {
     this.#excludedAccounts = new Set(wordsOf(excludeAccounts));
   }
 
-  /** SET is a matter of its session unless it is global. */
+  /** Returns whether a command is audited. SET GLOBAL is treated as the separate command `set_global`. */
   hasCommand(name: string, isGlobal: boolean): boolean {
     return this.#has(name === 'set_option' && isGlobal ? 'set_global' : name);
   }
@@ -66,7 +66,7 @@ export class AuditFilter {
     return has;
   }
 
-  /** By user@host, or by the user alone. */
+  /** Returns whether an account is audited. The lists may contain user@host or only the user. */
   hasAccount(account: string): boolean {
     const isNamed = (names: ReadonlySet<string>): boolean =>
       names.has(account.toLowerCase()) || names.has(userOf(account).toLowerCase());
@@ -74,7 +74,7 @@ export class AuditFilter {
   }
 }
 
-/** Quotes around names of accounts are passed over. */
+/** Splits a list, ignoring quotes and whitespace. */
 function wordsOf(list: string): readonly string[] {
   const words = list.toLowerCase().replace(/['"`\s]/g, '');
   return words === '' ? [] : words.split(',');

@@ -1,4 +1,4 @@
-/** Who did what: one event a line, as JSON with the names of MySQL Enterprise's audit log. */
+/** The audit log. It has one JSON event per line, with the field names of MySQL Enterprise Audit. */
 
 import type { Clock } from '../../../base/index.ts';
 import { MAX_AUDIT_TABLE_BYTES } from '../limits.ts';
@@ -8,7 +8,7 @@ import { type EndedStatement, type LoggedSession, userOf } from './logged-sessio
 export interface AuditEvent {
   /** UTC: 2026-01-31 12:00:00 */
   readonly timestamp: string;
-  /** Tells events of one second apart. */
+  /** Distinguishes events within one second. */
   readonly id: number;
   readonly class: 'audit' | 'connection' | 'general';
   readonly event: 'startup' | 'shutdown' | 'settings' | 'connect' | 'disconnect' | 'status';
@@ -33,7 +33,7 @@ export interface AuditEvent {
 
 export interface AuditedConnection {
   readonly tls: boolean;
-  /** 0, or why it was refused. */
+  /** 0, or the error with which the login was refused. */
   readonly errno: number;
   readonly attributes: ReadonlyMap<string, string>;
 }
@@ -55,7 +55,7 @@ export class AuditLog {
     return this.#file.lost;
   }
 
-  /** `session`: who changed them; absent when the server starts. */
+  /** Logs the audit settings. `session` is the one that changed them, and is absent at startup. */
   settings(
     event: 'startup' | 'shutdown' | 'settings',
     data: Readonly<Record<string, string>>,
@@ -104,7 +104,7 @@ export class AuditLog {
     this.#file.append(`${JSON.stringify({ timestamp, id: this.#id, ...event })}\n`);
   }
 
-  /** The newest ones, the oldest of them first. */
+  /** Returns the most recent events, oldest first. */
   events(): Promise<AuditEvent[]> {
     return this.#file.records(MAX_AUDIT_TABLE_BYTES);
   }

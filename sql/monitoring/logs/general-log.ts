@@ -1,4 +1,4 @@
-/** Everything that clients send, in MySQL's format and as records. */
+/** The general query log, written as text in MySQL's format and as records for `mysql.general_log`. */
 
 import type { Clock } from '../../../base/index.ts';
 import { MAX_LOG_TABLE_BYTES } from '../limits.ts';
@@ -38,7 +38,7 @@ export class GeneralLog {
     }
   }
 
-  /** The oldest first. */
+  /** Returns the entries, oldest first. */
   entries(): Promise<GeneralEntry[]> {
     return this.#records.records(MAX_LOG_TABLE_BYTES);
   }

@@ -1,6 +1,6 @@
 /**
- * A file that a server writes its log into: it grows at its end, and gives way to a new one when it is large. `PATH.1` is the
- * newest of the former ones. Whoever writes never waits for the disk: what it cannot take is lost, and counted.
+ * An append-only log file with size-based rotation. `PATH.1` is the most recent rotated file. Appending never waits for
+ * the disk: if the buffer is full or a write fails, entries are dropped and counted.
  */
 
 import type { Disk, DiskFile } from '../../../base/index.ts';
@@ -9,10 +9,10 @@ import { MAX_UNWRITTEN_LOG_BYTES } from '../limits.ts';
 const LINE_FEED = 0x0a;
 
 export interface LogFileOptions {
-  /** Asked at each write, since SET GLOBAL may change it. */
+  /** Called for each write, because SET GLOBAL can change the path. */
   path(): string;
   maxBytes(): number;
-  /** How many former files stay. */
+  /** The number of rotated files to keep. */
   formerFiles(): number;
   /** The first lines of a new file. */
   readonly header?: string;
@@ -26,7 +26,7 @@ export class LogFile {
   #unwritten: string[] = [];
   #unwrittenBytes = 0;
   #writing: Promise<void> | undefined;
-  /** Entries that were not written. */
+  /** The number of dropped entries. */
   lost = 0;
 
   constructor(disk: Disk, options: LogFileOptions) {
@@ -44,13 +44,13 @@ export class LogFile {
     this.#writing ??= this.#write();
   }
 
-  /** All that was appended is in the file, or lost. */
+  /** Resolves when every appended entry has been written or dropped. */
   async settle(): Promise<void> {
     while (this.#writing !== undefined) await this.#writing;
   }
 
   async #write(): Promise<void> {
-    // What is appended in the same turn goes with the first.
+    // Entries that are appended synchronously after the first are written together with it.
     await Promise.resolve();
     while (this.#unwritten.length > 0) {
       const entries = this.#unwritten;
@@ -113,7 +113,7 @@ export class LogFile {
     else await this.#disk.rename(path, `${path}.1`);
   }
 
-  /** Numbers of the former files, the newest first. */
+  /** Returns the numbers of the rotated files, newest first. */
   async #files(path: string): Promise<number[]> {
     const slash = path.lastIndexOf('/');
     const names = await this.#disk.list(slash < 0 ? '.' : path.slice(0, slash));
@@ -124,7 +124,7 @@ export class LogFile {
       .sort((left, right) => left - right);
   }
 
-  /** FLUSH LOGS: somebody may have moved the file away. */
+  /** Implements FLUSH LOGS, for use after the file has been moved by an external tool. */
   async reopen(): Promise<void> {
     await this.settle();
     await this.#close();
@@ -135,7 +135,7 @@ export class LogFile {
     if (this.#file !== undefined) await this.#rotate(this.#file.path);
   }
 
-  /** Forgets everything. */
+  /** Deletes the log and its rotated files. */
   async clear(): Promise<void> {
     await this.settle();
     await this.#close();
@@ -144,7 +144,7 @@ export class LogFile {
     if ((await this.#disk.readFile(path)) !== undefined) await this.#disk.remove(path);
   }
 
-  /** The newest lines, the oldest of them first: whole ones, of `maxBytes` in all at most. */
+  /** Returns the most recent complete lines, up to `maxBytes` in total, oldest first. */
   async lines(maxBytes: number): Promise<string[]> {
     await this.settle();
     const path = this.#options.path();
@@ -161,7 +161,7 @@ export class LogFile {
     return pieces.flat();
   }
 
-  /** Lines that are JSON. One that was being written when the server was killed is left out. */
+  /** Parses the most recent lines as JSON. A line that a crash left incomplete is skipped. */
   async records<Entry>(maxBytes: number): Promise<Entry[]> {
     return (await this.lines(maxBytes)).flatMap((line) => {
       try {

@@ -1,24 +1,24 @@
-/** What the server's logs are told: by whom, and of which statement. */
+/** The session and statement fields that the general, slow and audit logs record. */
 
-/** The session, as far as logs name it. */
+/** The session fields that appear in logs. */
 export interface LoggedSession {
   readonly connectionId: number;
-  /** As the client named itself. */
+  /** The user name that the client sent. */
   readonly user: string;
   readonly host: string;
-  /** user@host pattern of its account. */
+  /** The matched account, as user@host. */
   readonly account: string;
   readonly database: string | null;
 }
 
-/** A statement that is over. */
+/** A finished statement. */
 export interface EndedStatement {
   readonly isPrepared: boolean;
-  /** Without secrets. */
+  /** The SQL text, with secrets removed. */
   readonly text: string;
-  /** performance_schema's name for its kind, behind `statement/sql/`. */
+  /** The performance_schema event name, without the prefix `statement/sql/`. */
   readonly command: string;
-  /** Its text without values; null where that is not known. */
+  /** The digest text, or null if it is unknown. */
   readonly digest: string | null;
   readonly tookMs: number;
   readonly rowsSent: number;
@@ -26,28 +26,30 @@ export interface EndedStatement {
   readonly rowsAffected: number;
   readonly lastInsertId: number | bigint;
   readonly readsWholeTable: boolean;
-  /** 0 where it succeeded. */
+  /** 0 on success. */
   readonly errno: number;
 }
 
-/** The account's user without its host. */
+/** Returns the user part of an account. */
 export function userOf(account: string): string {
   const at = account.lastIndexOf('@');
   return at < 0 ? account : account.slice(0, at);
 }
 
-/** As MySQL's logs have it: `root[root] @ localhost []`. */
+/** Formats the user and host as MySQL's logs do: `root[root] @ localhost []`. */
 export function userHost({ account, user, host }: Pick<LoggedSession, 'account' | 'user' | 'host'>): string {
   return `${userOf(account)}[${user}] @ ${host === 'localhost' ? 'localhost []' : ` [${host}]`}`;
 }
 
-/** 2026-01-31T12:00:00.123456Z */
+/** Formats a time like 2026-01-31T12:00:00.123456Z. */
 export function isoMicros(micros: number): string {
   const seconds = new Date(Math.floor(micros / 1000)).toISOString().slice(0, 19);
   return `${seconds}.${String(micros % 1_000_000).padStart(6, '0')}Z`;
 }
 
-/** What both logs begin with. mysqldumpslow passes over it if it has a path, a port and a socket. */
+/**
+ * Returns the header of the general and slow logs. mysqldumpslow skips it only if it has a path, a port and a socket.
+ */
 export function logHeader(version: string, port: number): string {
   return [
     `/shoal, Version: ${version} (Shoal). started with:`,

@@ -1,6 +1,6 @@
 /**
- * The general log, the slow log and the audit log of a server, as its system variables have them. While nobody wants to know of
- * statements, these look at one field of this class and go on.
+ * Manages a server's general, slow and audit logs according to its system variables. While all are disabled, a
+ * statement only checks a flag of this class.
  */
 
 import { resolve } from 'node:path';
@@ -17,7 +17,7 @@ import { type LoggedSession, logHeader } from './logged-session.ts';
 import { SlowLog } from './slow-log.ts';
 import type { StatementEnd } from './statement-end.ts';
 
-/** Slow statements that are not logged unless log_slow_admin_statements says so. */
+/** Administrative statements, which the slow log omits unless log_slow_admin_statements is on. */
 const ADMINISTRATION: ReadonlySet<string> = new Set([
   ...['alter_table', 'analyze', 'check', 'create_index', 'drop_index', 'optimize', 'repair'],
 ]);
@@ -35,11 +35,11 @@ export interface ServerLogsOptions {
   readonly globals: GlobalVariables;
   readonly status: ServerStatus;
   readonly version: string;
-  /** Where the files are, with a slash at its end; undefined: in memory. */
+  /** The data directory, with a trailing slash. If undefined, the logs are kept in memory. */
   readonly directory: string | undefined;
 }
 
-/** Where the files of a server are whose data are in `datadir`. */
+/** Returns the default values of the log file variables for `datadir`. */
 export function defaultLogFiles(datadir: string | undefined): [string, string][] {
   const directory = `${datadir ?? ''}log/`;
   return [
@@ -49,16 +49,16 @@ export function defaultLogFiles(datadir: string | undefined): [string, string][]
   ];
 }
 
-/** Of a session, what decides whether a statement is slow. */
+/** The session's thresholds for the slow log. */
 export interface SlowLimits {
   readonly longQueryMs: number;
   readonly minExaminedRows: number;
 }
 
 export class ServerLogs {
-  /** Somebody wants to know of each statement that ends. */
+  /** True if some log needs to be notified when a statement ends. */
   watchesEnds = false;
-  /** Somebody wants to know of each command that comes in. */
+  /** True if the general log is on, and so needs every incoming command. */
   hearsCommands = false;
   readonly slow: SlowLog;
   readonly general: GeneralLog;
@@ -106,14 +106,14 @@ export class ServerLogs {
     this.settingsChanged();
   }
 
-  /** As MySQL has it, relative to the directory of the data. */
+  /** As in MySQL, a relative path is resolved against the data directory. */
   #path(variable: string): string {
     const path = String(this.#globals.get(requireVariable(variable)) ?? '');
     const directory = this.#directory ?? '';
     return path.startsWith('/') || path.startsWith(directory) ? path : directory + path;
   }
 
-  /** Statements write logs only where the server's own files are, or those that it exchanges. */
+  /** Returns whether SQL may direct a log to this path. It must be in the log directory or under secure_file_priv. */
   mayWriteTo(path: string): boolean {
     if (path === '' || /\.(cnf|ini)$/i.test(path) || path.includes('\0')) return false;
     const directory = this.#directory ?? '';
@@ -124,7 +124,7 @@ export class ServerLogs {
       .some((folder) => full.startsWith(`${resolve(folder)}/`));
   }
 
-  /** To be called after each change of a global variable. `session`: whose statement it was. */
+  /** Must be called after every change of a global variable. `session` is the one that made the change. */
   settingsChanged(session?: LoggedSession): void {
     const globals = this.#globals;
     const outputs = String(globals.get(requireVariable('log_output')) ?? '')
@@ -154,7 +154,7 @@ export class ServerLogs {
     });
   }
 
-  /** Who turns the log off is the last that it tells of. */
+  /** Logs changes of the audit settings. Disabling the log is recorded as its last event. */
   #auditSettingsChanged(session: LoggedSession | undefined): void {
     const settings = this.#auditSettings();
     const text = JSON.stringify(settings);
@@ -171,7 +171,7 @@ export class ServerLogs {
     return this.#auditFilter.hasLogins || this.#auditFilter.hasStatements;
   }
 
-  // ---- what happens ---------------------------------------------------------------------------------------------------
+  // ---- events ----
 
   connected(session: LoggedSession, connection: AuditedConnection): void {
     if (this.hearsCommands) {

@@ -1,6 +1,6 @@
 /**
- * Slow statements: as text in MySQL's format, which mysqldumpslow and pt-query-digest read, and as records, which tables are
- * made of.
+ * The slow query log. It is written as text in MySQL's format, which mysqldumpslow and pt-query-digest read, and as
+ * records for the slow log tables.
  */
 
 import { createHash } from 'node:crypto';
@@ -12,15 +12,15 @@ import { type EndedStatement, isoMicros, type LoggedSession, userHost } from './
 const MINUTE_MS = 60_000;
 
 export interface SlowStatement extends LoggedSession, EndedStatement {
-  /** Microseconds since 1970 at its end. */
+  /** The end time, in microseconds since 1970. */
   readonly at: number;
-  /** log_output had TABLE. */
+  /** Whether log_output included TABLE. */
   readonly isForTable: boolean;
   /** SHA-256 of its digest. */
   readonly digestHash: string;
 }
 
-/** What becomes of a slow statement. */
+/** The destinations selected by log_output. */
 export interface SlowLogTargets {
   readonly file: boolean;
   readonly table: boolean;
@@ -30,7 +30,7 @@ export class SlowLog {
   readonly #clock: Clock;
   readonly #text: LogFile;
   readonly #records: LogFile;
-  /** Those without an index that were logged in the running minute, and those that were not. */
+  /** The start of the current throttling minute, and the numbers of unindexed queries suppressed and logged in it. */
   #minuteMs = Number.NEGATIVE_INFINITY;
   #throttled = 0;
   #logged = 0;
@@ -54,7 +54,10 @@ export class SlowLog {
     if (targets.file) this.#text.append(slowText(entry));
   }
 
-  /** log_throttle_queries_not_using_indexes: so many a minute, and how many there were beyond; 0 for all. */
+  /**
+   * Implements log_throttle_queries_not_using_indexes. Allows `perMinute` entries per minute (0 means all), and logs
+   * how many were suppressed.
+   */
   passes(perMinute: number): boolean {
     if (perMinute === 0) return true;
     const nowMs = this.#clock.monotonicMs();
@@ -72,7 +75,7 @@ export class SlowLog {
     return false;
   }
 
-  /** The oldest first. */
+  /** Returns the entries, oldest first. */
   statements(): Promise<SlowStatement[]> {
     return this.#records.records(MAX_LOG_TABLE_BYTES);
   }

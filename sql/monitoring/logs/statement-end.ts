@@ -1,4 +1,4 @@
-/** A statement that has just ended: what logs want to know of it is found out when they ask. */
+/** Describes a finished statement for the logs. The details are computed lazily. */
 
 import type { SqlMode } from '../../../engine/index.ts';
 import { digestText, textForLogs } from '../../../parser/index.ts';
@@ -11,14 +11,14 @@ const EXECUTE = `${EVENT_PREFIX}execute_sql`;
 
 const GLOBAL_SET = /^SET .*(GLOBAL|PERSIST)/;
 
-/** What was run. */
+/** The statement that was run. */
 export interface RunStatement {
   readonly isPrepared: boolean;
-  /** Without values; undefined where it has not been looked at. */
+  /** The digest text and event name, if they have been computed. */
   readonly summary: { readonly text: string | null; readonly event: string } | undefined;
-  /** As it was sent. */
+  /** Returns the SQL text as the client sent it. */
   sentText(): string;
-  /** Of a prepared statement, with its values. */
+  /** For a prepared statement, returns the SQL text with its parameter values. */
   executedText(): string | undefined;
 }
 
@@ -37,7 +37,7 @@ export interface StatementCourse {
   readonly errno: number;
 }
 
-/** For texts that have only been cut where the log would cut them, too. */
+/** Truncates SQL text to the log's limit and removes secrets from it. */
 export function loggedText(text: string, state: Pick<EndedState, 'sqlMode'>): string {
   return textForLogs(text.slice(0, MAX_LOGGED_CHARACTERS), state.sqlMode);
 }
@@ -55,17 +55,17 @@ export class StatementEnd {
     this.#state = state;
   }
 
-  /** As audit logs name it: `create_table`. */
+  /** The command name for the audit log, such as `create_table`. */
   get command(): string {
     return this.#described().event.slice(EVENT_PREFIX.length);
   }
 
-  /** Of SET, whether it is for everybody. */
+  /** Whether the statement is a SET GLOBAL or SET PERSIST. */
   get isGlobal(): boolean {
     return GLOBAL_SET.test(this.#described().text ?? '');
   }
 
-  /** EXECUTE is what it executes. */
+  /** EXECUTE is described as the statement that it executes. */
   #described(): { readonly text: string | null; readonly event: string } {
     if (this.#kind !== undefined) return this.#kind;
     const { summary, isPrepared } = this.#run;

@@ -1,4 +1,4 @@
-/** Drops columns that nothing above needs, down to what the tables are asked for. */
+/** Column pruning: removes the columns that no operator above needs, down to the table scans. */
 
 import type { Expression } from '../../../engine/index.ts';
 import { columnUids, uidsOf } from '../../plan/expressions.ts';

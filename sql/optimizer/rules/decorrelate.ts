@@ -1,7 +1,7 @@
 /**
- * Turns Applies into joins where the subquery's references to the outer row are plain conditions: EXISTS and IN become
- * semi joins, NOT EXISTS and NOT IN anti joins. Works on a Selection over its Applies, the shape the binder makes of
- * WHERE and HAVING.
+ * Subquery decorrelation. An Apply becomes a join if the subquery references the outer row only in plain filter
+ * conditions. EXISTS and IN become semi joins, and NOT EXISTS and NOT IN become anti joins. The rule matches a
+ * Selection over Apply operators, which is what the binder produces for WHERE and HAVING.
  */
 
 import type { Expression } from '../../../engine/index.ts';
@@ -21,7 +21,7 @@ function decorrelateSelection(selection: Selection): LogicalPlan {
   const convert = (plan: LogicalPlan): LogicalPlan => {
     if (plan.kind !== 'apply' || plan.mode.kind === 'scalar' || plan.mode.kind === 'join') return plan;
     const left = convert(plan.left);
-    // A join in the place of an Apply further in has no mark.
+    // An inner Apply that became a join no longer outputs its result column.
     const kept: Apply = { ...plan, left, columns: [...left.columns, ...plan.columns.slice(plan.left.columns.length)] };
     const mark = plan.columns.at(-1)?.uid ?? -1;
     const use = findUse(conditions, mark);
@@ -40,7 +40,10 @@ interface MarkUse {
   readonly negated: boolean;
 }
 
-/** The one condition that is exactly the mark or its negation; undefined when the mark is used in any other way. */
+/**
+ * Returns the one condition that is exactly the subquery's result column `mark` or its negation. Returns undefined if
+ * the column is used in any other way.
+ */
 export function findUse(conditions: readonly Expression[], mark: number): MarkUse | undefined {
   const users = conditions.filter((condition) => columnUids(condition).has(mark));
   const [only] = users;
@@ -72,7 +75,7 @@ function antiType(comparison: Expression): JoinType {
   return comparison.type.nullable ? 'null-aware-anti' : 'anti';
 }
 
-/** What decides whether a row exists: select list, order and DISTINCT do not. */
+/** Removes the operators that do not affect EXISTS: projection, sort, DISTINCT and a positive LIMIT. */
 export function stripForExists(plan: LogicalPlan): LogicalPlan {
   switch (plan.kind) {
     case 'projection':
@@ -94,8 +97,8 @@ interface Hoisted {
 }
 
 /**
- * Takes the conditions that refer to `left` out of the subquery. Undefined when the subquery refers to it in any other
- * way, or where the conditions cannot pass (grouping, limits, outer joins).
+ * Pulls the conditions that reference `left` out of the subquery. Returns undefined if the subquery references it in
+ * another way, or if they cannot move past a grouping, limit or outer join.
  */
 function hoist(plan: LogicalPlan, left: LogicalPlan): Hoisted | undefined {
   const outer = uidsOf(left.columns);

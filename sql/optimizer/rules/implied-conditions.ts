@@ -1,12 +1,15 @@
 /**
- * What an OR over two tables says of one of them: (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4) implies
- * a.x = 1 OR a.x = 3. The implied condition goes to its table beside the whole one, which stays where it is.
+ * Derives single-table filters from an OR over two tables. For example, (a.x = 1 AND b.y = 2) OR (a.x = 3 AND b.y = 4)
+ * implies a.x = 1 OR a.x = 3. The implied filter is pushed down, and the original condition stays in place.
  */
 
 import type { CallExpression, Expression } from '../../../engine/index.ts';
 import { conjuncts, isVolatile, sameExpression, touches } from '../../plan/expressions.ts';
 
-/** Undefined when some branch says nothing of the columns in `own` alone; `others` are those of the other side. */
+/**
+ * Returns undefined if some branch has no condition on only the columns `own`. `others` are the columns of the other
+ * side.
+ */
 export function impliedBy(
   condition: Expression,
   own: ReadonlySet<number>,
@@ -34,7 +37,7 @@ function partOf(
   return parts.reduce((all, part) => ({ ...like, name: 'and', args: [all, part] }));
 }
 
-/** Rules run more than once: what they find again is there already. */
+/** Removes duplicate OR conditions, which arise because pushdown runs more than once. */
 export function withoutTwins(conditions: readonly Expression[]): readonly Expression[] {
   const kept: Expression[] = [];
   for (const condition of conditions) {

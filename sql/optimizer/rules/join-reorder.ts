@@ -1,8 +1,8 @@
 /**
- * Join order: groups of inner joins are taken apart, with the semi and anti joins above them, and put together by cost. Up to
- * a number of tables all left-deep orders are compared (dynamic programming over sets of tables, after Selinger); beyond,
- * the cheapest next step is taken each time. A semi join whose subquery has each key once is an inner join, and may come
- * first; a small subquery is made such a one where that saves reading a table.
+ * Cost-based join reordering. A group of inner joins, with the semi and anti joins above it, is flattened and rebuilt.
+ * Small groups compare all left-deep orders by dynamic programming (Selinger), and larger ones are ordered greedily. A
+ * semi join whose subquery is unique on the join key becomes an inner join and so may come first. A small subquery is
+ * deduplicated for this purpose if that avoids a table scan.
  */
 
 import type { Expression } from '../../../engine/index.ts';
@@ -33,11 +33,11 @@ function isPart(plan: LogicalPlan): plan is Join {
   return plan.kind === 'join' && plan.type !== 'left' && !(plan.type === 'inner' && plan.straight);
 }
 
-/** A table, or a subquery that rows of others have to pass. */
+/** A joined table, or the subquery of a semi or anti join. */
 interface Input {
   readonly plan: LogicalPlan;
   readonly type: Join['type'];
-  /** Of a subquery: its own conditions, and the tables that must be there before. */
+  /** For a subquery, its join conditions. `needs` is the set of inputs that must be joined before it. */
   readonly conditions: readonly Expression[];
   readonly needs: bigint;
 }
@@ -48,7 +48,7 @@ interface Condition {
   readonly needs: bigint;
 }
 
-/** An order for one set of inputs. */
+/** The best plan found for one set of inputs. */
 interface State {
   readonly cost: number;
   readonly make: () => LogicalPlan;
@@ -64,14 +64,14 @@ interface Step {
 class Group {
   readonly inputs: Input[] = [];
   hasMoreColumns = false;
-  /** Conditions that no join takes: those without columns of two inputs. */
+  /** The conditions that reference fewer than two inputs, and so belong to no join. */
   left: readonly Expression[] = [];
   readonly #expressions: Expression[] = [];
   readonly #filters: Join[] = [];
   #conditions: readonly Condition[] = [];
-  /** Rows of a set of inputs, whatever their order. */
+  /** The row estimate for each set of inputs, which is independent of their order. */
   readonly #rows = new Map<bigint, number>();
-  /** What a row pays that asks an input for the keys in some of the conditions. */
+  /** The per-row index lookup cost, by input and set of conditions. */
   readonly #lookups = new Map<string, number>();
 
   take(plan: Join): void {
@@ -106,12 +106,15 @@ class Group {
     this.left = conditions.filter((condition) => !isJoining(condition)).map(({ expression }) => expression);
   }
 
-  /** The subquery of a semi join, or the distinct keys of it where they are worth asking a table for. */
+  /**
+   * Returns a semi join's subquery if it is unique on the join key, or its distinct keys if looking them up is
+   * worthwhile.
+   */
   #eachKeyOnce(subquery: LogicalPlan, conditions: readonly Expression[]): LogicalPlan | undefined {
     if (hasOneRowPerKey(subquery, conditions)) return subquery;
     for (const { plan: table, type } of this.inputs) {
       const { left: keys, others } = equiKeys(join('inner', subquery, table, conditions));
-      // What is compared in another type may be equal there, and not as it is.
+      // Values that are distinct in their own type may be equal after a cast, so the keys must be plain columns.
       if (type !== 'inner' || others.length > 0 || keys.some(({ kind }) => kind !== 'column')) continue;
       const uids = new Set(keys.flatMap((key) => [...columnUids(key)]));
       const child = keep(
@@ -139,7 +142,7 @@ class Group {
     }
   }
 
-  /** For each set of inputs, from small to large, the cheapest order that joins them. */
+  /** Finds the cheapest order by dynamic programming over the sets of inputs. */
   best(): LogicalPlan {
     const states = this.#starts();
     const whole = (1n << BigInt(this.inputs.length)) - 1n;
@@ -176,7 +179,7 @@ class Group {
     return starts;
   }
 
-  /** Joins with the inputs that conditions connect with those in `joined`; with any where there are none. */
+  /** Returns the possible next joins. Cross joins are considered only if no input is connected by a condition. */
   #steps(left: LogicalPlan, joined: bigint): readonly Step[] {
     const steps: Step[] = [];
     for (let next = 0; next < this.inputs.length; next++) {

@@ -1,4 +1,7 @@
-/** Subqueries of a select list run for the rows that LIMIT leaves, where the order does not depend on them. */
+/**
+ * Moves select list subqueries above LIMIT, so that they run only for the returned rows, if the order does not depend
+ * on them.
+ */
 
 import { isVolatile, uidsOf } from '../../plan/expressions.ts';
 import type { Apply, Limit, LogicalPlan, SortItem } from '../../plan/logical-plan.ts';
@@ -31,6 +34,6 @@ function limitedFirst(limit: Limit): LogicalPlan | undefined {
   }
   const few: Limit = { ...limit, child: sort(rows, items), columns: rows.columns };
   const over = (plan: LogicalPlan): LogicalPlan => (isValue(plan) ? { ...plan, left: over(plan.left) } : few);
-  // They are sorted again: a subquery that becomes a join need not keep their order.
+  // The rows are sorted again, because a subquery that becomes a join may not preserve their order.
   return sort({ ...projection, child: over(projection.child) }, order);
 }

@@ -1,8 +1,11 @@
-/** Is a condition never true when some columns are all NULL? Then an outer join below it can be an inner join. */
+/**
+ * Null rejection: tests whether a condition cannot be true when some columns are all NULL. An outer join below such a
+ * condition can become an inner join.
+ */
 
 import type { Expression } from '../../../engine/index.ts';
 
-/** Functions that answer NULL when any argument is NULL. */
+/** Functions that return NULL if any argument is NULL. */
 const STRICT: ReadonlySet<string> = new Set([
   '=',
   '<>',

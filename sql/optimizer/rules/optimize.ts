@@ -1,4 +1,4 @@
-/** The logical rules in their order. Each takes a whole plan and answers an equivalent one. */
+/** Runs the logical optimizer rules in order. Each takes a whole plan and returns an equivalent one. */
 
 import { columnOf } from '../../plan/expressions.ts';
 import type { LogicalPlan } from '../../plan/logical-plan.ts';
@@ -9,7 +9,7 @@ import { decorrelate } from './decorrelate.ts';
 import { reorderJoins } from './join-reorder.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
-/** Told the plan after each rule. */
+/** Receives the plan after each rule. */
 export type RuleTrace = (rule: string, plan: LogicalPlan) => void;
 
 interface NamedRule {

@@ -1,6 +1,6 @@
 /**
- * Moves conditions as close to the tables as they can go, turns outer joins whose NULL rows no condition lets through
- * into inner joins, and takes common factors out of ORs so that join conditions inside them are seen.
+ * Predicate pushdown. It moves conditions as close to the tables as possible, converts outer joins under null-rejecting
+ * conditions to inner joins, and factors common conjuncts out of ORs to expose join conditions.
  */
 
 import type { Expression } from '../../../engine/index.ts';
@@ -68,7 +68,7 @@ function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan
   }
 }
 
-/** (a AND b) OR (a AND c) gives a, b OR c. */
+/** Factors out common conjuncts: (a AND b) OR (a AND c) gives a, plus the original condition. */
 function factorise(condition: Expression): readonly Expression[] {
   if (condition.kind !== 'call' || condition.name !== 'or') return conjuncts(condition);
   const branches = disjuncts(condition).map((branch) => conjuncts(branch));
@@ -93,7 +93,7 @@ function split<T>(items: readonly T[], test: (item: T) => boolean): readonly [re
   return [items.filter(test), items.filter((item) => !test(item))];
 }
 
-/** Nodes that a condition may gain on one level: below `a + a AS a` it has twice as many. */
+/** The maximum growth of a condition in one substitution. Pushing it below `a + a AS a` doubles its size. */
 const MAX_GAINED_NODES = 8192;
 
 function staysSmall(condition: Expression, byUid: ReadonlyMap<number, Expression>): boolean {
@@ -227,7 +227,7 @@ function pushThroughAggregation(plan: Aggregation, conditions: readonly Expressi
   return select({ ...plan, child }, fixed);
 }
 
-/** Comparisons of what it is partitioned by take whole partitions or none. */
+/** Pushes down conditions on the PARTITION BY expressions, because they keep or drop whole partitions. */
 function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]): LogicalPlan {
   const all = uidsOf(plan.columns);
   const isPartition = (side: Expression): boolean => plan.partitionBy.some((by) => sameExpression(by, side));
@@ -243,7 +243,7 @@ function pushThroughWindow(plan: WindowPlan, conditions: readonly Expression[]):
 const COMPARISONS: ReadonlySet<string> = new Set(['=', '<=>', '<>', '<', '<=', '>', '>=', 'in', 'is null']);
 const CONNECTIVES: ReadonlySet<string> = new Set(['and', 'or', 'not']);
 
-/** Every column that is in `all` is in `allowed` (free columns do not matter). */
+/** Returns whether every column of the condition that is in `all` is also in `allowed`. Outer columns are ignored. */
 function onlyOf(condition: Expression, all: ReadonlySet<number>, allowed: ReadonlySet<number>): boolean {
   const forbidden = new Set([...all].filter((uid) => !allowed.has(uid)));
   return coveredBy(condition, allowed) || !touches(condition, forbidden);

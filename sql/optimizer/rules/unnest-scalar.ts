@@ -1,8 +1,8 @@
 /**
- * Correlated subqueries to left joins: `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)` joins t grouped by k, an EXISTS that no
- * semi join can stand for joins its distinct keys, and a subquery with one row for each key joins as it is. Only where every
- * reference to the outer row is an equality with a column of the subquery; and where that is cheaper than to run the subquery
- * for each row that is left of the outer ones.
+ * Unnests correlated scalar subqueries into left joins. `x = (SELECT MAX(y) FROM t WHERE t.k = outer.k)` joins t
+ * grouped by k. An EXISTS that cannot be a semi join joins its distinct keys, and a subquery that is unique on the key
+ * is joined directly. The rule applies only if every outer reference is an equality with a subquery column, and if the
+ * join is cheaper than running the subquery for each outer row.
  */
 
 import { type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
@@ -20,7 +20,7 @@ import { findLookup } from '../physical-index-join.ts';
 import { decorrelate, findUse, stripForExists } from './decorrelate.ts';
 import { pushDownPredicates } from './predicate-pushdown.ts';
 
-/** `conditions`: what rows of `plan` have to pass next. */
+/** `conditions` are the filters directly above `plan`. */
 export function unnestScalars(
   plan: LogicalPlan,
   context: OptimizerContext,
@@ -35,17 +35,17 @@ export function unnestScalars(
   return plain === undefined || isBetterRun(rebuilt, conditions) ? rebuilt : plain;
 }
 
-/** The groups that are wanted can be looked up, many at a time. */
+/** Returns whether the needed groups can be fetched by batched index lookups. */
 function asksForKeys({ child }: Projection): boolean {
   return child.kind === 'join' && findLookup(child) !== undefined;
 }
 
-/** To read all rows and keep them by their keys, in times of reading them. */
+/** The cost of reading and hashing all rows, as a multiple of the cost of reading them. */
 const GROUPING = 2;
 
-/** Few rows ask, and keys lead to what they ask for. */
+/** Returns whether running the subquery per row is cheaper, because there are few outer rows and an index serves it. */
 function isBetterRun(apply: Apply, conditions: readonly Expression[]): boolean {
-  // Nothing leads to a few rows of a column.
+  // A columnar replica has no indexes for fetching a few rows.
   if (readsAnyColumns(apply.right)) return false;
   const left = uidsOf(apply.left.columns);
   const before = conditions.filter((condition) => coveredBy(condition, left));
@@ -66,7 +66,7 @@ function withoutConditions(plan: LogicalPlan, isLeftOut: (condition: Expression)
 
 interface Correlation {
   readonly pairs: readonly KeyPair[];
-  /** Without them. */
+  /** The subquery without the correlated conditions. */
   readonly child: LogicalPlan;
 }
 
@@ -133,7 +133,7 @@ interface KeyPair {
   readonly outer: Expression;
 }
 
-/** inner column = outer expression. */
+/** Matches a condition of the form `inner column = outer expression`. */
 function equality(condition: Expression, outer: ReadonlySet<number>, own: ReadonlySet<number>): KeyPair | undefined {
   if (condition.kind !== 'call' || condition.name !== '=') return undefined;
   const [left, right] = condition.args;
@@ -146,7 +146,9 @@ function equality(condition: Expression, outer: ReadonlySet<number>, own: Readon
   return pair(left, right) ?? pair(right, left);
 }
 
-/** Values that are equal to the other side's are in one group: only then does each outer row meet one group at most. */
+/**
+ * Returns whether grouping and the comparison agree on equality. Only then does each outer row match at most one group.
+ */
 function groupsLikeEquality(inner: FieldType, other: FieldType): boolean {
   return inner.class === other.class && inner.collation === other.collation;
 }
@@ -166,7 +168,10 @@ function grouped(
   return { pairs: over, child: { kind: 'aggregation', child, columns: [...groups, ...columns], groupBy, aggregates } };
 }
 
-/** `child` has one row for each key. `answer` makes the subquery's of `value`, which is NULL where there is no row. */
+/**
+ * Builds the left join. `child` has one row per key. `answer` computes the subquery's result from `value`, which is
+ * NULL if no row matches.
+ */
 function joined(
   apply: Apply,
   { pairs, child }: Correlation,
@@ -183,7 +188,10 @@ function joined(
   return project(plan, apply.columns, [...apply.left.columns.map(columnOf), answer(columnOf(found))]);
 }
 
-/** NULL when there are no rows: a strict expression over aggregates that are NULL then. */
+/**
+ * Returns whether the value is NULL for an empty input, because it is a strict function of aggregates that are NULL
+ * then.
+ */
 function isNullOfNulls(value: Expression, aggregation: Aggregation): boolean {
   const isNull = new Set(
     aggregation.aggregates.filter(({ descriptor }) => NULL_WITHOUT_ROWS.has(descriptor.name)).map(({ uid }) => uid),
