@@ -1,4 +1,6 @@
-/** Orders of the `_bin` collations and of `binary`: code points or encoded bytes, without weights. */
+/**
+ * Ordering for the `_bin` collations and for `binary`, which compare code points or encoded bytes instead of weights.
+ */
 
 import { plainHead } from './text-heads.ts';
 import { trimEndSpaces, type WeightedOrder } from './weighted-order.ts';
@@ -9,7 +11,10 @@ function compareUnits(left: string, right: string): number {
   return left < right ? -1 : left > right ? 1 : 0;
 }
 
-/** By code point: UTF-16 order is the same unless a surrogate meets a character above it. */
+/**
+ * Compares by code point. UTF-16 order is the same, except between a surrogate and a character above the surrogate
+ * range.
+ */
 export function compareCodePoints(left: string, right: string): number {
   if (!SURROGATES.test(left) && !SURROGATES.test(right)) return compareUnits(left, right);
   let at = 0;
@@ -22,7 +27,7 @@ export function compareCodePoints(left: string, right: string): number {
   return left.length - right.length;
 }
 
-/** The text that continues with spaces for ever, against another. */
+/** Compares with PAD SPACE semantics: the shorter string is padded with spaces. */
 function comparePadded(left: string, right: string, compare: (a: string, b: string) => number): number {
   if (left.length === right.length) return compare(left, right);
   const length = Math.max(left.length, right.length);
@@ -35,7 +40,7 @@ function utf8Key(text: string): string {
   return ASCII_ONLY.test(text) ? text : Buffer.from(text, 'utf8').toString('latin1');
 }
 
-/** Unicode character sets: code point order; sort keys are UTF-8, which keeps it. */
+/** The binary order of Unicode character sets. Sort keys are UTF-8, which preserves code point order. */
 export function codePointOrder(padSpace: boolean): WeightedOrder {
   const head = plainHead(128, padSpace);
   if (!padSpace) return { compare: compareCodePoints, sortKey: utf8Key, head };
@@ -46,14 +51,14 @@ export function codePointOrder(padSpace: boolean): WeightedOrder {
   };
 }
 
-/** `binary`: texts are binary strings already. */
+/** The order of `binary`, whose values are already binary strings. */
 export const byteOrder: WeightedOrder = {
   compare: compareUnits,
   sortKey: (text) => text,
   head: plainHead(256, false),
 };
 
-/** Other character sets: order of the encoded bytes. */
+/** The order of the encoded bytes, for non-Unicode character sets. */
 export function encodedOrder(encode: (text: string) => Uint8Array, padSpace: boolean, fold: boolean): WeightedOrder {
   const key = (text: string): string => {
     const folded = fold ? text.toUpperCase() : text;

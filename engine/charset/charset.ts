@@ -22,7 +22,7 @@ function decodeUtf8(bytes: Uint8Array): string | undefined {
 
 const utf8mb4: Codec = { encode: (text) => Buffer.from(text, 'utf8'), decode: decodeUtf8, canEncode: () => true };
 
-/** At most three bytes a character: those outside the basic plane are missing. */
+/** utf8mb3 has at most three bytes per character, so it lacks the characters outside the Basic Multilingual Plane. */
 const utf8mb3: Codec = {
   encode: (text) => Buffer.from(text.replace(SURROGATE_PAIRS, '?'), 'utf8'),
   decode: (bytes) => {
@@ -76,7 +76,7 @@ function characterCodes(base64: string): readonly number[] {
   return Array.from({ length: 256 }, (_, byte) => table.readUInt16LE(2 * byte));
 }
 
-/** ASCII alone has bytes that are no text. */
+/** Returns the codec of a single-byte character set. Only in `ascii` are unassigned bytes invalid. */
 function singleByte(name: string, base64: string): Codec {
   const characters = characterCodes(base64).map((code, byte) =>
     code === NO_CHARACTER && name !== 'ascii' ? ownCharacter(byte) : String.fromCharCode(code),
@@ -104,7 +104,9 @@ function singleByte(name: string, base64: string): Codec {
   };
 }
 
-/** Multi-byte East Asian sets through iconv-lite, whose tables load at first use. */
+/**
+ * Returns the codec of a multi-byte East Asian character set. It uses iconv-lite, which loads its tables on first use.
+ */
 function multiByte(encoding: string): Codec {
   const decode = (bytes: Uint8Array): string | undefined => {
     const text = iconv.decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength), encoding);
@@ -154,14 +156,14 @@ function codecOf(name: string): Codec {
   }
 }
 
-/** See `own-codes.ts`. */
+/** Returns whether the character set has codes without a Unicode mapping; see `unmapped-codes.ts`. */
 function hasOwnCodes(name: string): boolean {
   const characters = singleByteCharacters[name];
   if (characters !== undefined) return name !== 'ascii' && characterCodes(characters).includes(NO_CHARACTER);
   return name in iconvNames && name !== 'gb18030';
 }
 
-/** A character set whose codec is made at first use. */
+/** Creates a character set whose codec is built on first use. */
 function makeCharset([name, defaultCollation, description, maxBytes]: (typeof charsetRows)[number]): Charset {
   let codec: Codec | undefined;
   const get = (): Codec => {
@@ -185,22 +187,25 @@ const byName = new Map(charsets.map((charset) => [charset.name, charset]));
 const utf8 = byName.get('utf8mb3');
 if (utf8 !== undefined) byName.set('utf8', utf8);
 
-/** In the order of SHOW CHARACTER SET. */
+/** Returns all character sets in the order of SHOW CHARACTER SET. */
 export function allCharsets(): readonly Charset[] {
   return charsets;
 }
 
-/** By MySQL's name, any case; `utf8` is utf8mb3. Undefined for unknown names (error 1115 at the caller). */
+/**
+ * Looks up a character set by name, ignoring case; `utf8` means utf8mb3. Returns undefined for an unknown name, for
+ * which the caller raises error 1115.
+ */
 export function findCharset(name: string): Charset | undefined {
   return byName.get(name.toLowerCase());
 }
 
-/** Bytes of the shortest character. */
+/** Returns the byte length of the shortest character. */
 export function unitBytes({ name }: Charset): number {
   return name === 'utf32' ? 4 : name === 'ucs2' || name === 'utf16' || name === 'utf16le' ? 2 : 1;
 }
 
-/** UCS-2 and its kin take missing leading zeros for granted. */
+/** Pads with leading zero bytes to a whole number of code units, as MySQL does for ucs2, utf16 and utf32. */
 export function inWholeUnits(bytes: Uint8Array, charset: Charset): Uint8Array {
   const unit = unitBytes(charset);
   const missing = (unit - (bytes.length % unit)) % unit;

@@ -1,4 +1,4 @@
-/** What the rest of the engine needs to know of a character set and a collation. */
+/** The interfaces for character sets and collations. */
 
 import type { TextHead } from './text-heads.ts';
 
@@ -6,16 +6,16 @@ export interface Charset {
   /** e.g. 'utf8mb4', 'binary', 'latin1'. */
   readonly name: string;
   readonly defaultCollation: string;
-  /** Bytes of the longest character. */
+  /** The byte length of the longest character. */
   readonly maxBytes: number;
   readonly description: string;
-  /** Some of its codes are no characters of Unicode: other sets have their text by `withoutOwnCodes`. */
+  /** Whether some codes have no Unicode mapping. Conversion to another character set must apply `withoutOwnCodes`. */
   readonly hasOwnCodes: boolean;
-  /** Bytes of `text`; characters that the set lacks become '?'. */
+  /** Encodes `text`. Characters that the set lacks become '?'. */
   encode(text: string): Uint8Array;
   /** True when the set has every character of `text`. */
   canEncode(text: string): boolean;
-  /** Text of `bytes`, or undefined where they are not valid in this character set. */
+  /** Decodes `bytes`, or returns undefined if they are not valid in this character set. */
   decode(bytes: Uint8Array): string | undefined;
 }
 
@@ -28,25 +28,31 @@ export interface Collation {
   readonly sortLength: number;
   readonly padSpace: boolean;
   /**
-   * The same collation as older columns have it, where that is another order: their keys are in the root order of its family.
-   * Absent where both are one.
+   * The legacy variant of a language-specific collation, which sorts in the root order of its family. Columns created
+   * before tailorings were supported have their keys in that order. Absent if there is no difference.
    */
   readonly stored?: Collation;
   /** True when equal strings are equal bytes, so that keys can skip the sort key. */
   readonly isBinary: boolean;
-  /** Negative, zero or positive. Strings are JS strings (or latin1 binary strings for the binary collation). */
+  /**
+   * Returns a negative number, zero or a positive number. For the binary collation, the arguments are latin1 binary
+   * strings.
+   */
   compare(left: string, right: string): number;
-  /** A binary string whose byte order is the collation's order; trailing spaces removed where PAD SPACE says so. */
+  /** Returns a binary string whose byte order is the collation's order. Trailing spaces are removed under PAD SPACE. */
   sortKey(text: string): string;
   /**
-   * The beginning of a text as a number: smaller only where `compare` says smaller. The first `from` characters are left out;
-   * all texts must share them. Undefined for orders in which neighbours change what a character weighs.
+   * Computes an abbreviated sort key: a number that is smaller only if `compare` also says smaller. It skips the first
+   * `from` characters, which all strings must share. Undefined if the collation has none, for example because of
+   * contractions.
    */
   readonly head: TextHead | undefined;
-  /** A string that texts share exactly when they are equal, for ASCII text only; undefined asks for `groupKey`. */
+  /**
+   * Returns a hash key that is the same exactly for equal strings. It handles only ASCII; on undefined, use `groupKey`.
+   */
   asciiGroupKey(text: string): string | undefined;
-  /** The same for any text. Has no order. */
+  /** Returns such a hash key for any string. These keys have no meaningful order. */
   groupKey(text: string): string;
-  /** Equality of two single characters, as LIKE compares them one by one. */
+  /** Returns whether two single characters are equal, which is how LIKE compares. */
   equalCharacters(left: string, right: string): boolean;
 }

@@ -1,11 +1,11 @@
 /**
- * The registry of collations: every name and number of MySQL's, each with its order.
+ * The registry of all MySQL collations, by name and by id.
  *
- * Exact orders, from weights read off a real server: all `_bin`, `binary`, the one-byte sets, utf8mb3/utf8mb4_general_ci
- * (also for ucs2, utf16, utf32), utf8mb4_unicode_ci (UCA 4.0.0), utf8mb4_0900_ai_ci, _as_ci and _as_cs (UCA 9.0.0).
- * The Unicode collations of single languages are tailored (`tailored-order.ts`), but for Japanese and Chinese. Columns from
- * before that sort as the root collation of their family, because their keys do: see `stored`. `_ci` of the East Asian
- * multi-byte sets folds case and compares encoded bytes.
+ * These orders are exact, with weights taken from a real server: all `_bin` collations, `binary`, the single-byte
+ * character sets, `_general_ci` of the Unicode character sets, utf8mb4_unicode_ci (UCA 4.0.0), and utf8mb4_0900_ai_ci,
+ * _as_ci and _as_cs (UCA 9.0.0). Language-specific Unicode collations are tailored (`tailored-order.ts`), except for
+ * Japanese and Chinese. Columns created before tailorings were supported keep the root order; see `Collation.stored`.
+ * The `_ci` collations of East Asian multi-byte sets fold case and compare encoded bytes.
  */
 
 import { defined } from '../../base/index.ts';
@@ -59,7 +59,7 @@ const unicodeRoot: WeightedOrderOptions = {
   padSpace: true,
   weightBytes: 2,
 };
-/** UCA 5.2.0 is kept as what differs from 4.0.0, which knows no characters beyond the basic plane. */
+/** UCA 5.2.0 is stored as its differences from 4.0.0, which has no characters outside the Basic Multilingual Plane. */
 const unicode520Root: WeightedOrderOptions = {
   ...unicodeRoot,
   levels: [(codePoint) => (codePoint > 0xffff ? implicitWeights(codePoint) : unicodeCi.of(codePoint))],
@@ -90,7 +90,7 @@ function singleByteOrder(
   return weightedOrder({ levels: [(codePoint) => weights.get(codePoint) ?? missing], padSpace, weightBytes: 1 });
 }
 
-/** latin1_german2_ci, the order of phone books: what it has otherwise than latin1_german1_ci. */
+/** The weights in which latin1_german2_ci (phone book order) differs from latin1_german1_ci. */
 const PHONE_BOOK = {
   äÄ: [0x41, 0x45],
   öÖ: [0x4f, 0x45],
@@ -104,7 +104,7 @@ const PHONE_BOOK = {
 
 const unicodeCharsets = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
-/** Levels of a collation of the 0900 family. */
+/** Returns the number of comparison levels of a collation in the 0900 family. */
 function levelsOf(name: string): number {
   return name.endsWith('_as_cs') ? 3 : name.endsWith('_as_ci') ? 2 : 1;
 }
@@ -113,7 +113,7 @@ function hasOwnOrder(name: string, charset: string): boolean {
   return name === 'latin1_german2_ci' || (unicodeCharsets.has(charset) && findTailoring(name) !== undefined);
 }
 
-/** The order of a single language. */
+/** Returns the order of a language-specific collation. */
 function languageOrder(name: string, charset: Charset): WeightedOrder {
   const tailoring = unicodeCharsets.has(charset.name) ? findTailoring(name) : undefined;
   if (tailoring === undefined) {
@@ -144,7 +144,7 @@ function makeCollation(row: (typeof collationRows)[number]): Collation {
   return Object.assign(own, { stored: root });
 }
 
-/** The order is made at first use. */
+/** Creates a collation whose order is built on first use. */
 function describe(
   [name, charsetName, id, isDefault, sortLength, padSpace]: (typeof collationRows)[number],
   make: () => WeightedOrder,
@@ -186,7 +186,7 @@ function required(name: string): Collation {
   return collation;
 }
 
-/** The collation as columns had it that were made before the orders of single languages. */
+/** Returns the variant of the collation that columns use if they were created before tailorings were supported. */
 export function storedCollation(collation: Collation): Collation {
   return collation.stored ?? collation;
 }
@@ -195,13 +195,14 @@ export function storedCollation(collation: Collation): Collation {
 export const defaultCollation = required('utf8mb4_0900_ai_ci');
 export const binaryCollation = required('binary');
 
-/** In the order of their numbers. */
+/** Returns all collations, ordered by id. */
 export function allCollations(): readonly Collation[] {
   return collations;
 }
 
 /**
- * By MySQL's name in any case (`utf8_…` is utf8mb3_…), or by number. Undefined for unknown ones (error 1273 at the caller).
+ * Looks up a collation by id or by name, ignoring case; `utf8_…` means utf8mb3_…. Returns undefined for an unknown one,
+ * for which the caller raises error 1273.
  */
 export function findCollation(nameOrId: string | number): Collation | undefined {
   if (typeof nameOrId === 'number') return byId.get(nameOrId);

@@ -1,7 +1,9 @@
 /**
- * Codes of a character set for which Unicode has no character. MySQL keeps them, so text has characters of the last two
- * planes in their place, which are for private use: U+F0000 + code, and U+100000 + code for the three bytes of EUC-JP that
- * begin with 8F. In every other character set they are question marks.
+ * Round-trips codes of a character set that have no Unicode mapping, which MySQL stores unchanged.
+ *
+ * In strings they are represented by characters of the two private use planes: U+F0000 + code, or U+100000 + code for
+ * the three-byte EUC-JP codes that begin with 0x8F. Conversion to any other character set turns them into question
+ * marks.
  */
 
 import type { Charset } from './collation.ts';
@@ -16,7 +18,7 @@ const QUESTION_MARK = Buffer.from('?');
 
 type Ranges = readonly (readonly [number, number])[];
 
-/** Bytes that begin and end characters of two. */
+/** The valid lead and trail bytes of two-byte characters. */
 const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> = {
   big5: [[[0xa1, 0xf9]], [[0x40, 0x7e], [0xa1, 0xfe]]], // biome-ignore format: one line a character set
   cp932: [[[0x81, 0x9f], [0xe0, 0xfc]], [[0x40, 0x7e], [0x80, 0xfc]]], // biome-ignore format: one line a character set
@@ -28,7 +30,10 @@ const PAIRS: Readonly<Record<string, readonly [heads: Ranges, tails: Ranges]>> =
   ujis: [[[0xa1, 0xfe]], [[0xa1, 0xfe]]],
 };
 
-/** What others take for the characters of NEC and IBM is nothing in ujis; two of its codes would be one character. */
+/**
+ * The lead bytes of the NEC and IBM extensions, which ujis does not map. Decoding them would give two codes the same
+ * character.
+ */
 const UNKNOWN_HEADS: Readonly<Record<string, readonly number[]>> = { ujis: [0xad, 0xf9, 0xfa, 0xfb, 0xfc] };
 
 function isIn(ranges: Ranges, byte: number | undefined): boolean {
@@ -39,12 +44,12 @@ export function ownCharacter(code: number): string {
   return String.fromCodePoint(PLANE + code);
 }
 
-/** As other character sets have the text. */
+/** Replaces unmapped codes with '?', as conversion to another character set does. */
 export function withoutOwnCodes(text: string): string {
   return OWN_CODES.test(text) ? text.replaceAll(new RegExp(OWN_CODES, 'gu'), '?') : text;
 }
 
-/** `known` with all well-formed codes of the character set. */
+/** Extends the codec `known` to all well-formed codes of the character set. */
 export function withOwnCodes(name: string, known: Codec): Codec {
   const pairs = PAIRS[name];
   if (pairs === undefined) return known;
@@ -52,7 +57,7 @@ export function withOwnCodes(name: string, known: Codec): Codec {
   const unknownHeads = UNKNOWN_HEADS[name] ?? [];
   const hasThree = name === 'ujis' || name === 'eucjpms';
 
-  /** Undefined for what is no character. */
+  /** Returns undefined if the bytes are not a well-formed code. */
   const ownCodeAt = (bytes: Uint8Array, at: number): { readonly text: string; readonly width: number } | undefined => {
     const [head, second, third] = [bytes[at] as number, bytes[at + 1], bytes[at + 2]];
     if (isIn(heads, head) && isIn(tails, second))

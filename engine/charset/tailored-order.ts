@@ -1,6 +1,9 @@
 /**
- * The orders of single languages: the root collation of their family with other weights for some letters, and letters that
- * sort as one. Before comparing, each of those becomes a lone surrogate, which no text holds, with weights of its own.
+ * Tailoring for language-specific collations: the root collation of the family, with other weights for some letters and
+ * with contractions (several letters that sort as one).
+ *
+ * Before a comparison, each contraction is replaced by a lone surrogate, which cannot occur in valid text and has its
+ * own weights.
  */
 
 import { type Tailoring, tailorings } from './data/tailorings.ts';
@@ -9,7 +12,7 @@ import { type WeightedOrder, type WeightedOrderOptions, weightedOrder } from './
 
 const FIRST_SURROGATE = 0xd800;
 
-/** By a collation's name: `utf8mb3_swedish_ci`, `utf8mb4_sv_0900_as_cs`. */
+/** Looks up a tailoring by collation name, such as `utf8mb3_swedish_ci` or `utf8mb4_sv_0900_as_cs`. */
 export function findTailoring(name: string): Tailoring | undefined {
   const key = name.replace(/^[^_]+_/, '').replace(/_0900_.*$/, '_0900');
   const found = Object.hasOwn(tailorings, key) ? tailorings[key] : undefined;

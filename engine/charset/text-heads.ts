@@ -1,20 +1,22 @@
 /**
- * The beginning of a text as one number, for sorting: where two heads differ the texts are in the same order, where they are
- * equal the texts have to be compared. A head is six digits, one per weight; digits are the ranks of the weights among those
- * of ASCII characters, so that a character between two of them gets a digit between theirs and ends the head.
+ * Abbreviated sort keys ("heads"), which encode the start of a string as one number. If two heads differ, the strings
+ * have the same order. If they are equal, the strings must be compared in full.
+ *
+ * A head has six digits, one for each weight. A digit is the rank of the weight among the weights of ASCII characters.
+ * Any other weight gets a digit between those of its neighbors and ends the head.
  */
 
 import { lowerBound } from '../../base/index.ts';
 import type { Weights } from './weight-table.ts';
 
-/** `from`: characters at the beginning that all texts share and that are left out; ASCII only. */
+/** `from` is the length of an ASCII prefix that all strings share and that is skipped. */
 export type TextHead = (text: string, from: number) => number;
 
 const DIGITS = 6;
 const SPACE = 0x20;
 const ASCII = 128;
 
-/** Of orders that compare the weights of characters one by one, whatever stands beside them. */
+/** Returns the head function for a collation in which a character's weights do not depend on its neighbors. */
 export function weightedHead(weightsOf: (codePoint: number) => Weights, padSpace: boolean): TextHead {
   let ranks: Ranks | undefined;
   return (text, from) => {
@@ -24,9 +26,12 @@ export function weightedHead(weightsOf: (codePoint: number) => Weights, padSpace
 }
 
 class Ranks {
-  /** Distinct weights of ASCII characters, ascending. Their digits are 1, 3, 5 …; 0 is the end of a text. */
+  /**
+   * The distinct weights of ASCII characters, ascending. Their digits are 1, 3, 5 and so on; 0 marks the end of a
+   * string.
+   */
   readonly #weights: readonly number[];
-  /** Digit of each ASCII character; −1 where it has not exactly one weight. */
+  /** The digit of each ASCII character, or −1 if it does not have exactly one weight. */
   readonly #digits = new Int32Array(ASCII).fill(-1);
   readonly #base: number;
   readonly #end: number;
@@ -43,7 +48,7 @@ class Ranks {
     this.#end = padSpace ? (this.#digits[SPACE] as number) : 0;
   }
 
-  /** Even for a weight that no ASCII character has. */
+  /** Returns an even digit for a weight that no ASCII character has. */
   #digitOf(weight: number): number {
     const low = lowerBound(this.#weights, weight);
     return this.#weights[low] === weight ? 2 * low + 1 : 2 * low;
@@ -83,7 +88,7 @@ class Ranks {
   }
 }
 
-/** Of orders by code point or byte: characters below `exact` have digits of their own. */
+/** Returns the head function for ordering by code point or byte. Each character below `exact` has its own digit. */
 export function plainHead(exact: 128 | 256, padSpace: boolean): TextHead {
   const base = exact + 2;
   const end = padSpace ? SPACE + 1 : 0;

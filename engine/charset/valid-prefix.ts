@@ -1,8 +1,8 @@
-/** How far bytes are text of a character set, for what is said about the rest. */
+/** Locates and formats invalid bytes for messages such as "Incorrect string value". */
 
 import type { Charset } from './collation.ts';
 
-/** The number of bytes before the first sequence that is no character of the set. */
+/** Returns the number of bytes before the first sequence that is invalid in the character set. */
 export function validPrefixBytes(charset: Charset, bytes: Uint8Array): number {
   let at = 0;
   let step = Math.max(bytes.length, charset.maxBytes);
@@ -15,7 +15,7 @@ export function validPrefixBytes(charset: Charset, bytes: Uint8Array): number {
   return at;
 }
 
-/** The end of the last character that ends shortly before `limit`; `from` where the bytes between are no text. */
+/** Returns the last character boundary close to `limit`, or `from` if the bytes in between are invalid. */
 function lastBoundary(charset: Charset, bytes: Uint8Array, from: number, limit: number): number {
   const first = Math.max(from + 1, limit - charset.maxBytes + 1);
   for (let end = limit; end >= first; end--) {
@@ -27,7 +27,7 @@ function lastBoundary(charset: Charset, bytes: Uint8Array, from: number, limit: 
 /** How many bytes of a bad string MySQL shows: \xF0\x9F\x90\x9F… */
 const SHOWN_BYTES = 6;
 
-/** What is no text, as messages tell it. */
+/** Formats invalid bytes as MySQL's messages do. */
 export function shownBytes(bytes: Uint8Array): string {
   let shown = '';
   for (const byte of bytes.subarray(0, SHOWN_BYTES)) {

@@ -1,13 +1,15 @@
 /**
- * Collation weights of all code points, decoded from the compact runs that scripts/collations/make-tables.mjs writes.
+ * The collation weights of all code points, decoded from the run-length encoding that
+ * scripts/collations/make-tables.mjs writes.
  *
- * Runs: gap from the end of the last run, count, number of weights, z(step of the last weight), the weights, the first
- * as z(difference to the last run's first). Code points outside all runs have computed weights: the collation's rule.
+ * Each run is a sequence of varints: the gap after the previous run, the number of code points, the number of weights,
+ * the increment of the last weight (zigzag), and the weights. The first weight is a zigzag difference from that of the
+ * previous run. Code points outside all runs get weights computed by the collation's rule.
  */
 
 import { partitionPoint } from '../../base/index.ts';
 
-/** Weights of one code point: none for characters the collation ignores. */
+/** The weights of one code point. Ignorable characters have none. */
 export type Weights = readonly number[];
 
 interface Run {
@@ -55,16 +57,16 @@ export function implicitWeights(codePoint: number): Weights {
 
 export interface WeightTableOptions {
   readonly computed: (codePoint: number) => Weights;
-  /** Hangul syllables weigh what their jamo weigh. */
+  /** Whether Hangul syllables take the weights of their jamo. */
   readonly decomposeHangul: boolean;
 }
 
 export class WeightTable {
   readonly #options: WeightTableOptions;
-  /** Decoded as far as they are needed: all of them take ten milliseconds. */
+  /** The runs are decoded lazily, because decoding all of them takes about 10 ms. */
   readonly #runs: Run[] = [];
   readonly #undecoded: Iterator<Run, undefined>;
-  /** Weights of code points below 0x180, which most text is made of. */
+  /** A cache for the code points below 0x180, which make up most text. */
   readonly #common: (Weights | undefined)[] = new Array(0x180).fill(undefined);
 
   constructor(base64: string, options: WeightTableOptions) {

@@ -1,7 +1,8 @@
 /**
- * Comparison and sort keys by weights: the code behind every collation that is not plain bytes.
+ * Comparison and sort keys for every collation that uses weights.
  *
- * ASCII text takes a fast path: one weight per character from a 128-entry table, no allocation while comparing.
+ * ASCII text takes a fast path, with one weight per character from a 128-entry table and no allocation during a
+ * comparison.
  */
 
 import { TextBuilder } from '../../base/index.ts';
@@ -13,16 +14,16 @@ export interface WeightedOrderOptions {
   readonly levels: readonly ((codePoint: number) => Weights)[];
   /** Trailing spaces do not count: the shorter text is compared as if padded with spaces. */
   readonly padSpace: boolean;
-  /** Bytes of one weight in sort keys. */
+  /** The size of one weight in a sort key, in bytes. */
   readonly weightBytes: 1 | 2;
 }
 
 export interface WeightedOrder {
   compare(left: string, right: string): number;
   sortKey(text: string): string;
-  /** As of Collation; undefined for orders without a table of ASCII weights. */
+  /** See `Collation.groupKey`. Undefined for orders without a table of ASCII weights. */
   readonly groupKeys?: GroupKeys | undefined;
-  /** As of Collation. */
+  /** See `Collation.head`. */
   readonly head?: TextHead | undefined;
 }
 
@@ -33,14 +34,14 @@ export interface GroupKeys {
 
 const SPACE = 0x20;
 
-/** `text` without the spaces at its end. */
+/** Removes trailing spaces. */
 export function trimEndSpaces(text: string): string {
   let end = text.length;
   while (end > 0 && text.charCodeAt(end - 1) === SPACE) end--;
   return end === text.length ? text : text.slice(0, end);
 }
 
-/** Walks the weights of one level of a text. */
+/** Iterates over the weights of a string at one level. */
 class WeightCursor {
   readonly #text: string;
   readonly #weightsOf: (codePoint: number) => Weights;
@@ -53,7 +54,7 @@ class WeightCursor {
     this.#weightsOf = weightsOf;
   }
 
-  /** The next weight, -1 at the end. */
+  /** Returns the next weight, or -1 at the end. */
   next(): number {
     while (this.#pendingAt >= this.#pending.length) {
       if (this.#at >= this.#text.length) return -1;
@@ -79,12 +80,12 @@ function compareLevel(left: string, right: string, weightsOf: (codePoint: number
   }
 }
 
-/** Bytes of keys under construction, up to this many; building in here is synchronous and leaves nothing behind. */
+/** The size of the scratch buffer for building keys. It can be shared because key building is synchronous. */
 const SCRATCH_BYTES = 4096;
 const scratch = Buffer.alloc(SCRATCH_BYTES);
-/** From here on writing bytes and turning them into a string at once beats appending strings. */
+/** From this length on, writing bytes and converting them once is faster than string concatenation. */
 const LONG_TEXT = 8;
-/** Starts a weight in a group key that no ASCII character has; the weight follows as one code unit. */
+/** In a group key, this prefix marks a weight that no ASCII character has. The weight follows as one code unit. */
 const OTHER_WEIGHT = '\x80';
 
 function encodeWeight(weight: number, bytes: 1 | 2): string {
@@ -96,7 +97,7 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
   const [primary = () => []] = levels;
   const isSingleLevel = levels.length === 1;
   const padWeights = levels.map((weightsOf) => (padSpace ? (weightsOf(SPACE)[0] ?? -1) : -1));
-  /** Weight of each ASCII character; -1 where it is not exactly one. Filled at first use. */
+  /** The weight of each ASCII character, or -1 if it does not have exactly one. Filled on first use. */
   let ascii: Int32Array | undefined;
   let asciiKeys: string[] = [];
 
@@ -186,11 +187,13 @@ export function weightedOrder(options: WeightedOrderOptions): WeightedOrder {
 }
 
 /**
- * Group keys of a single level: each weight is told by the last ASCII character that has it, so that lower-case ASCII
- * text is its own key.
+ * Builds the group keys of a single-level collation. Each weight is represented by the last ASCII character that has
+ * it, so lowercase ASCII text is its own key.
  */
 function groupKeysOf(weightsOf: (codePoint: number) => Weights, padSpace: boolean): GroupKeys {
-  /** Per ASCII character the one that stands for its weight; -1 where it has not exactly one weight. */
+  /**
+   * For each ASCII character, the character that represents its weight, or -1 if it does not have exactly one weight.
+   */
   const standIns = new Int16Array(128).fill(-1);
   const standInOf = new Map<number, number>();
   let isFilled = false;

@@ -1,9 +1,10 @@
 /**
- * Batches as bytes, for rows that go to disk for a while. Read by the process that wrote them only: the byte order is the
- * machine's, and nothing says which version wrote it.
+ * Serializes batches for spilling to disk. Only the process that wrote them reads them, so the format uses native byte
+ * order and has no version.
  *
- * `u32 rows ‖ u32 columns ‖ columns`. A column is a list of sections (`u32 length ‖ 4 bytes ‖ contents`, filled up to whole
- * eight bytes), the first of which names its form. Values come back as they were: scales of decimals, −0, half surrogates.
+ * The layout is `u32 rows ‖ u32 columns ‖ columns`. A column is a list of sections (`u32 length ‖ 4 unused bytes ‖
+ * contents`, padded to a multiple of eight bytes), and its first section names its encoding. Values round-trip exactly,
+ * including decimal scales, −0 and lone surrogates.
  */
 
 import { assert, defined } from '../../base/index.ts';
@@ -18,7 +19,7 @@ import { decodeJson, encodeJson } from './json-binary.ts';
 
 const HEADER = 8;
 
-/** Forms of columns. */
+/** The column encodings. */
 const NULLS = 0;
 const INT32 = 1;
 const FLOAT64 = 2;
@@ -107,7 +108,7 @@ export function encodeBatch(batch: Batch): Uint8Array {
   return writer.finish(batch.length, batch.columns.length);
 }
 
-/** `types`: of the batch that was encoded. */
+/** `types` must be the column types of the encoded batch. */
 export function decodeBatch(bytes: Uint8Array, types: readonly FieldType[]): Batch {
   const reader = new SectionReader(bytes);
   const length = reader.rows;
@@ -177,7 +178,7 @@ function encodeNumbers(values: readonly (number | bigint | null)[], writer: Sect
       hasNull = true;
     } else if (typeof value === 'bigint') form = INTEGERS;
     else {
-      assert(typeof value === 'number', 'values have the form of their type');
+      assert(typeof value === 'number', 'a numeric column must hold numbers');
       if (form === INT32 && !Object.is(value | 0, value)) form = FLOAT64;
     }
   }
@@ -192,7 +193,7 @@ function encodeNumbers(values: readonly (number | bigint | null)[], writer: Sect
   writer.section(numbers);
 }
 
-/** 64 bits each; a flag says that they are without a sign. */
+/** Writes 64 bits for each value, and a flag for unsigned values above the signed range. */
 function encodeIntegers(values: readonly (number | bigint | null)[], writer: SectionWriter): void {
   const bits = new BigInt64Array(values.length);
   const isLarge = new Uint8Array(values.length);
@@ -213,7 +214,7 @@ function decodeNumbers(reader: SectionReader, form: number): Datum[] {
   return result;
 }
 
-/** `Array.from` goes through an iterator, and takes ten times as long. */
+/** `Array.from` would use an iterator and take ten times as long. */
 function listOf(numbers: Int32Array | Float64Array): Datum[] {
   const list = new Array<Datum>(numbers.length);
   for (let i = 0; i < numbers.length; i++) list[i] = numbers[i]!;
@@ -227,11 +228,11 @@ function decodeIntegers(reader: SectionReader): Datum[] {
   return Array.from(bits, (value, i) => canonicalInt(isLarge[i] === 1 ? BigInt.asUintN(64, value) : value));
 }
 
-/* ------------------------------------------------------------------ texts and bytes */
+/* ------------------------------------------------------------------ strings and bytes */
 
 const TWO_BYTE_CHARACTER = /[^\u0000-\u00ff]/;
 
-/** Longer texts are cut out by themselves: a part of a long string would keep all of it in memory. */
+/** Longer strings are decoded individually, because in V8 a longer substring keeps its whole parent string alive. */
 const MAX_COPIED_CHARACTERS = 12;
 
 function encodeTexts(values: readonly (string | null)[], writer: SectionWriter): void {

@@ -1,16 +1,18 @@
 /**
- * MySQL's binary decimal (decimal2bin): the integer digits from the right in groups of nine, the fraction digits from
- * the left in groups of nine, four bytes each; a shorter outer group takes as few bytes as its digits need. The top bit
- * is inverted, negative values are inverted altogether, so that values of one DECIMAL(p,s) order like their bytes.
+ * MySQL's binary DECIMAL format (decimal2bin). Digits are packed in groups of nine, counted outwards from the decimal
+ * point, with four bytes per group. A shorter outer group takes only the bytes that it needs.
+ *
+ * The top bit is inverted, and negative values have all bits inverted, so that values of the same DECIMAL(p,s) type
+ * sort in byte order.
  */
 
 import { canonicalInt } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
 
 const GROUP = 9;
-/** So many digits are a safe number. */
+/** A number with this many digits is always a safe integer. */
 const SAFE_DIGITS = 15;
-/** Bytes of a group of 0–9 digits. */
+/** The size in bytes of a group of 0 to 9 digits. */
 export const DECIMAL_GROUP_BYTES = [0, 1, 1, 2, 2, 3, 3, 4, 4, 4] as const;
 const POWERS = Array.from({ length: 10 }, (_, i) => 10 ** i);
 
@@ -49,14 +51,14 @@ export function encodeDecimalBinary(value: Decimal, precision: number, scale: nu
   return encoded;
 }
 
-/** As `decodeDecimalBinary`, for the bytes of rows: most values of a table are short, and come by the thousand. */
+/** A faster `decodeDecimalBinary` for table scans, where most values fit into a safe integer. */
 export function readDecimal(bytes: Uint8Array, at: number, precision: number, scale: number): Decimal {
   if (precision > SAFE_DIGITS) return decodeDecimalBinary((index) => bytes[index] as number, at, precision, scale);
   const mask = ((bytes[at] as number) & 0x80) === 0 ? 0xff : 0;
   const integer = precision - scale;
   let value = 0;
   let position = at;
-  // One group of nine at most lies on either side.
+  // There is at most one full group of nine digits on each side of the point.
   for (let group = 0; group < 4; group++) {
     const digits =
       group === 0 ? integer % GROUP : group === 3 ? scale % GROUP : digitsOfNine(group === 1 ? integer : scale);
@@ -75,7 +77,7 @@ function digitsOfNine(digits: number): number {
   return digits >= GROUP ? GROUP : 0;
 }
 
-/** Anything that answers the byte at an index: a Uint8Array or a binary string behind a function. */
+/** Returns the byte at an index, which lets the decoder read both a Uint8Array and a binary string. */
 export type ByteAt = (index: number) => number;
 
 /** Reads a value of DECIMAL(precision, scale) at `at`; it takes `decimalBinarySize(precision, scale)` bytes. */

@@ -1,6 +1,6 @@
 /**
- * Pairs with one value, whose keys have one length, begin alike and rise: the entries of an index over integers. They get from the
- * sort to the store's log as bytes, without a string or an object for each.
+ * A fixed-width key batch: ascending keys of equal length that share a prefix and one value, such as the entries of an
+ * index on integers. It passes from the sort to the Raft log as bytes, without a string or an object for each key.
  */
 
 import { assert, type Key, type KvPair, readBinary, viewOf } from '../../base/index.ts';
@@ -8,9 +8,9 @@ import { assert, type Key, type KvPair, readBinary, viewOf } from '../../base/in
 export class EvenPairs {
   readonly count: number;
   readonly prefix: Key;
-  /** What follows the prefix in each key, one behind the other. */
+  /** The key suffixes after the prefix, concatenated. */
   readonly tails: Uint8Array;
-  /** Of one of them; four at least. */
+  /** The length of one suffix, which is at least four bytes. */
   readonly tailBytes: number;
   readonly value: Uint8Array;
 
@@ -20,7 +20,10 @@ export class EvenPairs {
     this.tails = tails;
     this.tailBytes = tailBytes;
     this.value = value;
-    assert(this.count >= 1 && areRising(viewOf(tails), tailBytes), 'there are pairs, and their keys rise');
+    assert(
+      this.count >= 1 && areRising(viewOf(tails), tailBytes),
+      'a fixed-width batch must be non-empty and have ascending keys',
+    );
   }
 
   get first(): Key {
@@ -41,7 +44,10 @@ export class EvenPairs {
   }
 }
 
-/** Four bytes at a time; the last four may overlap those before, which are equal. */
+/**
+ * Returns whether the suffixes strictly ascend. It compares four bytes at a time; the last word may overlap bytes that
+ * already compared equal.
+ */
 function areRising(tails: DataView, tailBytes: number): boolean {
   for (let start = tailBytes, end = tails.byteLength; start < end; start += tailBytes) {
     const last = start + tailBytes - 4;

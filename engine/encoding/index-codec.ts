@@ -1,9 +1,9 @@
 /**
- * Entries of one secondary index, TiDB's layout.
+ * Encodes and decodes the entries of a secondary index in TiDB's layout.
  *
- * Key: `t` table-id `_i` index-id, then one part per column; a non-unique index, or a unique one with a NULL among the
- * values, ends in the row's handle. Value: the handle of a unique entry, and the original texts of columns whose key
- * part cannot be read back ("restored data", a row of format v2 inside the value).
+ * The key is `t` table-id `_i` index-id, followed by one part for each column. In a non-unique index, or if a value is
+ * NULL, the row's handle is appended. The value holds the handle of a unique entry, and the original strings of columns
+ * that cannot be recovered from their sort keys ("restored data", stored as a row in format v2).
  */
 
 import { AssertionError, assert, type Key } from '../../base/index.ts';
@@ -25,16 +25,16 @@ import { timestampFromUtc, timestampToUtc } from './time-zone-shift.ts';
 const VERSION_FLAG = 125;
 const COMMON_HANDLE_FLAG = 127;
 const CLUSTERED_VERSION = 1;
-/** Values with options are padded to this length, so that no reader takes them for a bare handle. */
+/** Values with options are padded to this length, so that they cannot be mistaken for a bare handle. */
 const MIN_VALUE_BYTES = 10;
 const HANDLE_BYTES = 8;
-/** Value of an entry that says nothing beyond its key. */
+/** The value of an entry whose key holds all its information. */
 const BARE_VALUE = Buffer.of(0x30);
 
 export interface IndexEntry {
   readonly key: Key;
   readonly value: Buffer;
-  /** True when the key alone tells the entry apart: finding another row's entry under it is a duplicate. */
+  /** Whether the key must be unique, so that another row's entry under the same key is a duplicate. */
   readonly distinct: boolean;
 }
 
@@ -44,7 +44,7 @@ export class IndexCodec {
   readonly prefix: Key;
   readonly #table: TableInfo;
   readonly #columns: readonly ColumnInfo[];
-  /** Columns whose text is stored in the value, and their encoder; none when no column needs it. */
+  /** The columns that are stored as restored data in the value, and their encoder. Empty if no column needs it. */
   readonly #restored: readonly ColumnInfo[];
   readonly #restoredEncoder: RowEncoder | undefined;
   readonly #integerKeys: IntegerKeys | undefined;
@@ -63,12 +63,12 @@ export class IndexCodec {
     this.#restoredEncoder = this.#restored.length > 0 ? RowEncoder.ofTableRows(this.#restored) : undefined;
   }
 
-  /** The table columns that an entry is made of, beside the handle. */
+  /** The table columns that an entry depends on, apart from the handle. */
   get columnOffsets(): readonly number[] {
     return [...new Set([...this.#columns, ...this.#restored].map(({ offset }) => offset))];
   }
 
-  /** The entry of a row; `row[i]` is the value of table column i. */
+  /** Returns the index entry of a row. `row[i]` is the value of table column i. */
   encode(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {
     const key = this.#integerKeys?.keyOf(row, handle);
     if (key === undefined) return this.#encodeParts(row, handle, zone);
@@ -77,8 +77,8 @@ export class IndexCodec {
   }
 
   /**
-   * The entries of rows that come in their order, with the columns of the index and the handle as a number behind them. Undefined
-   * unless the index is not unique and these are all numbers.
+   * Encodes a batch that is in index order and holds the index columns followed by the integer handle. Returns
+   * undefined if the index is unique or a value is not a number.
    */
   encodeEvenly({ columns, length }: Batch): EvenPairs | undefined {
     if (this.index.unique) return undefined;
@@ -97,7 +97,7 @@ export class IndexCodec {
     return { key: key as Key, value: this.#value(row, handle, distinct, zone), distinct };
   }
 
-  /** The key of the entry alone, for deletes. */
+  /** Returns only the key of the entry, for deletes. */
   encodeKey(row: readonly Datum[], handle: Handle, zone: TimeZone): Key {
     const key = this.#integerKeys?.keyOf(row, handle);
     if (key !== undefined) return key;
@@ -106,26 +106,26 @@ export class IndexCodec {
     return (parts.key + handleInIndexKey(handle, this.#table.isCommonHandle)) as Key;
   }
 
-  /** The key up to and with the given values of the leading columns: where their entries start. */
+  /** Returns the key prefix of the entries with the given values in their leading columns. */
   encodePrefix(values: readonly Datum[], zone: TimeZone): Key {
     let key: string = this.prefix;
     for (let i = 0; i < values.length; i++) key += this.#part(i, values[i] ?? null, zone);
     return key as Key;
   }
 
-  /** The key bytes of one value of index column `position`, for the ends of ranges. */
+  /** Encodes one value of the index column `position`, for a range bound. */
   encodeColumn(position: number, value: Datum, zone: TimeZone): string {
     return this.#part(position, value, zone);
   }
 
-  /** The handle of an entry, from its value or the end of its key. */
+  /** Returns the handle of an entry, from its value or from the end of its key. */
   decodeHandle(key: Key, value: Uint8Array): Handle {
     return this.#handleInValue(value) ?? this.#handleInKey(key);
   }
 
   /**
-   * Values of the index columns, in index order; prefix columns answer the prefix. Texts that the key does not tell and
-   * the value does not hold cannot occur in entries written by `encode`. `count`: only so many leading ones.
+   * Returns the values of the first `count` index columns. A prefix column yields only its prefix. Every string written
+   * by `encode` can be recovered from either the key or the value.
    */
   decode(key: Key, value: Uint8Array, zone: TimeZone, count = this.#columns.length): Datum[] {
     const values: Datum[] = [];
@@ -159,7 +159,7 @@ export class IndexCodec {
   #part(position: number, value: Datum, zone: TimeZone): string {
     const part = this.index.columns[position];
     const { type } = this.#columns[position] as ColumnInfo;
-    assert(part !== undefined, 'the index has so many columns');
+    assert(part !== undefined, 'the position must be that of an index column');
     const stored =
       value !== null && type.name === 'timestamp'
         ? timestampToUtc(value as DateTime, zone)
@@ -209,13 +209,16 @@ export class IndexCodec {
 
   #decoder: RowDecoder | undefined;
   #restoredDecoder(): RowDecoder {
-    // Restored data repeats columns that are otherwise told by the handle, so it is read as a row without one.
+    // Restored data may repeat columns of the handle, so it is decoded as a row of a table without a clustered key.
     this.#decoder ??= new RowDecoder({ ...this.#table, isCommonHandle: false, pkIsHandle: false }, this.#restored);
     return this.#decoder;
   }
 }
 
-/** Clustered tables restore only what needs it, the handle's columns too; others restore the whole index row. */
+/**
+ * Returns the columns to store as restored data. A clustered table stores only those that need it, including handle
+ * columns. Other tables store all index columns if any needs it.
+ */
 function restoredColumns(table: TableInfo, index: IndexInfo, columns: readonly ColumnInfo[]): readonly ColumnInfo[] {
   const own = columns.filter((column) => needsRestoredData(column.type));
   if (!table.isCommonHandle) return own.length > 0 ? [...new Set(columns)] : [];
@@ -254,7 +257,10 @@ function fromKey(value: Datum, type: FieldType, zone: TimeZone): Datum {
   return value !== null && type.name === 'timestamp' ? timestampFromUtc(value as DateTime, zone) : value;
 }
 
-/** A string cut to the characters, or bytes cut to the bytes, of a prefix index; −1 keeps all. */
+/**
+ * Truncates a value to the length of a prefix index: characters for a string, bytes for a binary value. A length of −1
+ * keeps it whole.
+ */
 export function truncateToPrefix(value: Datum, type: FieldType, prefixLength: number): Datum {
   if (prefixLength < 0 || value === null) return value;
   if (type.class === 'bytes') return (value as Uint8Array).slice(0, prefixLength);
@@ -268,7 +274,7 @@ export function truncateToPrefix(value: Datum, type: FieldType, prefixLength: nu
   return text.slice(0, at);
 }
 
-/** The handle of a clustered table's row: its primary key columns, encoded. `row[i]` is table column i. */
+/** Returns the handle of a row in a clustered table, which is its encoded primary key. `row[i]` is table column i. */
 export function encodeCommonHandle(table: TableInfo, row: readonly Datum[], zone: TimeZone): Handle {
   const primary = table.indexes.find((index) => index.primary);
   assert(primary !== undefined, 'a clustered table has a primary key');
@@ -279,7 +285,9 @@ export function encodeCommonHandle(table: TableInfo, row: readonly Datum[], zone
   );
 }
 
-/** A common handle, or the start of one, from the values of the leading primary key columns; always ascending. */
+/**
+ * Encodes the leading primary key values as a common handle or a prefix of one. Handles are always in ascending order.
+ */
 export function encodeHandleValues(table: TableInfo, values: readonly Datum[], zone: TimeZone): Handle {
   const primary = table.indexes.find((index) => index.primary);
   let handle = '';

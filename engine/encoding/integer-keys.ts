@@ -1,6 +1,7 @@
 /**
- * Keys of an index over integers, in a table with integer handles. They have one length, so each is written over the one before and
- * becomes a string in one piece: put together from its parts it is seven strings, which V8 copies into an eighth at the first comparison.
+ * Fast key encoding for an index on integer columns in a table with integer handles. All keys have the same length, so
+ * each is written into one reused buffer and converted to a string once. Concatenating the parts would allocate about
+ * seven strings, plus a flattened copy at the first comparison.
  */
 
 import { type Key, keyToBytes, readBinary, viewOf } from '../../base/index.ts';
@@ -14,10 +15,10 @@ const TWO_32 = 2 ** 32;
 export class IntegerKeys {
   readonly #offsets: Int32Array;
   readonly #bytes: Uint8Array;
-  /** Behind the prefix. */
+  /** The key suffix, after the index prefix, in which all values are zero. */
   readonly #zeros: Uint8Array;
 
-  /** Undefined for other indexes. */
+  /** Returns undefined if the index does not qualify. */
   static of(table: TableInfo, index: IndexInfo, columns: readonly ColumnInfo[]): IntegerKeys | undefined {
     if (table.isCommonHandle || index.columns.some(({ descending }) => descending)) return undefined;
     if (columns.some(({ type }) => type.class !== 'int')) return undefined;
@@ -32,7 +33,10 @@ export class IntegerKeys {
     this.#zeros = this.#bytes.slice(INDEX_VALUES_START);
   }
 
-  /** Undefined unless all values lie between 0 and 2^31: only their last four bytes differ from those of 0. */
+  /**
+   * Returns undefined unless all values are from 0 to 2^31 − 1, whose encodings differ from zero's only in the last
+   * four bytes.
+   */
   keyOf(row: readonly Datum[], handle: Handle): Key | undefined {
     const bytes = this.#bytes;
     const offsets = this.#offsets;
@@ -51,7 +55,10 @@ export class IntegerKeys {
     return readBinary(bytes, 0, length) as Key;
   }
 
-  /** The keys of so many rows without their prefix, of a vector for each part. Undefined unless all values are numbers. */
+  /**
+   * Encodes `count` keys without their prefix, given one vector for each key part. Returns undefined unless all values
+   * are numbers.
+   */
   tailsOf(parts: readonly (readonly Datum[])[], count: number): Uint8Array | undefined {
     const tailBytes = this.#zeros.length;
     const tails = Buffer.allocUnsafeSlow(count * tailBytes).fill(this.#zeros);
@@ -62,7 +69,9 @@ export class IntegerKeys {
   }
 }
 
-/** Over zeros, whose first bit tells whether the type has a sign. False where a value is no number. */
+/**
+ * Overwrites encoded zeros, whose first bit shows whether the type is signed. Returns false if a value is not a number.
+ */
 function putParts(view: DataView, first: number, step: number, values: readonly Datum[]): boolean {
   const zero = view.getInt32(first);
   for (let at = first, end = view.byteLength, i = 0; at < end; at += step, i++) {

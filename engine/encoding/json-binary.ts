@@ -38,7 +38,10 @@ const KEY_ENTRY = 6;
 const VALUE_ENTRY = 5;
 const NANOS_PER_MICRO = 1000;
 
-/** Kept for the next value while it is small: a buffer of its own costs more than a document's encoding. */
+/**
+ * The writer is reused while it is smaller than this, because allocating a buffer costs more than encoding a typical
+ * document.
+ */
 const MAX_KEPT_BYTES = 1 << 20;
 let kept = new ByteWriter();
 
@@ -105,7 +108,7 @@ function writeLeaf(writer: ByteWriter, node: JsonTemporal | JsonOpaque): void {
   } else writer.u64le(node.value.toPacked());
 }
 
-/** The entries first; each gets its offset when what it points to is written. */
+/** Writes the entries first, and fills in each offset when its key or value is written. */
 function writeContainer(writer: ByteWriter, keys: readonly string[], values: readonly JsonNode[]): void {
   const start = writer.length;
   const keyEntries = start + CONTAINER_HEADER;
@@ -126,7 +129,7 @@ function writeContainer(writer: ByteWriter, keys: readonly string[], values: rea
   writer.setU32le(start + 4, writer.length - start);
 }
 
-/** The reader stands at its beginning, and anywhere afterwards. */
+/** The reader must be at the start of the payload. Its position afterwards is unspecified. */
 function decodePayload(reader: ByteReader, code: number): JsonNode {
   switch (code) {
     case LITERAL:
@@ -195,7 +198,7 @@ function decodeObject(reader: ByteReader): JsonNode {
   return members;
 }
 
-/** The value of an entry of the container at `start`. */
+/** Decodes the value of one entry of the container at `start`. */
 function decodeEntry(reader: ByteReader, start: number, entry: number): JsonNode {
   const code = reader.moveTo(entry).u8();
   const offset = reader.u32le();

@@ -1,7 +1,8 @@
 /**
- * JSON as MySQL's server stores it and its binlog carries it: a type byte and a value. Containers are
- * `count ‖ size ‖ [key entries] ‖ value entries ‖ [keys] ‖ values` with two-byte numbers, or four-byte ones when they
- * need more than 64 KiB; short scalars stand in the value entries themselves.
+ * Encodes JSON in MySQL's binary format, which the binlog uses: a type byte and a value.
+ *
+ * A container is `count ‖ size ‖ [key entries] ‖ value entries ‖ [keys] ‖ values`, with two-byte numbers, or four-byte
+ * numbers if it exceeds 64 KiB. Small scalars are inlined in their value entries.
  */
 
 import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
@@ -20,7 +21,7 @@ import { encodeDecimalBinary } from './decimal-binary.ts';
 
 const SMALL_OBJECT = 0;
 const SMALL_ARRAY = 2;
-/** Added to the small container's code. */
+/** Added to the type code of a small container to get that of a large one. */
 const LARGE = 1;
 const LITERAL = 4;
 const INT16 = 5;
@@ -40,12 +41,12 @@ const MAX_SMALL_SIZE = 0xffff;
 type Container = JsonArray | JsonObject;
 type Leaf = Exclude<JsonNode, Container>;
 
-/** The whole document: type byte and value. */
+/** Encodes a whole document: the type byte and the value. */
 export function encodeMysqlJson({ root }: Json): Buffer {
   return new DocumentWriter(root).bytes;
 }
 
-/** What a document takes in this form. */
+/** Returns the size of the encoded document in bytes. */
 export function mysqlJsonSize({ root }: Json): number {
   return 1 + measure(root, []);
 }
@@ -54,7 +55,10 @@ function isContainer(node: JsonNode): node is Container {
   return isJsonArray(node) || isJsonObject(node);
 }
 
-/** The bytes of a value without its type. `areLarge` gets the form of each container, in the order in which they begin. */
+/**
+ * Returns the size of a value without its type byte. Appends to `areLarge` whether each container needs the large
+ * format, in preorder.
+ */
 function measure(node: JsonNode, areLarge: boolean[]): number {
   if (!isContainer(node)) return leafSize(node);
   const place = areLarge.push(false) - 1;
@@ -75,7 +79,7 @@ function measure(node: JsonNode, areLarge: boolean[]): number {
   return headSize(keys, count, 4) + contents;
 }
 
-/** Whether a value stands in its entry; a container, which has no code yet, never does. */
+/** Returns whether a value is inlined in its entry. A container, whose `code` is undefined, never is. */
 function isInlined(code: number | undefined, isLarge: boolean): code is number {
   return code === LITERAL || code === INT16 || (isLarge && code === INT32);
 }
@@ -91,7 +95,7 @@ function leafCode(node: Leaf): number {
   if (typeof node !== 'bigint') return OPAQUE;
   if (node >= -0x8000n && node < 0x8000n) return INT16;
   if (node >= -0x8000_0000n && node < 0x8000_0000n) return INT32;
-  // What MySQL's parser reads beyond 32 bits is unsigned.
+  // MySQL's parser treats positive integers beyond 32 bits as unsigned.
   return node > 0xffff_ffffn ? UINT64 : INT64;
 }
 
@@ -103,14 +107,14 @@ function leafSize(node: Leaf): number {
   return code === INT16 ? 2 : code === INT32 ? 4 : 8;
 }
 
-/** With seven bits of the length in each byte in front of them. */
+/** Returns `bytes` plus the size of its varint length prefix. */
 function withLength(bytes: number): number {
   let size = bytes + 1;
   for (let rest = bytes >>> 7; rest > 0; rest >>>= 7) size++;
   return size;
 }
 
-/** Of those that may stand in their entry. */
+/** Returns the number that encodes a value that can be inlined. */
 function smallValueOf(node: Leaf): number {
   if (typeof node === 'bigint') return Number(node);
   return node === null ? LITERALS.null : node === true ? LITERALS.true : LITERALS.false;
@@ -127,7 +131,7 @@ class DocumentWriter {
     this.bytes[0] = this.#value(root);
   }
 
-  /** Answers its type. */
+  /** Writes a value and returns its type code. */
   #value(node: JsonNode): number {
     if (isContainer(node)) return this.#container(node);
     const code = leafCode(node);
@@ -181,7 +185,7 @@ class DocumentWriter {
     return length;
   }
 
-  /** Little-endian, negative ones with their sign in all bytes; answers where it ends. */
+  /** Writes a little-endian, sign-extended integer and returns the offset after it. */
   #put(at: number, value: number, size: number): number {
     for (let i = 0; i < size; i++) this.bytes[at + i] = value >> (8 * i);
     return at + size;
@@ -195,7 +199,10 @@ function opaqueOf(node: Decimal | JsonOpaque | JsonTemporal): Opaque {
   return node.kind === 'opaque' ? node : { fieldType: FIELD_TYPES[node.kind], bytes: temporalPayload(node) };
 }
 
-/** A digit stands in front of the point, as in MySQL's literals; what its columns and sums have beyond that is lost. */
+/**
+ * The precision includes at least one integer digit, as in MySQL's literals. The larger precision that MySQL keeps for
+ * columns and sums is not reproduced.
+ */
 function decimalPayload(value: Decimal): Uint8Array {
   const precision = Math.max(digitCount(value.coefficient), value.scale + 1);
   const binary = encodeDecimalBinary(value, precision, value.scale);

@@ -1,6 +1,6 @@
 /**
- * Reads JSON as MySQL's server stores it and its binlog carries it; the inverse of `json-mysql-binary.ts`. Bytes may come
- * from anywhere: offsets and depth are checked, and what is no document throws AssertionError.
+ * Decodes MySQL's binary JSON format; the inverse of `json-mysql-binary.ts`. The input is untrusted: offsets and depth
+ * are checked, and a malformed document throws AssertionError.
  */
 
 import { AssertionError, ByteReader } from '../../base/index.ts';
@@ -17,14 +17,14 @@ const TEMPORAL_KINDS: Readonly<Record<number, 'timestamp' | 'date' | 'time' | 'd
   12: 'datetime',
 };
 
-/** No bytes at all are the literal null. */
+/** An empty input is the JSON literal null. */
 export function decodeMysqlJson(bytes: Uint8Array): Json {
   return bytes.length === 0 ? Json.null : new Json(readNode(bytes, bytes[0] ?? 0, 1, 0));
 }
 
-/** The value of type `code` at `at`. */
+/** Reads the value of type `code` at offset `at`. */
 function readNode(bytes: Uint8Array, code: number, at: number, depth: number): JsonNode {
-  if (at > bytes.length) throw new AssertionError('a JSON value lies behind the end of its document');
+  if (at > bytes.length) throw new AssertionError('a JSON value starts after the end of its document');
   const reader = new ByteReader(bytes, at);
   switch (code) {
     case 0:
@@ -53,13 +53,13 @@ function readNode(bytes: Uint8Array, code: number, at: number, depth: number): J
     case 15:
       return readOpaque(reader);
     default:
-      throw new AssertionError(`no JSON value has the type ${code}`);
+      throw new AssertionError(`unknown JSON value type ${code}`);
   }
 }
 
 function literal(code: number): JsonNode {
   const value = LITERALS[code];
-  if (value === undefined) throw new AssertionError(`no JSON literal has the number ${code}`);
+  if (value === undefined) throw new AssertionError(`unknown JSON literal ${code}`);
   return value;
 }
 
@@ -94,7 +94,7 @@ function readOpaque(reader: ByteReader): JsonNode {
   if (fieldType === DECIMAL_FIELD_TYPE) {
     const [precision = 1, scale = 0] = payload;
     if (payload.length !== 2 + decimalBinarySize(precision, scale))
-      throw new AssertionError('a JSON decimal ends early');
+      throw new AssertionError('a JSON decimal has the wrong length');
     return decodeDecimalBinary((i) => payload[i] ?? 0, 2, precision, scale);
   }
   const kind = TEMPORAL_KINDS[fieldType];

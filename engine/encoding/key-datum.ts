@@ -1,10 +1,10 @@
 /**
- * One SQL value inside a key: a type flag and a memcomparable payload (TiDB's codec). NULL sorts first. A descending
- * index part is the same bytes inverted, flag included, so that its order is exactly the reverse.
+ * Encodes one SQL value in a key, as a type flag and a memcomparable payload (TiDB's codec). NULL sorts first. A
+ * descending index part is the same bytes inverted, including the flag, which exactly reverses the order.
  *
- * Strings are written as the UTF-8 text under collations whose equality is byte equality and under `_bin` collations
- * (without trailing spaces under PAD SPACE) of Unicode character sets, else as the collation's sort key, from which the text cannot be read back.
- * TIMESTAMP values are expected in UTC.
+ * A string is written as UTF-8 if its collation compares bytes or is the `_bin` collation of a Unicode character set
+ * (without trailing spaces under PAD SPACE). Otherwise its sort key is written, from which the string cannot be
+ * recovered. TIMESTAMP values must be in UTC.
  */
 
 import {
@@ -41,7 +41,7 @@ export const INT_PART_BYTES = 9;
 
 const NANOS_PER_MICRO = 1000;
 
-/** True when the text under this type cannot be read back from a key, so that it must be stored beside it. */
+/** Returns whether strings of this type cannot be recovered from a key, and must also be stored in the value. */
 export function needsRestoredData(type: FieldType): boolean {
   return type.class === 'string' && (type.collation.padSpace || !keepsText(type));
 }
@@ -51,7 +51,7 @@ function keepsText(type: FieldType): boolean {
   return collation.isBinary || (collation.name.endsWith('_bin') && collation.charset.startsWith('utf8mb'));
 }
 
-/** The key bytes of a string under its collation, before grouping. */
+/** Returns the key bytes of a string under its collation, before memcomparable encoding. */
 export function textKey(text: string, type: FieldType): string {
   return type.collation.isBinary ? textToBinary(text) : type.collation.sortKey(text);
 }
@@ -85,7 +85,7 @@ export function encodeKeyDatum(value: Datum, type: FieldType): string {
   }
 }
 
-/** One index part in its direction. */
+/** Encodes one index part in ascending or descending order. */
 export function encodeKeyPart(value: Datum, type: FieldType, descending: boolean): string {
   const encoded = encodeKeyDatum(value, type);
   return descending ? invertBytes(encoded) : encoded;
@@ -97,7 +97,10 @@ function encodeDecimalKey(value: Decimal, type: FieldType): string {
   return String.fromCharCode(precision, scale) + encodeDecimalBinary(value, precision, scale);
 }
 
-/** Reads back what `encodeKeyDatum` wrote; for strings the key text, which is the value only when it keeps its text. */
+/**
+ * Decodes what `encodeKeyDatum` wrote. For a string, the result is the original only if the type needs no restored
+ * data.
+ */
 export function decodeKeyDatum(key: string, at: number, type: FieldType): Decoded<Datum> {
   const flag = key[at];
   const body = at + 1;
@@ -142,14 +145,14 @@ function readWord(key: string, at: number): number {
   );
 }
 
-/** Reads one index part; the end is that of the part in `key`. */
+/** Decodes one index part, and returns it with its end offset in `key`. */
 export function decodeKeyPart(key: string, at: number, type: FieldType, descending: boolean): Decoded<Datum> {
   if (!descending) return decodeKeyDatum(key, at, type);
   const end = skipKeyPart(key, at, true);
   return { value: decodeKeyDatum(invertBytes(key.slice(at, end)), 0, type).value, end };
 }
 
-/** Where the part at `at` ends. */
+/** Returns the end offset of the part at `at`. */
 export function skipKeyPart(key: string, at: number, descending: boolean): number {
   if (descending) return at + skipKeyPart(invertBytes(key.slice(at)), 0, false);
   switch (key[at]) {

@@ -1,4 +1,4 @@
-/** Decoding many rows that lie in one buffer, without an object for each. */
+/** Decodes many rows from one buffer (`PackedRows`) into column vectors, without allocating an object for each row. */
 
 import type { Key } from '../../base/index.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';

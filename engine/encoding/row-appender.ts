@@ -1,4 +1,7 @@
-/** Decoding rows of a table straight into vectors: a wanted set of columns, the hidden row id among them. */
+/**
+ * Decodes table rows or covering index entries directly into column vectors, for a chosen set of columns that may
+ * include the hidden row id.
+ */
 
 import type { Key } from '../../base/index.ts';
 import type { ColumnInfo, IndexInfo, TableInfo } from '../schema/schema.ts';
@@ -36,14 +39,14 @@ export function indexAppender(table: TableInfo, index: IndexInfo, offsets: reado
   const codec = new IndexCodec(table, index);
   const layout = handleLayoutOf(table);
   const handleTypes = layout.columnOffsets.map((offset) => table.columns[offset]?.type as FieldType);
-  /** Per wanted column: its position in the index, or behind it in the handle; −1 is the row id. */
+  /** The position of each wanted column in the index columns followed by the handle columns, or −1 for the row id. */
   const positions = offsets.map((offset) => {
     if (offset < 0) return -1;
     const inIndex = index.columns.findIndex((part) => part.columnOffset === offset && part.prefixLength < 0);
     return inIndex >= 0 ? inIndex : index.columns.length + layout.columnOffsets.indexOf(offset);
   });
   if (offsets.length === 0) return () => undefined;
-  /** Leading columns of the index up to the last one that is wanted. */
+  /** The number of leading index columns that must be decoded. */
   const wanted = Math.max(0, ...positions.map((position) => (position < index.columns.length ? position + 1 : 0)));
   const needsHandle = positions.some((position) => position < 0 || position >= index.columns.length);
   return (vectors, key, value, zone) => {

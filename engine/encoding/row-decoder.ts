@@ -1,8 +1,9 @@
 /**
- * Reads wanted columns out of rows in format v2. One decoder per (table, wanted columns), shared by all sessions.
+ * Decodes selected columns from rows in TiDB's row format v2. There is one decoder for each table and column set,
+ * shared by all sessions.
  *
- * Columns that a row does not hold come from the row's handle (primary key columns of clustered tables) or are the
- * column's origin default (the row is older than the column).
+ * A column that is not in the row comes from the handle (a clustered primary key), or has its origin default because it
+ * was added after the row was written.
  */
 
 import { AssertionError, assert, type Key, readUtf8, viewOf } from '../../base/index.ts';
@@ -39,7 +40,7 @@ import { timestampFromUtc } from './time-zone-shift.ts';
 
 const SHORT_TEXT = 12;
 
-/** Where the primary key's columns lie in a table's handles. */
+/** Describes which primary key columns a table's handles contain. */
 export interface HandleLayout {
   /** Column offsets in the order of the encoded primary key; one for an integer handle, none for hidden row ids. */
   readonly columnOffsets: readonly number[];
@@ -56,7 +57,7 @@ export function handleLayoutOf(table: TableInfo): HandleLayout {
   return { columnOffsets: offset === undefined ? [] : [offset], isInt: true };
 }
 
-/** True when `column` is fully told by the handle, so that the row's value does not repeat it. */
+/** Returns whether `column` can be recovered from the handle, so that the row's value does not repeat it. */
 export function isStoredInHandle(table: TableInfo, column: ColumnInfo): boolean {
   const layout = handleLayoutOf(table);
   const part = layout.columnOffsets.indexOf(column.offset);
@@ -69,14 +70,14 @@ export function isStoredInHandle(table: TableInfo, column: ColumnInfo): boolean 
 /** Keys and values of many rows in one buffer. */
 export interface PackedRows {
   readonly bytes: Buffer;
-  /** Four numbers of each row: where its key and its value start and end. */
+  /** Four offsets for each row: the start and end of its key, then those of its value. */
   readonly places: Int32Array;
   readonly count: number;
-  /** Called by whoever has read all it needs; the buffer serves other rows then. */
+  /** The reader calls this when it is done, so that the buffer can be reused. */
   release?(): void;
 }
 
-/** Of their keys and values, which may lie in the buffer in any order. */
+/** Returns the total size of the keys and values, which may be in any order in the buffer. */
 export function bytesOfPacked({ count, places }: Pick<PackedRows, 'count' | 'places'>, from = 0, to = count): number {
   let bytes = 0;
   for (let at = 4 * from; at < 4 * to; at += 2) bytes += places[at + 1]! - places[at]!;
@@ -88,14 +89,14 @@ export class RowDecoder {
   readonly #types: readonly FieldType[];
   readonly #layouts: readonly ValueLayout[];
   readonly #defaults: readonly Datum[];
-  /** Part of the handle that holds the column; −1 for none. */
+  /** For each column, the part of the handle that holds it, or −1. */
   readonly #handleParts: readonly number[];
   readonly #handleTypes: readonly FieldType[];
   readonly #intHandle: boolean;
   readonly #anyInHandle: boolean;
-  /** The first parts of a common handle that are signed integers: each has its place in every key. */
+  /** The number of leading signed integer parts in a common handle. These have a fixed offset in every key. */
   readonly #intParts: number;
-  /** Where each column stood in the last row: rows of a table mostly look alike. */
+  /** The slot of each column in the previous row, which is usually its slot in the next one too. */
   readonly #hints: number[];
 
   /** Decodes `columns` of `table`, in that order. */
@@ -116,7 +117,7 @@ export class RowDecoder {
     this.#hints = columns.map(() => 0);
   }
 
-  /** The wanted columns of one row. `zone` is the session's, for TIMESTAMP. */
+  /** Returns the wanted columns of one row. `zone` is the session time zone, for TIMESTAMP values. */
   decode(handle: Handle, row: Uint8Array, zone: TimeZone): Datum[] {
     const values: Datum[] = new Array(this.#ids.length);
     const reader = openRow(row);
@@ -134,7 +135,7 @@ export class RowDecoder {
     }
   }
 
-  /** The same for a record with its key. */
+  /** Like `appendTo`, but takes the record key instead of the handle. */
   appendRecord(vectors: readonly Datum[][], key: Key, row: Uint8Array, zone: TimeZone): void {
     if (!this.#intHandle) {
       this.appendTo(vectors, this.#anyInHandle ? handleOfRecordKey(key) : '', row, zone);
@@ -212,7 +213,7 @@ export class RowDecoder {
   }
 }
 
-/** The primary key values that a handle holds, as far as they can be read back. */
+/** Returns the primary key values in a handle. Strings that need restored data are not recovered exactly. */
 export function decodeHandle(handle: Handle, types: readonly FieldType[], isInt: boolean, zone: TimeZone): Datum[] {
   const [first] = types;
   if (isInt) return first === undefined ? [] : [decodeIntHandle(handle, first.unsigned)];
@@ -226,7 +227,7 @@ export function decodeHandle(handle: Handle, types: readonly FieldType[], isInt:
   return values;
 }
 
-/** One row being read. A single instance is reused: decoding never waits. */
+/** The parsed header of the row being read. One instance is reused, which is safe because decoding is synchronous. */
 class OpenRow {
   bytes: Buffer = Buffer.alloc(0);
   notNulls = 0;
@@ -252,9 +253,9 @@ class OpenRow {
     return this.#large ? u32(this.bytes, this.#idsAt + slot * 4) : (this.bytes[this.#idsAt + slot] as number);
   }
 
-  /** Binary search among the ids of slots from … to − 1; −1 when absent. */
+  /** Finds a column id in the slots `from` to `to` − 1 by binary search. Returns −1 if it is absent. */
   find(id: number, from: number, to: number): number {
-    // Not `partitionPoint`, because its callback would slow down each column of each row.
+    // `partitionPoint` is not used, because its callback would slow down every column of every row.
     let low = from;
     let high = to - 1;
     while (low <= high) {
@@ -285,13 +286,14 @@ function openRow(row: Uint8Array): OpenRow {
 }
 
 const LOCATED_ROWS = 256;
-/** Start and end of each value that `locate` has found. */
+/** The start and end offset of each value that `locate` has found. */
 const located = new Int32Array(2 * LOCATED_ROWS);
 
 /**
- * Finds a column in the rows `from` … `to` − 1, for as long as these have the small form, in which ids and counts are one byte, and
- * column `id` at `slot`. Answers in how many. One loop without calls for all types, and a short one for each: a scan is half over
- * before V8 has compiled anything longer.
+ * Locates a column in the rows `from` to `to` − 1, and returns how many rows it handled. It stops at the first row that
+ * is not in the small format or does not have column `id` at `slot`.
+ *
+ * Locating and decoding are separate short loops, because V8 optimizes those early in a scan.
  */
 function locate(bytes: Buffer, places: Int32Array, from: number, to: number, id: number, slot: number): number {
   let row = from;
@@ -322,7 +324,7 @@ function appendOthers(vector: Datum[], bytes: Buffer, count: number, layout: Val
   for (let at = 0; at < 2 * count; at += 2) vector.push(readValue(bytes, located[at]!, located[at + 1]!, layout, zone));
 }
 
-/** The integer handles at the ends of record keys, or integers at another place in all of them. */
+/** Appends the integer handles of record keys, or the integers at another fixed `offset` in the keys. */
 export function appendIntHandles(
   vector: Datum[],
   { bytes, places, count }: PackedRows,

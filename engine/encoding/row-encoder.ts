@@ -1,4 +1,4 @@
-/** Writes rows in format v2 straight from values. One encoder per set of columns, shared by all sessions. */
+/** Encodes rows in TiDB's row format v2. There is one encoder for each set of columns, shared by all sessions. */
 
 import { AssertionError, bufferOver, writeUtf8 } from '../../base/index.ts';
 import type { ColumnInfo } from '../schema/schema.ts';
@@ -39,10 +39,10 @@ const INITIAL_SCRATCH_BYTES = 4096;
 const MAX_KEPT_SCRATCH_BYTES = 4 << 20;
 const POWERS = Array.from({ length: 10 }, (_, i) => 10 ** i);
 const GROUP_UNIT = 1_000_000_000;
-/** Largest bytes of a value that is neither text nor bytes nor JSON. */
+/** The maximum encoded size of a value other than a string, a binary value or JSON. */
 const MAX_SCALAR_BYTES = 64;
 
-/** The row under construction: one for the whole process, since encoding never waits. */
+/** The buffer for the row being built. The process needs only one, because encoding is synchronous. */
 let scratch = Buffer.allocUnsafeSlow(INITIAL_SCRATCH_BYTES);
 let memory = scratch.buffer;
 let view = new DataView(memory);
@@ -61,16 +61,16 @@ function renew(bytes: number): void {
 }
 
 export class RowEncoder {
-  /** Positions in the input values, by ascending column id. */
+  /** The positions of the columns in the input, ordered by column id. */
   readonly #positions: readonly number[];
   readonly #ids: readonly number[];
   readonly #layouts: readonly ValueLayout[];
   readonly #types: readonly FieldType[];
   readonly #wideIds: boolean;
-  /** Of the values in the row under construction. */
+  /** The end offsets of the values in the row being built. */
   readonly #ends: number[] = [];
 
-  /** For whole rows of a table, of which it writes these columns. */
+  /** Returns an encoder that takes whole table rows and writes only `columns`. */
   static ofTableRows(columns: readonly ColumnInfo[]): RowEncoder {
     return new RowEncoder(
       columns,
@@ -78,7 +78,7 @@ export class RowEncoder {
     );
   }
 
-  /** `columns[i]` describes value `offsets[i]` of the rows to come, or else value i. */
+  /** `columns[i]` describes the input value at `offsets[i]`, or at i if there are no offsets. */
   constructor(columns: readonly Pick<ColumnInfo, 'id' | 'type'>[], offsets?: readonly number[]) {
     const positions = columns.map((_, i) => i).sort((a, b) => (columns[a]?.id ?? 0) - (columns[b]?.id ?? 0));
     const sorted = positions.map((position) => columns[position] as Pick<ColumnInfo, 'id' | 'type'>);
@@ -89,10 +89,10 @@ export class RowEncoder {
     this.#wideIds = this.#ids.some((id) => id > 255);
   }
 
-  /** `zone` is the session's: TIMESTAMP values are stored in UTC. The buffer is the caller's. */
+  /** `zone` is the session time zone, from which TIMESTAMP values are converted to UTC. The caller owns the result. */
   encode(values: readonly Datum[], zone: TimeZone): Buffer {
     const count = this.#ids.length;
-    // Which form the header has shows behind the last value: there is room for the large one.
+    // The header format is known only after the last value, so reserve space for the large one.
     const dataAt = HEADER_BYTES + 8 * count;
     reserve(dataAt + MAX_SCALAR_BYTES);
     let end = dataAt;
@@ -110,7 +110,7 @@ export class RowEncoder {
     return row;
   }
 
-  /** Right in front of `dataAt`; answers where it begins. */
+  /** Writes the header so that it ends at `dataAt`, and returns its start offset. */
   #writeHeader(values: readonly Datum[], notNulls: number, dataAt: number, large: boolean): number {
     const count = this.#ids.length;
     const idSize = large ? 4 : 1;
@@ -135,7 +135,9 @@ export class RowEncoder {
   }
 }
 
-/** Writes one value at `at` of the scratch and answers where it ends, with room for another scalar behind it. */
+/**
+ * Writes one value at `at` in the scratch buffer and returns its end offset. Ensures that another scalar fits after it.
+ */
 function writeValue(value: Datum, layout: ValueLayout, type: FieldType, zone: TimeZone, at: number): number {
   let end: number;
   switch (layout) {
@@ -246,7 +248,7 @@ function writeBytes(bytes: Uint8Array, at: number): number {
   return at + bytes.length;
 }
 
-/** The memcomparable form of a double. */
+/** Writes a double in memcomparable form. */
 function writeReal(value: number, at: number): number {
   view.setFloat64(at, value + 0);
   const high = view.getUint32(at);
@@ -273,7 +275,7 @@ function writeDecimal(value: Decimal, type: FieldType, at: number): number {
   return at + 2 + binary.length;
 }
 
-/** As `encodeDecimalBinary`, for at most two groups of integer digits and one of fraction digits. */
+/** A faster `encodeDecimalBinary` for at most two groups of integer digits and one group of fraction digits. */
 function writeSmallDecimal(coefficient: number, integerDigits: number, scale: number, at: number): number {
   const mask = coefficient < 0 ? 0xff : 0;
   const magnitude = Math.abs(coefficient);

@@ -1,10 +1,10 @@
 /**
- * TiDB's row format v2:
- * `128 ‖ flags ‖ u16 not-null ‖ u16 null ‖ ids of not-null values, then of nulls, each ascending ‖ end offsets ‖ values`.
- * Ids take one byte and offsets two; in a large row (bit 0 of the flags) four each. Little-endian.
+ * The constants of TiDB's row format v2: `128 ‖ flags ‖ u16 not-null count ‖ u16 null count ‖ column ids ‖ end offsets
+ * ‖ values`. The ids of non-null columns come first, and each group is ascending. Ids take one byte and offsets two, or
+ * four bytes each in a large row (bit 0 of the flags). Numbers are little-endian.
  *
- * How a value lies in the row, by type class: int, enum, set, bit in 1, 2, 4 or 8 bytes; datetime packed as such a
- * number; time as nanoseconds; real in its memcomparable form; decimal with precision and scale; strings as UTF-8.
+ * Integers, ENUM, SET and BIT take 1, 2, 4 or 8 bytes. A datetime is packed into such an integer, and a time is in
+ * nanoseconds. A float is in memcomparable form, a decimal includes its precision and scale, and strings are UTF-8.
  */
 
 import type { FieldType } from '../types/field-type.ts';
@@ -17,7 +17,7 @@ export const TWO_32 = 0x1_0000_0000;
 export const SIGN_BIT = 0x80000000;
 export const NANOS_PER_MICRO = 1000;
 
-/** How values of a column are laid out. Small integers, so that the hot loops can switch on them. */
+/** The encoding of a column's values. It is a small integer, so that hot loops can switch on it cheaply. */
 export type ValueLayout = number;
 export const LAYOUT_INT = 0;
 export const LAYOUT_UINT = 1;

@@ -1,7 +1,7 @@
 /**
- * Keys of tables as TiDB lays them out: `t` table-id `_r` handle for rows, `t` table-id `_i` index-id values for
- * indexes. A handle is the bytes behind `_r`: 8 bytes of an integer (primary key or hidden row id), or the encoded
- * primary key columns of a clustered table.
+ * Table keys in TiDB's layout: `t` table-id `_r` handle for rows, and `t` table-id `_i` index-id values for index
+ * entries. A handle is either an 8-byte integer (the primary key or the hidden row id) or the encoded primary key of a
+ * clustered table.
  */
 
 import {
@@ -15,14 +15,14 @@ import {
   type TableId,
 } from '../../base/index.ts';
 
-/** A row's handle as it stands in its key: a binary string. */
+/** The encoded handle of a row, as a binary string. */
 export type Handle = string;
 
 const RECORD_INFIX = '_r';
 const INDEX_INFIX = '_i';
 const ID_END = 9;
 const INFIX_END = 11;
-/** Where the handle stands in the key of a record. */
+/** The offset of the handle in a record key. */
 export const HANDLE_START = INFIX_END;
 const INDEX_ID_END = 19;
 /** Type flag of an integer handle at the end of an index key. */
@@ -32,7 +32,7 @@ export function tablePrefix(tableId: TableId): Key {
   return `t${encodeInt64(tableId)}` as Key;
 }
 
-/** All rows and index entries of a table. */
+/** Returns the range of all rows and index entries of a table. */
 export function tableRange(tableId: TableId): KeyRange {
   return prefixRange(tablePrefix(tableId));
 }
@@ -57,7 +57,9 @@ export function indexRange(tableId: TableId, indexId: IndexId): KeyRange {
   return prefixRange(indexPrefix(tableId, indexId));
 }
 
-/** An unsigned 64-bit handle is stored by its bits: values from 2^63 on lie before 0. */
+/**
+ * An unsigned 64-bit handle is stored as the signed integer with the same bits, so values from 2^63 up sort before 0.
+ */
 export function encodeIntHandle(value: number | bigint): Handle {
   return encodeInt64(typeof value === 'bigint' ? BigInt.asIntN(64, value) : value);
 }
@@ -67,12 +69,12 @@ export function decodeIntHandle(handle: Handle, unsigned = false, at = 0): numbe
   return unsigned && value < 0 ? BigInt.asUintN(64, BigInt(value)) : value;
 }
 
-/** An integer handle as the last part of an index key; a common handle stands there as it is. */
+/** Encodes a handle as the last part of an index key. A common handle is appended unchanged. */
 export function handleInIndexKey(handle: Handle, isCommonHandle: boolean): string {
   return isCommonHandle ? handle : INT_HANDLE_FLAG + handle;
 }
 
-/** The table of any key below `t`; undefined for other keys. */
+/** Returns the table id of a key with the prefix `t`, or undefined for other keys. */
 export function tableIdOfKey(key: Key): TableId | undefined {
   if (key.length < ID_END || key.charCodeAt(0) !== 0x74) return undefined;
   return Number(decodeInt64(key, 1)) as TableId;
@@ -95,5 +97,5 @@ export function indexIdOfKey(key: Key): IndexId {
   return Number(decodeInt64(key, INFIX_END)) as IndexId;
 }
 
-/** Where the values of an index key start. */
+/** The offset of the first value in an index key. */
 export const INDEX_VALUES_START = INDEX_ID_END;

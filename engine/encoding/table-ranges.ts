@@ -1,4 +1,7 @@
-/** Where the rows of a table lie: under its id, or under those of its partitions. */
+/**
+ * The key ranges of a table. Its data is stored under the table id or, if it is partitioned, under the ids of its
+ * partitions.
+ */
 
 import type { IndexId, Key, KeyRange, TableId } from '../../base/index.ts';
 import { partitionLeaves } from '../schema/partitioning.ts';
@@ -7,7 +10,7 @@ import { indexRange, recordRange, tablePrefix, tableRange } from './table-keys.t
 
 type Stored = Pick<TableInfo, 'id' | 'partitioning'>;
 
-/** The ids in the keys of the rows, in the order of the partitions. */
+/** Returns the physical table ids, in partition order. */
 export function storedIds({ id, partitioning }: Stored): readonly TableId[] {
   return partitioning === undefined ? [id] : partitionLeaves(partitioning).map((leaf) => leaf.id);
 }
@@ -16,7 +19,7 @@ export function recordRanges(table: Stored): readonly KeyRange[] {
   return storedIds(table).map(recordRange);
 }
 
-/** All rows and index entries. */
+/** Returns the ranges of all rows and index entries. */
 export function tableRanges(table: Stored): readonly KeyRange[] {
   return storedIds(table).map(tableRange);
 }
@@ -27,7 +30,7 @@ export function indexRanges(table: Stored, index: IndexId): readonly KeyRange[] 
 
 const PREFIX_LENGTH = tablePrefix(0 as TableId).length;
 
-/** The same key under another id. */
+/** Returns the key with its table prefix replaced by `prefix`. */
 export function keyUnder(prefix: Key, key: Key): Key {
   return (prefix + key.slice(PREFIX_LENGTH)) as Key;
 }

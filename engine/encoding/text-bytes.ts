@@ -1,4 +1,7 @@
-/** Text and bytes as binary strings (one character per byte). ASCII text is its own binary string. */
+/**
+ * Converts strings and byte arrays to and from binary strings, which have one character per byte. ASCII text needs no
+ * conversion.
+ */
 
 const NON_ASCII = /[^\x00-\x7f]/;
 

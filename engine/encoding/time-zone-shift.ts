@@ -1,4 +1,4 @@
-/** TIMESTAMP values between a session's time zone and UTC, in which rows and keys hold them. */
+/** Converts TIMESTAMP values between the session time zone and UTC, in which rows and keys store them. */
 
 import { DateTime, MICROS_PER_SECOND } from '../types/date-time.ts';
 import type { TimeZone } from '../types/time-zone.ts';

@@ -1,4 +1,4 @@
-/** Errors about passwords and the options of accounts. */
+/** MySQL's errors about passwords and account options. They are part of `sqlErrors`. */
 
 import { SqlError } from './sql-error.ts';
 

@@ -1,4 +1,4 @@
-/** Errors of CREATE and ALTER TABLE with MySQL's numbers and wording; part of `sqlErrors`, in the order of the numbers. */
+/** MySQL's errors for CREATE TABLE and ALTER TABLE, ordered by error number. They are part of `sqlErrors`. */
 
 import { SqlError } from './sql-error.ts';
 
@@ -9,7 +9,7 @@ function error(errno: number, message: string): SqlError {
 export const definitionErrors = {
   unknownEngineError: () => error(1030, "Got error -1 - 'Unknown error -1' from storage engine"),
   illegalHa: (table: string) => error(1031, `Table storage engine for '${table}' doesn't have this option`),
-  /** What MySQL says of syntax that only Shoal, TiDB or MariaDB has. */
+  /** The error that MySQL raises for syntax that only Shoal, TiDB or MariaDB accepts. */
   syntaxOfShoalOnly: (near: string) =>
     new SqlError(
       1064,

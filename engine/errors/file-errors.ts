@@ -1,6 +1,6 @@
 /**
- * Errors of files that statements name, with MySQL's numbers and wording; part of `sqlErrors`, in the order of the numbers. The
- * first of them are those of its library: they have numbers below 1000, and tell what the system said.
+ * MySQL's errors for file access by statements, ordered by error number. They are part of `sqlErrors`. Those below 1000
+ * come from MySQL's system library and include the operating system's error.
  */
 
 import { SqlError } from './sql-error.ts';

@@ -1,4 +1,4 @@
-/** MySQL's errors about foreign keys; as in `sql-errors.ts`. */
+/** MySQL's errors about foreign keys. They are part of `sqlErrors`. */
 
 import { cut, error } from './sql-error.ts';
 

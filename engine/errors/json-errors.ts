@@ -1,4 +1,4 @@
-/** MySQL's errors about JSON; as in `sql-errors.ts`. */
+/** MySQL's errors about JSON. They are part of `sqlErrors`. */
 
 import { error } from './sql-error.ts';
 

@@ -1,4 +1,4 @@
-/** Errors about partitions, as in `sql-errors.ts`. */
+/** MySQL's errors about partitioning. They are part of `sqlErrors`. */
 
 import { cut, error } from './sql-error.ts';
 

@@ -1,4 +1,4 @@
-/** TiDB's errors of placement policies; see `sql-errors.ts`. */
+/** TiDB's errors about placement policies. They are part of `sqlErrors`. */
 
 import { SqlError } from './sql-error.ts';
 

@@ -1,4 +1,4 @@
-/** MySQL's errors about stored programs; as in `sql-errors.ts`. */
+/** MySQL's errors about stored procedures, functions, triggers and events. They are part of `sqlErrors`. */
 
 import { cut, error } from './sql-error.ts';
 

@@ -1,9 +1,9 @@
-/** MySQL's errors about the binary log and its readers; as in `sql-errors.ts`. */
+/** MySQL's errors about the binary log and replication. They are part of `sqlErrors`. */
 
 import { cut, error, type SqlError } from './sql-error.ts';
 
 export const replicationErrors = {
-  /** A warning with the number of the error that MySQL gives. */
+  /** A warning that carries the number of the error which a MySQL replica would raise. */
   replicasCannotFollow: ({ errno, message }: SqlError) =>
     error(errno, 'HY000', `MySQL replicas cannot follow this statement: ${message}`),
   binlogEncryptionKeyMissing: () =>
@@ -14,7 +14,7 @@ export const replicationErrors = {
       'HY000',
       'The server is not configured as replica; fix in config file or with CHANGE REPLICATION SOURCE TO',
     ),
-  /** What a dump of the binlog ends with; clients know the cause by its text. */
+  /** The error that ends a binlog dump. Clients recognize the cause by its text. */
   sourceFatalErrorReadingBinlog: (reason: string) => error(1236, 'HY000', cut(reason, 511)),
   unknownTargetBinlog: () => error(1373, 'HY000', 'Target log not found in binlog index'),
   noBinaryLogging: () => error(1381, 'HY000', 'You are not using binary logging'),

@@ -1,4 +1,4 @@
-/** Errors of memory and of resource groups: MySQL's, and TiDB's for what MySQL has not. */
+/** Errors about memory and resource groups. They use MySQL's numbers, or TiDB's where MySQL has none. */
 
 import { SqlError } from './sql-error.ts';
 
@@ -27,7 +27,7 @@ export const resourceErrors = {
   disallowedOperation: (operation: string) =>
     error(3655, `${operation} operation  operation is disallowed on default resource groups.`),
   resourceGroupDisabled: (name: string) => error(3657, `Resource group ${name} is disabled.`),
-  /** What 1064 is to the statement as a whole. */
+  /** Raised for an invalid option in a statement that is otherwise well formed. */
   wrongResourceGroupOption: (option: string) => error(8247, `Invalid value of the resource group option ${option}`),
   resourceGroupThrottled: () => error(8252, 'Exceeded resource group quota limitation'),
   runawayInterrupted: () => error(8253, 'Query execution was interrupted, identified as runaway query'),

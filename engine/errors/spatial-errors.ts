@@ -1,4 +1,4 @@
-/** Errors of the spatial functions and columns with MySQL's numbers and wording, in the order of the numbers. */
+/** MySQL's errors for spatial functions and columns, ordered by error number. */
 
 import { error } from './sql-error.ts';
 
@@ -62,7 +62,7 @@ export const spatialErrors = {
       'HY000',
       `The SRID of the geometry does not match the SRID of the column '${column}'. The SRID of the geometry is ${srid}, but the SRID of the column is ${expected}. Consider changing the SRID of the geometry or the SRID property of the column.`,
     ),
-  /** Not even IGNORE finds another value. */
+  /** An error even under IGNORE, because a geometry column has no implicit default. */
   badNull: (column: string) => error(3673, '23000', `Column '${column}' cannot be null`),
   notForCartesian: (name: string, kinds: string) =>
     error(3704, '22S00', `${name}(${kinds}) has not been implemented for Cartesian spatial reference systems.`),

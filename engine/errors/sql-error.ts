@@ -1,6 +1,6 @@
 /**
- * A SQL error as MySQL reports it. Made only by the named constructors of `sql-errors.ts`; thrown inside a session and
- * turned into an ERR packet in one place.
+ * A SQL error with MySQL's error number, SQLSTATE and message. Only the named constructors of `sql-errors.ts` create
+ * one. It is thrown inside a session and converted to an ERR packet in one place.
  */
 export class SqlError extends Error {
   override readonly name = 'SqlError';
@@ -16,14 +16,14 @@ export class SqlError extends Error {
 }
 
 /**
- * Thrown by an evaluation that must wait (SLEEP, GET_LOCK). Not an error: whoever runs the statement waits for `ready` and
- * runs it again from its start; the call that suspended then has its answer.
+ * Thrown by a function that must wait, such as SLEEP or GET_LOCK. It is not an error: the session awaits `ready` and
+ * runs the statement again from the start, and the suspended call then returns its result.
  */
 export class StatementSuspended extends Error {
   override readonly name = 'StatementSuspended';
   readonly ready: Promise<void>;
   constructor(ready: Promise<void>) {
-    super('the statement waits');
+    super('the statement is suspended');
     this.ready = ready;
   }
 }
@@ -35,18 +35,18 @@ export interface SqlWarning {
   readonly level: WarningLevel;
   readonly errno: number;
   readonly message: string;
-  /** Where it is known. */
+  /** Absent if it is not known. */
   readonly sqlState?: string | undefined;
-  /** What SIGNAL said of the condition beside that, by lower-case name. */
+  /** The other condition information items that SIGNAL has set, by lowercase name. */
   readonly items?: Readonly<Record<string, string>> | undefined;
 }
 
-/** The constructors in this folder are made of it. */
+/** A shorthand for the error tables in this folder. */
 export function error(errno: number, sqlState: string, message: string): SqlError {
   return new SqlError(errno, sqlState, message);
 }
 
-/** Values inside messages, where MySQL cuts them. */
+/** Truncates a value inside a message, as MySQL does. */
 export function cut(text: string, length: number): string {
   return text.length > length ? text.slice(0, length) : text;
 }

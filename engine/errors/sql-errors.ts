@@ -1,7 +1,7 @@
 /**
- * MySQL's errors by name: each constructor answers a SqlError with MySQL's own number, SQLSTATE and wording (8.0).
- * Names are MySQL's symbols without `ER_`. Kept in the order of the numbers. Values that MySQL cuts inside a message
- * (`%-.64s`) are cut here too.
+ * The table of SQL errors. Each constructor returns a SqlError with the number, SQLSTATE and wording of MySQL 8.0, and
+ * is named after MySQL's symbol without `ER_`. Values that MySQL truncates in a message (`%-.64s`) are truncated here
+ * too.
  */
 
 import { accountErrors } from './account-errors.ts';
@@ -17,7 +17,7 @@ import { resourceErrors } from './resource-errors.ts';
 import { cut, error } from './sql-error.ts';
 import { windowErrors } from './window-errors.ts';
 
-/** What pads a BINARY. */
+/** Escapes the NUL bytes that pad a BINARY value. */
 function withoutNuls(text: string): string {
   return text.replaceAll('\0', '\\x00');
 }
@@ -241,7 +241,7 @@ export const sqlErrors = {
   errorDuringCommit: (errno: number, reason: string) =>
     error(1180, 'HY000', `Got error ${errno} - '${reason}' during COMMIT`),
   fulltextTempTable: () => error(1796, 'HY000', 'Cannot create FULLTEXT index on temporary InnoDB table'),
-  /** Of the text that is searched for, which has a grammar of its own. */
+  /** A syntax error in a full-text search string, which has its own grammar. */
   searchSyntax: (message: string) => error(1064, '42000', message),
   tooManyWordsInPhrase: () =>
     error(1030, 'HY000', "Got error 182 - 'Too many words in a FTS phrase or proximity search' from storage engine"),
@@ -755,10 +755,10 @@ export const sqlErrors = {
       'HY000',
       `When @@SESSION.GTID_NEXT is set to a GTID, you must explicitly set it to a different value after a COMMIT or ROLLBACK. Please check GTID_NEXT variable manual page for detailed explanation. Current @@SESSION.GTID_NEXT is '${gtid}'.`,
     ),
-  /** TiDB's numbers: MySQL has no such limits. */
+  /** These two use TiDB's numbers, because MySQL has no such limits. */
   transactionTooLarge: (reason: string) => error(8004, 'HY000', `Transaction is too large: ${reason}`),
   entryTooLarge: (reason: string) => error(8025, 'HY000', `entry too large: ${reason}`),
-  /** TiDB's: another server changed a table while the transaction wrote it. */
+  /** TiDB's error for a table that another server altered while the transaction was writing to it. */
   informationSchemaChanged: () =>
     error(
       8028,
@@ -770,9 +770,9 @@ export const sqlErrors = {
   invalidAsOf: (cause: string) => error(8135, 'HY000', `invalid as of timestamp: ${cause}`),
   readTimestampInFuture: () => error(9006, 'HY000', 'cannot set read timestamp to a future time.'),
   gcTooEarly: (detail: string) => error(9006, 'HY000', `GC life time is shorter than transaction duration, ${detail}`),
-  /** TiDB's: the cluster's placement driver does not answer. */
+  /** TiDB's error for an unreachable PD. */
   pdServerTimeout: () => error(9001, 'HY000', 'PD server timeout'),
-  /** TiDB's: an index does not hold what its table asks for. */
+  /** TiDB's error for an index that is inconsistent with its table. */
   dataInconsistent: (
     table: string,
     index: string,

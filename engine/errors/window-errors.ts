@@ -1,4 +1,4 @@
-/** MySQL's errors about window functions and recursive queries; as in `sql-errors.ts`. */
+/** MySQL's errors about window functions and recursive CTEs. They are part of `sqlErrors`. */
 
 import { error } from './sql-error.ts';
 

@@ -1,7 +1,9 @@
 /**
- * Which collation a comparison or a string function uses when its arguments bring different ones: MySQL's rules of
- * coercibility (manual, "Collation Coercibility in Expressions"). Explicit beats implicit beats literal; at equal strength
- * the binary character set, then the Unicode superset, then the `_bin` collation wins, else the mix is illegal.
+ * Chooses the collation of a comparison or string function whose arguments have different collations (MySQL manual,
+ * "Collation Coercibility in Expressions").
+ *
+ * Explicit collations take precedence over those of columns, and those over literals. At equal coercibility, the binary
+ * character set wins, then the Unicode superset, then the `_bin` collation. Any other mix is illegal.
  */
 
 import { defined } from '../../base/index.ts';
@@ -19,7 +21,7 @@ export interface StringShape {
   readonly coercibility: Coercibility;
 }
 
-/** JSON as text. */
+/** The collation of JSON values that are used as strings. */
 export const jsonCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
 
 const NAMES = ['EXPLICIT', 'NONE', 'IMPLICIT', 'SYSCONST', 'COERCIBLE', 'NUMERIC', 'IGNORABLE'] as const;
@@ -54,14 +56,14 @@ function shapeOf(expression: Expression, options: ResolveOptions): StringShape {
 
 const UNICODE = new Set(['utf8mb4', 'utf8mb3', 'ucs2', 'utf16', 'utf16le', 'utf32']);
 
-/** True when every text of `part` exists in `whole` but not the other way round. */
+/** Returns whether the character set `whole` can represent every string of `part`. */
 function isSuperset(whole: string, part: string): boolean {
   if (part === 'ascii') return true;
   if (!UNICODE.has(whole)) return false;
   return !UNICODE.has(part) || (whole !== 'utf8mb3' && part === 'utf8mb3') || whole === 'utf8mb4';
 }
 
-/** The stronger of two, or undefined when neither gives way. */
+/** Returns the side whose collation wins, or undefined if the mix is illegal. */
 function stronger(left: StringShape, right: StringShape): StringShape | undefined {
   const one = left.collation;
   const two = right.collation;
@@ -82,7 +84,7 @@ function stronger(left: StringShape, right: StringShape): StringShape | undefine
 
 function strongerOfOneCharset(left: StringShape, right: StringShape): StringShape | undefined {
   if (left.coercibility !== right.coercibility) return left.coercibility < right.coercibility ? left : right;
-  // Older columns sort as the family of their collation.
+  // Prefer the legacy variant of a collation, in which older columns are sorted.
   if (left.collation.id === right.collation.id) return left.collation.stored === undefined ? right : left;
   if (left.coercibility === 0) return undefined;
   if (left.collation.name.endsWith('_bin')) return left;
@@ -91,8 +93,8 @@ function strongerOfOneCharset(left: StringShape, right: StringShape): StringShap
 }
 
 /**
- * The collation of a string function's result. Throws 1267, 1270 or 1271 for mixes that MySQL refuses.
- * With `forComparison` a mix without a winner is refused too, where a function would answer coercibility 1.
+ * Returns the collation of a string operation. Throws error 1267, 1270 or 1271 for an illegal mix. With
+ * `forComparison`, a mix without a winner (coercibility 1) is illegal too.
  */
 export function aggregateCollations(
   args: readonly Expression[],

@@ -1,4 +1,4 @@
-/** Byte order of byte strings: a loop below 32 bytes, native above. */
+/** Compares byte arrays lexicographically. A loop is faster than `Buffer.compare` up to about 32 bytes. */
 export function compareBytes(left: Uint8Array, right: Uint8Array): number {
   const shorter = Math.min(left.length, right.length);
   if (shorter > 32) return Buffer.compare(left, right);

@@ -1,4 +1,4 @@
-/** Order of non-null values of one type: sorting, MIN and MAX, comparisons, merge of sorted inputs. */
+/** Comparators for the values of one type, used by sorting, merging, MIN, MAX and the comparison operators. */
 
 import type { DateTime } from '../types/date-time.ts';
 import type { Datum } from '../types/datum.ts';
@@ -8,7 +8,7 @@ import type { Json } from '../types/json.ts';
 import { compareBytes } from './compare-bytes.ts';
 import { compareJson, compareJsonForSorting } from './json/compare-json.ts';
 
-/** Negative, zero or positive; both values are of the type the comparator was made for, and not null. */
+/** Returns a negative number, zero or a positive number. Both values must be non-null and of the comparator's type. */
 export type Comparator = (left: Datum, right: Datum) => number;
 
 export function compareNumbers(left: Datum, right: Datum): number {
@@ -34,7 +34,7 @@ export function comparatorOf(type: FieldType): Comparator {
   }
 }
 
-/** ORDER BY's order; only that of JSON is another one. */
+/** Returns the comparator for ORDER BY, which differs from `comparatorOf` only for JSON. */
 export function sortComparatorOf(type: FieldType): Comparator {
   if (type.class !== 'json') return comparatorOf(type);
   return (left, right) => compareJsonForSorting((left as Json).root, (right as Json).root);

@@ -1,4 +1,4 @@
-/** From bound expressions to closures. Compiling costs microseconds: done once per plan, never per execution. */
+/** Compiles bound expressions and predicates into closures. This is done once per plan, not for each execution. */
 
 import { assertNever, defined } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
@@ -22,19 +22,19 @@ import { withOwnText, withRoomFor } from './working-memory.ts';
 
 export interface CompiledExpression {
   readonly type: FieldType;
-  /** The same value for all rows of one execution: `evaluateRow` may be called with an empty row. */
+  /** Whether the value is the same for all rows of one execution. If so, `evaluateRow` accepts an empty row. */
   readonly constant: boolean;
   /** True when rows must be evaluated one by one in order, across all expressions of a select list (`@a := @a + 1`). */
   readonly sequential: boolean;
-  /** Can neither warn nor throw. */
+  /** Whether evaluation can neither warn nor throw. */
   readonly quiet: boolean;
-  /** Columns of the input that it reads. */
+  /** The input columns that the expression reads. */
   readonly columns: readonly number[];
-  /** The column of the input that the expression is, where it computes nothing. */
+  /** The input column, if the expression is a plain column reference. */
   readonly plainColumn: number | undefined;
-  /** A new vector, or a column of the batch itself when the expression is a plain column: never write to it. */
+  /** Evaluates a batch. The result may be a column of the batch itself, so the caller must not modify it. */
   evaluate(batch: Batch, context: EvaluationContext): Vector;
-  /** One row without a batch: point paths, constants. */
+  /** Evaluates a single row, for point lookups and constants. */
   readonly evaluateRow: RowFunction;
 }
 
@@ -42,11 +42,11 @@ export interface CompiledExpression {
 export type Selection = readonly number[];
 
 export interface CompiledPredicate {
-  /** Columns of the input that it reads. */
+  /** The input columns that the predicate reads. */
   readonly columns: readonly number[];
   /** True when rows must be evaluated one by one, in order. */
   readonly sequential: boolean;
-  /** Rows for which the predicate is true (neither false nor NULL). */
+  /** Returns the rows for which the predicate is true, that is, neither false nor NULL. */
   select(batch: Batch, context: EvaluationContext): Selection;
   test(row: readonly Datum[], context: EvaluationContext): boolean;
 }
@@ -73,7 +73,7 @@ function compileNode(expression: Expression): CompiledNode {
   }
 }
 
-/** Whether the same columns make the same value, whoever asks and however often. */
+/** Returns whether the result depends only on the inputs, so that it is the same in every session and at any time. */
 export function isPure(expression: Expression): boolean {
   if (expression.kind !== 'call') return true;
   return functionTraits(expression.name).volatility === 'immutable' && expression.args.every(isPure);

@@ -1,10 +1,10 @@
 /**
- * Compiled expressions: each node of the tree becomes one closure for single rows and one loop for whole batches.
+ * The building blocks of compiled expressions. Each node has one closure for single rows and one loop for whole
+ * batches.
  *
- * A scalar function is written once, for one row of non-null values; the `lift…` functions give it SQL's null
- * propagation (all arguments are evaluated, also beside a NULL) and turn it into loops, with separate loops for arguments that are the same for all rows. Functions that
- * must not evaluate all their arguments (IF, CASE, AND …) are written for rows only and `liftRows` drives them over a
- * batch.
+ * A scalar function is written once, for non-null values. The `lift…` functions add NULL propagation and generate the
+ * loops, with separate loops for constant arguments. All arguments are evaluated even if one is NULL. Functions that
+ * short-circuit (IF, CASE, AND) are written for rows only, and `liftRows` applies them to a batch.
  */
 
 import type { Datum } from '../types/datum.ts';
@@ -17,18 +17,21 @@ export type BatchFunction = (batch: Batch, context: EvaluationContext) => Datum[
 
 export interface CompiledNode {
   readonly type: FieldType;
-  /** The same value for all rows of one execution; `row` may then be called with no row at all. */
+  /** Whether the value is the same for all rows of one execution. If so, `row` accepts an empty row. */
   readonly constant: boolean;
-  /** Rows must be evaluated one by one, in order (user variables). */
+  /** Whether rows must be evaluated one at a time and in order, because of user variables. */
   readonly sequential: boolean;
-  /** Can neither warn nor throw: may be evaluated for rows that do not need it. */
+  /** Whether the node can neither warn nor throw, so that it may be evaluated for rows that do not need it. */
   readonly quiet: boolean;
-  /** Columns of the input that the node reads. */
+  /** The input columns that the node reads. */
   readonly columns: readonly number[];
-  /** The column that the node is, where it computes nothing. */
+  /** The input column, if the node is a plain column reference. */
   readonly plainColumn?: number | undefined;
   readonly row: RowFunction;
-  /** One value per row of the batch. The array may be the batch's own column: never write to it. */
+  /**
+   * Returns one value for each row of the batch. The array may be a column of the batch, so the caller must not modify
+   * it.
+   */
   readonly values: BatchFunction;
 }
 
@@ -73,7 +76,7 @@ function nulls(length: number): Datum[] {
   return new Array<Datum>(length).fill(null);
 }
 
-/** All NULL because the other operand is; this one is evaluated all the same when it may warn or throw. */
+/** Returns all NULLs because the other operand is NULL, but still evaluates this operand if it may warn or throw. */
 function nullsAfter(operand: CompiledNode, batch: Batch, context: EvaluationContext): Datum[] {
   if (!operand.quiet) operand.values(batch, context);
   return nulls(batch.length);
@@ -89,7 +92,7 @@ function unionOfColumns(args: readonly CompiledNode[]): readonly number[] {
 
 export interface NodeTraits {
   readonly type: FieldType;
-  /** False for functions whose answer is not a function of their arguments: never constant. */
+  /** False if the result does not depend on the arguments alone. Such a node is never constant. */
   readonly pure: boolean;
   readonly sequential?: boolean;
   /** The function itself can neither warn nor throw. */
@@ -106,19 +109,19 @@ function frame(traits: NodeTraits, args: readonly CompiledNode[]) {
   };
 }
 
-/** Without a spread, which would take longer than all else that is done for a node. */
+/** Avoids an object spread, which would cost more than the rest of compiling a node. */
 function nodeOf(shape: ReturnType<typeof frame>, row: RowFunction, values: BatchFunction): CompiledNode {
   const { type, constant, sequential, quiet, columns } = shape;
   return { type, constant, sequential, quiet, columns, row, values };
 }
 
-/** Evaluates `row` once per row of the batch, or once in all when the node is constant. */
+/** Evaluates `row` once for each row of the batch, or only once if the node is constant. */
 export function liftRows(traits: NodeTraits, args: readonly CompiledNode[], row: RowFunction): CompiledNode {
   const shape = frame(traits, args);
   return nodeOf(shape, row, shape.constant ? spread(row) : rowByRow(shape.columns, row));
 }
 
-/** The batch form of a row function that reads `columns`. */
+/** Turns a row function that reads `columns` into a batch function. */
 function rowByRow(columns: readonly number[], row: RowFunction): BatchFunction {
   return (batch, context) => {
     const { length } = batch;
@@ -135,7 +138,7 @@ function rowByRow(columns: readonly number[], row: RowFunction): BatchFunction {
   };
 }
 
-/** A function of no arguments. */
+/** Lifts a function without arguments. */
 export function liftNullary(traits: NodeTraits, fn: (context: EvaluationContext) => Datum): CompiledNode {
   return liftRows(traits, [], (_row, context) => fn(context));
 }
@@ -153,10 +156,13 @@ function withLoop(
   return nodeOf(shape, row, isRowByRow ? rowByRow(shape.columns, row) : loop);
 }
 
-/** Characters or bytes of a computed value from which on a batch of them is too much to hold. */
+/** Computed strings that may be this long are not materialized for a whole batch. */
 const LONG_VALUE = 65_536;
 
-/** Whether a value is computed and may be long: then it is used up before the next one is made. */
+/**
+ * Returns whether a computed value may be long. Such values are evaluated row by row, so that only one is held at a
+ * time.
+ */
 export function mayBeLong({
   type,
   constant,
@@ -173,7 +179,7 @@ type Loose1 = (context: EvaluationContext, a: Datum) => Datum;
 type Loose2 = (context: EvaluationContext, a: Datum, b: Datum) => Datum;
 type Loose3 = (context: EvaluationContext, a: Datum, b: Datum, c: Datum) => Datum;
 
-/** NULL in, NULL out; else `scalar`. */
+/** Lifts a function of one argument. A NULL argument gives NULL without a call. */
 export function lift1(traits: NodeTraits, a: CompiledNode, scalar: Scalar1): CompiledNode {
   const fn = scalar as Loose1;
   const arg = a.row;
@@ -281,8 +287,8 @@ export function lift3(
 }
 
 /**
- * Any number of arguments, handed over as an array that the function must not keep. With `nulls: 'propagate'` one NULL
- * answers NULL without a call.
+ * Lifts a function of any number of arguments, which it receives in an array that it must not retain. With the rule
+ * 'propagate', any NULL argument gives NULL without a call.
  */
 export function liftMany(
   traits: NodeTraits,
@@ -318,7 +324,7 @@ export function liftMany(
   });
 }
 
-/** A node with a hand-written loop over two inputs, either of which may be constant (then an array of one value). */
+/** Creates a node with specialized loops for two inputs. `kernels.left` is used if the second input is constant. */
 export function kernel2(
   traits: NodeTraits,
   a: CompiledNode,

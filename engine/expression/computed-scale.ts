@@ -11,7 +11,7 @@ import { computedScaleOf, declaredType, type FieldType } from '../types/field-ty
 import type { CallExpression, Expression } from './expression.ts';
 import { bigintType, withNullable } from './result-types.ts';
 
-/** Functions whose result has the fraction digits of one of their arguments. */
+/** The functions whose result has the fraction digits of one of their arguments. */
 const PASSING_DIGITS: ReadonlySet<string> = new Set([
   '+',
   '-',

@@ -1,6 +1,6 @@
 /**
- * Conditions that must all be true, one after the other: each is evaluated for the rows that have passed those before it, as a
- * batch of its own, so that what is the same for all rows is computed once.
+ * Evaluates a conjunction of conditions with short-circuiting on whole batches. Each condition sees only the rows that
+ * passed the earlier ones, compacted into a new batch, so that its constant parts are still computed only once.
  */
 
 import type { Batch, Vector } from '../vector/batch.ts';
@@ -10,11 +10,11 @@ import { type Expression, operandsOf } from './expression.ts';
 import { booleanType, withNullable } from './result-types.ts';
 
 export interface CompiledConjunction extends CompiledPredicate {
-  /** What `select` does, in this order, for those who bring the columns only when they are needed. */
+  /** The steps of `select` in order, for callers that decode columns only when a step needs them. */
   readonly steps: readonly CompiledPredicate[];
 }
 
-/** At least one condition. */
+/** `conditions` must not be empty. */
 export function compileConjunction(conditions: readonly Expression[]): CompiledConjunction {
   const steps = conditions.flatMap((condition) => operandsOf('and', condition)).map(compilePredicate);
   if (steps.length === 1) return { ...steps[0]!, steps };
@@ -32,7 +32,7 @@ export function compileConjunction(conditions: readonly Expression[]): CompiledC
   };
 }
 
-/** Balanced, so that long lists stay shallow. */
+/** Builds a balanced AND tree, so that long lists stay shallow. */
 function conjunction(conditions: readonly Expression[]): Expression {
   if (conditions.length === 1) return conditions[0]!;
   const middle = conditions.length >> 1;
@@ -61,7 +61,7 @@ function rowsAt(rows: Selection, places: Selection): Selection {
   return found;
 }
 
-/** Some rows of some columns; the others stay as they are, for nobody reads them. */
+/** Gathers `rows` of the wanted columns. The other columns are left unchanged, because the step does not read them. */
 function columnsAt(batch: Batch, wanted: readonly number[], rows: Selection): Batch {
   const columns: Vector[] = batch.columns.slice();
   for (const at of wanted) {

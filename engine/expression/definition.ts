@@ -1,10 +1,10 @@
 /**
- * What the registry knows of a function: how its arguments are converted, what type it answers, and how it is compiled.
+ * The definition of a built-in function: how its arguments are cast, what type it returns, and how it is compiled.
  *
- * Most functions are made by `scalar` and `variadic`: they declare the kind of each argument, `resolve` puts the casts
- * in, and the body sees typed JS values and never NULL. `text` arguments share one aggregated collation; when that is
- * binary the body sees binary strings (one character per byte) and its answer becomes bytes again, so that one body
- * serves character and byte strings.
+ * Most functions are created by `scalar` and `variadic`. They declare the kind of each argument, `resolve` inserts the
+ * casts, and the body receives typed JavaScript values that are never NULL. All `text` arguments share one aggregated
+ * collation. If that is binary, the body receives binary strings (one character per byte) and its result is converted
+ * back to bytes, so one body serves both character and binary strings.
  */
 
 import type { Collation } from '../charset/collation.ts';
@@ -18,16 +18,16 @@ import type { EvaluationContext, SqlMode } from './evaluation-context.ts';
 import type { CallExpression, Coercibility, Expression } from './expression.ts';
 import type { FunctionTraits } from './function-traits.ts';
 
-/** What binding an expression needs to know of the session. */
+/** The session settings that binding an expression depends on. */
 export interface ResolveOptions {
   /** collation_connection: the collation of strings made from numbers, dates and literals. */
   readonly collationConnection: Collation;
   readonly sqlMode: Pick<SqlMode, 'noUnsignedSubtraction'>;
   /** div_precision_increment, usually 4. */
   readonly divPrecisionIncrement: number;
-  /** group_concat_max_len in characters; 1024 where it is not told. */
+  /** group_concat_max_len in characters. The default is 1024. */
   readonly groupConcatMaxLength?: number;
-  /** For "FUNCTION db.f does not exist". */
+  /** The default database, for the message "FUNCTION db.f does not exist". */
   readonly database: string | null;
 }
 
@@ -56,18 +56,18 @@ export interface KindValue {
 
 export type KindValues<K extends readonly ArgumentKind[]> = { [I in keyof K]: KindValue[K[I]] };
 
-/** A result type, and for strings how coercible it is. */
+/** A result type and, for strings, its coercibility. */
 export interface ResultShape {
   readonly type: FieldType;
   readonly coercibility?: Coercibility | undefined;
 }
 
 export interface ResultRequest {
-  /** After the casts. */
+  /** The arguments after implicit casts. */
   readonly args: readonly Expression[];
-  /** As written. */
+  /** The arguments as written. */
   readonly originals: readonly Expression[];
-  /** Aggregated over the `text` arguments; the connection's where there are none. */
+  /** The collation aggregated over the `text` arguments, or the connection's collation if there are none. */
   readonly collation: Collation;
   readonly coercibility: Coercibility;
   readonly options: ResolveOptions;

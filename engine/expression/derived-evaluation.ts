@@ -1,6 +1,6 @@
 /**
- * An evaluation context like another one, with some of its values replaced. What is not replaced is asked of the other
- * one when it is needed: an UPDATE makes one of these per execution.
+ * An evaluation context that overrides some values of a base context. Everything else is delegated lazily, which keeps
+ * it cheap enough to create for each execution of an UPDATE.
  */
 
 import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
@@ -9,7 +9,7 @@ import type { EvaluationContext, LongCallStep } from './evaluation-context.ts';
 export type EvaluationChanges = Partial<
   Pick<EvaluationContext, 'parameters' | 'ignoreErrors' | 'statementKind' | 'sqlMode' | 'timeZone'>
 > & {
-  /** Gets the warnings, which then do not reach the other one. */
+  /** Receives the warnings instead of the base context. */
   readonly hear?: (errno: number, level: SqlWarning['level']) => void;
   /** Receives a function that reports each warning, so that the caller can report it later or drop it. */
   readonly defer?: (report: () => void) => void;
@@ -21,7 +21,7 @@ class DerivedEvaluation implements EvaluationContext {
   readonly statementKind: EvaluationContext['statementKind'];
   readonly #sqlMode: EvaluationContext['sqlMode'] | undefined;
   readonly #timeZone: EvaluationContext['timeZone'] | undefined;
-  /** Warnings on their way to the other one. */
+  /** The number of warnings raised through this context. */
   warnings = 0;
   readonly #base: EvaluationContext;
   readonly #defer: EvaluationChanges['defer'];
@@ -129,7 +129,7 @@ class DerivedEvaluation implements EvaluationContext {
   }
 }
 
-/** A context that counts the warnings on their way to `base`. */
+/** Returns a context that counts the warnings it forwards to `base`. */
 export function countWarnings(base: EvaluationContext): {
   readonly evaluation: EvaluationContext;
   readonly count: () => number;
@@ -142,12 +142,12 @@ export function deriveEvaluation(base: EvaluationContext, changes: EvaluationCha
   return new DerivedEvaluation(base, changes);
 }
 
-/** What IGNORE makes of errors: warnings. */
+/** Returns a context for IGNORE, in which data errors become warnings. */
 export function ignoring(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { ignoreErrors: true });
 }
 
-/** Data errors are thrown, whatever the statement and its sql_mode make of them. */
+/** Returns a context that throws data errors, regardless of the statement and its sql_mode. */
 export function strictly(evaluation: EvaluationContext): EvaluationContext {
   const sqlMode = { ...evaluation.sqlMode, strict: true, noZeroDate: true, noZeroInDate: true };
   return deriveEvaluation(evaluation, { sqlMode, ignoreErrors: false, statementKind: 'insert', hear: () => undefined });

@@ -1,4 +1,4 @@
-/** What happens with bad data: an error in strict DML, a warning elsewhere. */
+/** Reports invalid data: as an error in strict DML, and as a warning elsewhere. */
 
 import type { SqlError } from '../errors/sql-error.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
@@ -10,24 +10,24 @@ function raisesDataErrors(context: EvaluationContext): boolean {
   return context.sqlMode.strict && !context.ignoreErrors && statementKind !== 'select' && statementKind !== 'other';
 }
 
-/** Throws in strict DML; otherwise leaves a warning and goes on. */
+/** Throws the error in strict DML, and otherwise adds it as a warning. */
 export function reportDataError(context: EvaluationContext, error: SqlError): void {
   if (raisesDataErrors(context)) throw error;
   context.warnError(error);
 }
 
-/** The answer of a division by zero: NULL with warning 1365, an error in strict DML. */
+/** Returns NULL for a division by zero. Under ERROR_FOR_DIVISION_BY_ZERO it also reports error 1365. */
 export function divisionByZero(context: EvaluationContext): null {
   if (context.sqlMode.errorForDivisionByZero) reportDataError(context, sqlErrors.divisionByZero());
   return null;
 }
 
-/** `kind` as MySQL names it: INTEGER, DOUBLE, DECIMAL, datetime … */
+/** Reports error 1292. `kind` is the type as MySQL's message names it, such as INTEGER, DOUBLE or datetime. */
 export function reportTruncated(context: EvaluationContext, kind: string, text: string): void {
   reportDataError(context, sqlErrors.truncatedWrongValue(kind, text));
 }
 
-/** The result would not fit a packet: NULL and warning 1301. */
+/** Reports error 1301 for a result larger than max_allowed_packet, and returns NULL. */
 export function tooLongForPacket(context: EvaluationContext, name: string): null {
   reportDataError(context, sqlErrors.warnAllowedPacketOverflowed(name, context.maxAllowedPacket));
   return null;

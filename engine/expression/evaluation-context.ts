@@ -1,4 +1,7 @@
-/** What evaluation needs beyond its input rows. Made per statement; everything impure comes through here. */
+/**
+ * The per-statement context of expression evaluation. Everything that is not a pure function of the input rows, such as
+ * the clock, session state and warnings, goes through it.
+ */
 
 import type { TemporaryFile } from '../../base/index.ts';
 import type { SqlError, SqlWarning } from '../errors/sql-error.ts';
@@ -8,35 +11,38 @@ import type { GtidSet } from '../types/gtid-set.ts';
 import type { TimeZone } from '../types/time-zone.ts';
 import type { HostCodecs } from './host-codecs.ts';
 
-/** Takes a long call a little further, and answers whether it has ended. Throws what the call would. */
+/**
+ * Advances a long-running function call by one step, and returns whether it has finished. Throws whatever the call
+ * would throw.
+ */
 export type LongCallStep = () => boolean;
 
 export interface EvaluationContext {
   /** Values of ParameterExpression by index. */
   readonly parameters: readonly Datum[];
   readonly sqlMode: SqlMode;
-  /** Seconds east of UTC at a given UTC instant (microseconds since the epoch) in the session's time zone. */
+  /** The session time zone. */
   readonly timeZone: TimeZone;
-  /** @@lc_time_names; en_US where absent. */
+  /** @@lc_time_names. The default is en_US. */
   readonly timeLocale?: string | undefined;
-  /** Set where a value depends on it, or might have: the binlog is told so. */
+  /** Set when a value may depend on the time zone, so that the binlog records it. */
   usesTimeZone?: boolean;
-  /** Another time zone by name or offset (CONVERT_TZ); undefined for unknown ones. */
+  /** Looks up a time zone by name or offset, for CONVERT_TZ. Returns undefined for an unknown one. */
   readonly findTimeZone?: ((name: string) => TimeZone | undefined) | undefined;
   /** The statement's start, fixed for its duration: microseconds since the Unix epoch (NOW, CURDATE …). */
   readonly statementMicros: number;
-  /** The clock at this instant (SYSDATE). */
+  /** Returns the current time, for SYSDATE. */
   currentMicros(): number;
-  /** Uniform in [0, 1): RAND() without a seed. */
+  /** Returns a uniform random number in [0, 1), for RAND() without a seed. */
   random(): number;
   randomBytes(length: number): Uint8Array;
-  /** md5, sha1, sha256 … of bytes; the host provides them (`node:crypto` is not for pure code). */
+  /** Computes a hash. The host provides it, because this layer must not import `node:crypto`. */
   digest(algorithm: 'md5' | 'sha1' | 'sha224' | 'sha256' | 'sha384' | 'sha512', bytes: Uint8Array): Uint8Array;
-  /** Ciphers, compression, short ids. */
+  /** Encryption, compression and short UUIDs, provided by the host. */
   readonly codecs: HostCodecs;
   /** Session values: DATABASE(), USER(), CONNECTION_ID(), LAST_INSERT_ID() … and user and system variables. */
   readonly session: SessionFunctions;
-  /** How data errors inside DML behave: strict mode raises, otherwise a warning and a best-effort value. */
+  /** The kind of statement. In strict mode, data errors are thrown only in INSERT, UPDATE and DELETE. */
   readonly statementKind: 'select' | 'insert' | 'update' | 'delete' | 'other';
   /** INSERT IGNORE, UPDATE IGNORE: data errors become warnings. */
   readonly ignoreErrors: boolean;
@@ -45,31 +51,31 @@ export interface EvaluationContext {
   readonly maxAllowedPacket: number;
   /** Throws when the statement was killed (1317) or ran out of time (3024); called once per batch. */
   checkInterrupted(): void;
-  /** A promise when the statement has held the event loop for too long: operators wait for it between batches. */
+  /** Returns a promise if the statement has used up its time slice. Operators await it between batches. */
   readonly yieldIfDue?: (() => Promise<void> | undefined) | undefined;
   /**
-   * A call is about to go on for long, and gives way to nobody. Throws StatementSuspended where the statement can go on elsewhere;
-   * only then are steps taken, which tell whether the call fails anyway.
+   * Called before a long computation that cannot yield. Throws StatementSuspended if the statement can continue in a
+   * helper process. Only in that case is `step` run, to find out whether the call would fail anyway.
    */
   readonly beforeLongCall?: ((step?: LongCallStep) => void) | undefined;
-  /** Memory account of the statement; throws when over quota. */
+  /** The statement's memory tracker, which throws when the quota is exceeded. */
   readonly memory: MemoryTracker;
-  /** Where operators go on when memory gets short. Without it everything is held in memory, as far as the quota goes. */
+  /** The space for spilling to disk. Without it, operators keep everything in memory, up to the quota. */
   readonly spill?: SpillSpace | undefined;
 }
 
-/** What an operator holds rows for; MySQL has limits of its own for each. */
+/** The purpose for which an operator buffers rows. MySQL has a separate limit for each. */
 export type SpillUse = 'sort' | 'join' | 'table';
 
-/** Space on disk for what a statement holds. */
+/** Temporary disk space for the operators of a statement. */
 export interface SpillSpace {
-  /** Whether an operator that holds `heldBytes` should go on on disk rather than take `moreBytes` more. */
+  /** Returns whether an operator that holds `heldBytes` should spill instead of allocating `moreBytes` more. */
   isDue(use: SpillUse, heldBytes: number, moreBytes: number): boolean;
-  /** An empty file; whoever asked for it closes it. */
+  /** Creates an empty file, which the caller must close. */
   create(): TemporaryFile;
 }
 
-/** Null for a file that cannot be had; too long: for a packet. */
+/** Null if the file cannot be read, and 'too long' if it exceeds max_allowed_packet. */
 export type FileContents = Uint8Array | 'too long' | null;
 
 export interface SessionFunctions {
@@ -82,7 +88,7 @@ export interface SessionFunctions {
   connectionId(): number;
   lastInsertId(): number | bigint;
   setLastInsertId(value: number | bigint): void;
-  /** How often that was called: whether a statement gave an id with LAST_INSERT_ID(n). */
+  /** The number of calls of `setLastInsertId`, which shows whether a statement used LAST_INSERT_ID(n). */
   readonly lastInsertIdChanges: number;
   rowCount(): number;
   foundRows(): number;
@@ -90,27 +96,27 @@ export interface SessionFunctions {
   userVariable(name: string): TypedValue;
   setUserVariable(name: string, value: TypedValue): void;
   systemVariable(scope: 'session' | 'global' | undefined, name: string): TypedValue;
-  /** The statement without its values. Throws 3676. Absent where nobody reads SQL. */
+  /** Returns the statement with its literals replaced, or throws error 3676. Absent if the host has no SQL parser. */
   readonly statementDigestText?: ((text: string) => string) | undefined;
   /**
-   * SLEEP and the user-level locks. What has to wait throws StatementSuspended; the session waits and runs the statement
-   * again, and the same call then answers.
+   * SLEEP and the user-level locks throw StatementSuspended if they must wait. The session waits and runs the statement
+   * again, and the same call then returns.
    */
   sleep(seconds: number): number;
   /**
-   * Calls `action` so many times. Where that takes long others get their turn by StatementSuspended, and the statement goes on
-   * with the calls that are left. Without it they are made in one go.
+   * Calls `action` repeatedly, for BENCHMARK. If that takes long, it yields with StatementSuspended and resumes with
+   * the remaining calls. If it is absent, the calls are made without yielding.
    */
   readonly repeat?: ((times: number, action: () => void) => void) | undefined;
   getLock(name: string, timeoutSeconds: number): number | null;
-  /** WAIT_FOR_EXECUTED_GTID_SET: 0, or 1 when the time was up first; 0 seconds are no limit. */
+  /** WAIT_FOR_EXECUTED_GTID_SET. Returns 0, or 1 on timeout. A timeout of 0 means no limit. */
   waitForGtids(gtids: GtidSet, timeoutSeconds: number): number;
-  /** LOAD_FILE(); waits like SLEEP. Absent where there are no files. */
+  /** LOAD_FILE(), which waits in the same way as SLEEP. Absent if the host has no file access. */
   readonly loadFile?: ((name: string) => FileContents) | undefined;
-  /** 1, or 0 for another session's lock, or null when nobody holds it. */
+  /** Returns 1 if the lock was released, 0 if another session holds it, and null if it is not held. */
   releaseLock(name: string): number | null;
   releaseAllLocks(): number;
-  /** The connection that holds the lock. */
+  /** Returns the id of the connection that holds the lock. */
   lockHolder(name: string): number | null;
 }
 
@@ -119,7 +125,7 @@ export interface TypedValue {
   readonly type: FieldType;
 }
 
-/** The modes that change how values are computed; parser-only modes are the parser's business. */
+/** The flags of sql_mode. */
 export interface SqlMode {
   readonly strict: boolean;
   readonly strictAllTables: boolean;
@@ -140,7 +146,7 @@ export interface SqlMode {
   readonly timeTruncateFractional: boolean;
 }
 
-/** Hierarchical byte account; `consume` throws SqlError when a quota above it is exhausted. */
+/** A hierarchical memory tracker. `consume` throws SqlError if its quota or that of an ancestor is exceeded. */
 export interface MemoryTracker {
   consume(bytes: number): void;
   release(bytes: number): void;

@@ -1,40 +1,47 @@
 /**
- * Aggregate state for many groups at once. Groups are numbered densely from 0; an accumulator holds one entry per group in
- * plain arrays and is fed whole batches.
+ * The interface for vectorized aggregate state. Groups are numbered densely from 0. An accumulator keeps one entry for
+ * each group in plain arrays and consumes whole batches.
  */
 
 import type { Datum } from '../../types/datum.ts';
 import type { Batch } from '../../vector/batch.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
 
-/** A row that an accumulator must pass over. */
+/** The group number of a row that the accumulator must skip. */
 export const NO_GROUP = -1;
 
-/** The memory of an aggregate over distinct values. */
+/** Controls the set of seen values of a DISTINCT aggregate, so that the operator can spill when memory is short. */
 export interface DistinctValues {
-  /** From now on values that were not met yet are refused. */
+  /** Stops the set from growing. From now on, rows with unseen values are refused. */
   close(): void;
-  /** Forgets all values and takes new ones again; the aggregate keeps what it has. Gives the memory back. */
+  /** Clears the set, releases its memory and accepts new values again. The aggregate's results so far are kept. */
   reopen(context: EvaluationContext): void;
-  /** The groups of rows that the last `add` refused, NO_GROUP for all others. */
+  /** The group of each row that the last `add` refused, and NO_GROUP for the other rows. */
   readonly refused: Int32Array;
 }
 
 export interface Accumulator {
   readonly distinct?: DistinctValues;
-  /** Charged to the statement by the accumulator itself, for what it keeps beside its entries; its owner gives it back. */
+  /**
+   * The memory that the accumulator has charged to the statement for its variable-size state. Its owner releases it.
+   */
   readonly heldBytes?: number;
-  /** Makes room for groups below `count`. Called before `add` names them. */
+  /** Allocates state for the groups below `count`. Must be called before `add` refers to them. */
   reserve(count: number): void;
   /** Row i of the batch belongs to group `groups[i]`, or to none (NO_GROUP). */
   add(batch: Batch, groups: Int32Array, context: EvaluationContext): void;
-  /** So many rows belong to group 0; where nothing else of them matters. */
+  /** Adds `count` rows to group 0. Implemented by aggregates that need only the number of rows. */
   addRows?(count: number): void;
-  /** Takes rows out of group 0 that were added to it, where that leaves exactly what the others make. */
+  /**
+   * Removes rows that were added to group 0, for sliding window frames. Implemented only where the inverse is exact.
+   */
   remove?(batch: Batch, context: EvaluationContext): void;
-  /** No row of the group follows. A promise where `result` would take long: that work is done now, and gives way to others. */
+  /**
+   * Called when the group is complete. If `result` would be slow, returns a promise that does that work cooperatively
+   * in advance.
+   */
   finish?(group: number, context: EvaluationContext): Promise<void> | undefined;
-  /** The aggregate of a group; may be asked again and again while rows are added. */
+  /** Returns the aggregate of a group. It may be called repeatedly while rows are still being added. */
   result(group: number, context: EvaluationContext): Datum;
 }
 
@@ -47,7 +54,7 @@ export function growTo<T>(array: T[], length: number, initial: T): void {
 export class GroupNumbers {
   #values = new Float64Array(16);
 
-  /** To be read and written at the numbers of groups; valid until `reserve` is called again. */
+  /** The values, indexed by group. The array is valid until the next `reserve`. */
   get values(): Float64Array {
     return this.#values;
   }

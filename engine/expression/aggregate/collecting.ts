@@ -1,4 +1,7 @@
-/** Aggregates that keep what they see: GROUP_CONCAT, JSON_ARRAYAGG, JSON_OBJECTAGG, and the filter behind DISTINCT. */
+/**
+ * Aggregates that retain their input: GROUP_CONCAT, JSON_ARRAYAGG, JSON_OBJECTAGG, and the duplicate filter for
+ * DISTINCT aggregates.
+ */
 
 import { cooperativeSort, type YieldPoint } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -18,7 +21,7 @@ import { compositeKey, type GroupKey, groupKeyOf } from '../group-key.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { type Accumulator, type DistinctValues, NO_GROUP } from './accumulator.ts';
 
-/** Passes each distinct combination of arguments on once per group. Rows with a NULL argument are passed over. */
+/** Forwards each distinct combination of arguments once per group. Rows with a NULL argument are skipped. */
 export class Distinct implements Accumulator, DistinctValues {
   readonly #args: readonly CompiledExpression[];
   readonly #inner: Accumulator;
@@ -103,7 +106,7 @@ export class Distinct implements Accumulator, DistinctValues {
   }
 }
 
-/** Of a group that is not sorted in one go. */
+/** Groups with at least this many items are sorted cooperatively. */
 const MANY_ITEMS = 2048;
 
 function yieldPointOf(context: EvaluationContext): YieldPoint {
@@ -118,19 +121,19 @@ interface Piece {
   readonly keys: readonly Datum[];
 }
 
-/** What one group has so far. */
+/** The values collected for one group. */
 interface Collected {
   pieces: Piece[];
-  /** Characters of all pieces. */
+  /** The total length of the pieces and their separators, in characters. */
   length: number;
-  /** Of a large group that is finished. */
+  /** The sorted pieces of a large group, set by `finish`. */
   ordered?: readonly Piece[];
 }
 
-/** Heap bytes of a piece beside its text, roughly. */
+/** The estimated heap overhead of a piece, excluding its text. */
 const PIECE_BYTES = 80;
 
-/** Pieces that nobody will see are kept up to so many characters beyond the ones that are wanted. */
+/** Pieces beyond group_concat_max_len are discarded once they exceed the limit by about this many characters. */
 const MAX_SPARE_CHARACTERS = 65_536;
 
 export interface CompiledOrder {
@@ -149,7 +152,7 @@ export class GroupConcat implements Accumulator {
   readonly #comparators: readonly Comparator[];
   readonly #groups: Collected[] = [];
   #bytes = 0;
-  /** Warning 1260 counts the values of all groups so far. */
+  /** Warning 1260 reports a row number that counts the values of all groups so far. */
   #joinedRows = 0;
 
   constructor(
@@ -194,7 +197,10 @@ export class GroupConcat implements Accumulator {
     this.#bytes += bytes;
   }
 
-  /** Drops the pieces behind the cut, as they are ordered now; answers their bytes. The first one that is cut stays. */
+  /**
+   * Drops the pieces that sort beyond the length limit, and returns the bytes freed. The piece that crosses the limit
+   * is kept.
+   */
   #forget(collected: Collected, maxLength: number): number {
     const ordered = this.#ordered(collected.pieces);
     const wanted = maxLength + this.#separator.length;
@@ -208,7 +214,7 @@ export class GroupConcat implements Accumulator {
     return bytes;
   }
 
-  /** Among equals the last one comes first, as MySQL's tree has them. */
+  /** Sorts the pieces. Among equal keys the last one comes first, as in MySQL. */
   #ordered(pieces: readonly Piece[]): readonly Piece[] {
     return this.#order.length === 0 ? pieces : pieces.toReversed().sort((left, right) => this.#compare(left, right));
   }
@@ -243,12 +249,14 @@ export class GroupConcat implements Accumulator {
     return 0;
   }
 
-  /** Cuts at `maxLength` bytes, on a character, with warning 1260. */
+  /**
+   * Joins the pieces. A result longer than `maxLength` bytes is truncated at a character boundary, with warning 1260.
+   */
   #join(pieces: readonly Piece[], maxLength: number, context: EvaluationContext): string {
     const byteLength = (text: string) =>
       this.#type.class === 'bytes' ? text.length : this.#type.charset.encode(text).length;
     let text = '';
-    /** Counted from where the text may be too long. */
+    /** Bytes are counted only once the string could exceed the limit. */
     let bytes: number | undefined;
     for (let i = 0; i < pieces.length; i++) {
       const added = i === 0 ? pieces[i]!.text : this.#separator + pieces[i]!.text;
@@ -271,16 +279,16 @@ function maxLengthOf(context: EvaluationContext): number {
   return value === null ? DEFAULT_MAX_LENGTH : Number(value);
 }
 
-/** Heap bytes of a member beside its value, roughly: its pair, its key, and the node that the value becomes. */
+/** The estimated heap overhead of a member, excluding its value: the pair, the key and the JSON node. */
 const ITEM_BYTES = 120;
 
-/** JSON_ARRAYAGG; with a key argument in front JSON_OBJECTAGG. */
+/** JSON_ARRAYAGG, or JSON_OBJECTAGG if there is a key argument. */
 export class JsonAggregate implements Accumulator {
   readonly #args: readonly CompiledExpression[];
   readonly #toNode: (value: Exclude<Datum, null>) => JsonNode;
   readonly #keyText: (value: Exclude<Datum, null>) => string;
   readonly #items: [string, JsonNode][][] = [];
-  /** Of large groups that are finished. */
+  /** The objects of large groups, built in advance by `finish`. */
   readonly #objects = new Map<number, JsonNode>();
   #bytes = 0;
 

@@ -1,4 +1,7 @@
-/** From descriptors to accumulators. Compile once per plan; make accumulators per execution. */
+/**
+ * Compiles aggregate descriptors into accumulator factories. Compilation happens once per plan, and accumulators are
+ * created for each execution.
+ */
 
 import { AssertionError } from '../../../base/index.ts';
 import type { FieldType } from '../../types/field-type.ts';
@@ -12,7 +15,7 @@ import { AverageMerge, Count, CountMerge, CountRows, ExactSum, RealSum } from '.
 
 export interface CompiledAggregate {
   readonly type: FieldType;
-  /** What has to be distinct; undefined without DISTINCT. */
+  /** The arguments of a DISTINCT aggregate, and otherwise undefined. */
   readonly distinctArgs?: readonly CompiledExpression[];
   accumulator(): Accumulator;
 }
@@ -60,7 +63,7 @@ function accumulatorFactory(descriptor: AggregateDescriptor): () => Accumulator 
         expression: compileExpression(item.expression),
         descending: item.descending,
       }));
-      // Distinct values come sorted where nothing is said.
+      // Without ORDER BY, DISTINCT values are returned in sorted order.
       const isSorted = descriptor.distinct && given.length === 0;
       const order = isSorted ? args.map((expression) => ({ expression, descending: false })) : given;
       return () => new GroupConcat(args, { separator: descriptor.separator, order, type });

@@ -1,6 +1,6 @@
 /**
- * Binding of aggregate functions: result type, converted arguments, and how an aggregate is split into a partial half
- * (near the data) and a final half.
+ * Binds aggregate functions: infers the result type, casts the arguments, and splits an aggregate into partial and
+ * final aggregation for pushdown.
  */
 
 import type { Collation } from '../../charset/collation.ts';
@@ -51,7 +51,7 @@ export interface AggregateDescriptor {
 }
 
 const DEFAULT_GROUP_CONCAT_LENGTH = 1024;
-/** Characters up to which GROUP_CONCAT answers a VARCHAR; longer ones are a TEXT. */
+/** GROUP_CONCAT returns VARCHAR up to this many characters, and a TEXT type above it. */
 const MAX_GROUP_CONCAT_VARCHAR = 512;
 
 const ALIASES: Readonly<Record<string, string>> = {
@@ -165,7 +165,7 @@ function shapeOf(name: string, args: readonly Expression[], resolve: ResolveOpti
   }
 }
 
-/** ENUM and SET are texts here, BIT is a number, and the year 0 is 0. */
+/** For MIN and MAX, ENUM and SET compare as strings, BIT is a number, and YEAR is not zero-filled. */
 function extremeShape(arg: Expression): Shape {
   const { type } = arg;
   if (type.class === 'enum' || type.class === 'set') {
@@ -199,9 +199,13 @@ function averageType(type: FieldType, resolve: ResolveOptions): FieldType {
   return quotientType(decimalType(Math.min(integer + scale + increment, 65), Math.min(scale + increment, 30)), type, 0);
 }
 
-/** The two halves of an aggregate; undefined for those that need all rows in one place. */
+/**
+ * An aggregate split into partial and final aggregation. Aggregates that need all rows in one place cannot be split.
+ */
 export interface SplitAggregate {
-  /** Computed near the data; their results are columns of the final half's input. */
+  /**
+   * The partial aggregates, which run close to the data. Their results are the input columns of the final aggregate.
+   */
   readonly partial: readonly AggregateDescriptor[];
   /** `columns` refer to the partial results, in order. */
   final(columns: readonly Expression[]): AggregateDescriptor;

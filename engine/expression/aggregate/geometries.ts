@@ -1,4 +1,4 @@
-/** ST_Collect. */
+/** The ST_Collect aggregate, which combines the geometries of a group into one collection. */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { collected } from '../../geometry/convert.ts';
@@ -10,7 +10,7 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { bytesOf, geometryOf } from '../spatial/arguments.ts';
 import type { Accumulator } from './accumulator.ts';
 
-/** Positions as objects beside their bytes. */
+/** The estimated ratio of a parsed geometry's heap size to its encoded size. */
 const GROWTH = 4;
 
 export class GeometryAggregate implements Accumulator {

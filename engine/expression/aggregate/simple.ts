@@ -1,4 +1,4 @@
-/** MIN, MAX, ANY_VALUE, the bit aggregates, variance and standard deviation. */
+/** The accumulators for MIN, MAX, ANY_VALUE, the bitwise aggregates, variance and standard deviation. */
 
 import { canonicalInt, type Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
@@ -11,7 +11,7 @@ import type { EvaluationContext } from '../evaluation-context.ts';
 import { combineBytes } from '../functions/bit.ts';
 import { type Accumulator, growTo } from './accumulator.ts';
 
-/** ENUM and SET are ranked by their texts here, unlike in ORDER BY. */
+/** MIN and MAX compare ENUM and SET values as strings, unlike ORDER BY. */
 function extremeComparator(type: FieldType): Comparator {
   if (type.class !== 'enum' && type.class !== 'set') return comparatorOf(type);
   const text = textFunction(type);
@@ -54,7 +54,7 @@ export class Extreme implements Accumulator {
   }
 }
 
-/** The first row's value, NULL included. */
+/** Returns the value of the first row, even if it is NULL. */
 export class AnyValue implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #values: (Datum | undefined)[] = [];
@@ -120,7 +120,10 @@ const BYTE_OPERATORS = {
   bit_xor: (x: number, y: number) => x ^ y,
 } as const;
 
-/** The same over binary strings, which all have one length; a group without values has that of the argument's type. */
+/**
+ * The bitwise aggregates for binary strings, which must all have the same length. An empty group returns a value as
+ * long as the argument's type.
+ */
 export class ByteAggregate implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #operator: keyof typeof BYTE_OPERATORS;
@@ -152,7 +155,7 @@ export class ByteAggregate implements Accumulator {
   }
 }
 
-/** Welford's recurrence: mean and sum of squared distances. */
+/** Computes variance with Welford's online algorithm, from a running mean and a sum of squared deviations. */
 export class Variance implements Accumulator {
   readonly #arg: CompiledExpression;
   readonly #sample: boolean;

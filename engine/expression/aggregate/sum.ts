@@ -1,4 +1,7 @@
-/** SUM, AVG, COUNT and their merging halves. Sums of integers and decimals are exact. */
+/**
+ * The accumulators for SUM, AVG and COUNT, and for merging their partial results. Sums of integers and decimals are
+ * exact.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
@@ -36,7 +39,7 @@ export class Count implements Accumulator {
   readonly #args: readonly CompiledExpression[];
   readonly #counts = new GroupNumbers();
 
-  /** Counts the rows in which none is NULL. */
+  /** Counts the rows in which no argument is NULL. */
   constructor(args: readonly CompiledExpression[]) {
     this.#args = args;
   }
@@ -88,11 +91,14 @@ export class CountMerge implements Accumulator {
   }
 }
 
-/** Exact totals of ints (scale 0) or decimals: coefficients at one scale, as numbers while they are safe. */
+/**
+ * Exact sums of integers or decimals. They are kept as coefficients with a common scale, in doubles for as long as they
+ * are safe integers.
+ */
 class ExactTotals {
-  /** Grows when a value has more digits, as quotients do. */
+  /** The scale grows when a value has more fraction digits, as a quotient may. */
   #scale: number;
-  /** NaN where the total is no safe integer and stands in `#large`. */
+  /** An entry is NaN if the total is not a safe integer and is stored in `#large`. */
   readonly #totals = new GroupNumbers();
   readonly #large = new Map<number, bigint>();
 
@@ -254,7 +260,7 @@ export class RealSum implements Accumulator {
   }
 }
 
-/** The final half of AVG: partial sums and counts. */
+/** The final aggregation of AVG, which combines partial sums and counts. */
 export class AverageMerge implements Accumulator {
   readonly #sum: Accumulator;
   readonly #count: CountMerge;

@@ -1,4 +1,7 @@
-/** Spatial columns take the bytes of a geometry, of their own kind and reference system; anything else is an error in every mode. */
+/**
+ * Assignment to spatial columns. The value must be the bytes of a geometry with the column's geometry type and SRID.
+ * Anything else is an error in every SQL mode.
+ */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { PART_KINDS } from '../../geometry/shape.ts';
@@ -11,7 +14,7 @@ export function assignGeometry(from: FieldType): Assignment {
   return (value, { column }) => storable(bytesOf(value, from), column);
 }
 
-/** Dumps write the bytes as an ordinary text. */
+/** Accepts character strings too, because dumps write the bytes as ordinary string literals. */
 function bytesOf(value: Exclude<Datum, null>, from: FieldType): Uint8Array | undefined {
   if (value instanceof Uint8Array) return value;
   return from.class === 'string' ? from.charset.encode(value as string) : undefined;

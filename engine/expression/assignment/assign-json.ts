@@ -1,4 +1,4 @@
-/** Into JSON: texts are parsed, JSON is kept, everything else needs a CAST. */
+/** Assignment to JSON columns. Strings are parsed and JSON values are kept. Any other type needs an explicit CAST. */
 
 import { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -30,7 +30,7 @@ function columnPath({ column }: Site): string {
   return column.table === undefined ? column.name : `${column.table}.${column.name}`;
 }
 
-/** The same faults as JSON functions report, but naming the column (3140). */
+/** Parses JSON text, and converts a syntax error into error 3140, which names the column. */
 function parse(text: string, site: Site): JsonNode {
   try {
     return parseJsonText(text, 1, '', site.context.memory);

@@ -1,4 +1,4 @@
-/** Into integers, decimals and reals. */
+/** Assignment to integer, DECIMAL and floating-point columns, with MySQL's rounding, clamping and warnings. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros, truncateMicros } from '../../types/date-time.ts';
@@ -15,7 +15,7 @@ import { type Assignment, isStrict, note, report, type Site, shown } from './sit
 type Value = Exclude<Datum, null>;
 const MAX_FLOAT = 3.4028234663852886e38;
 
-/** The smallest and largest value of an integer type. */
+/** Returns the smallest and largest value of an integer type. */
 export function integerRange(type: FieldType): { readonly min: number | bigint; readonly max: number | bigint } {
   const bits = BigInt(INTEGER_BYTES[type.name as IntegerName] * 8);
   if (type.unsigned) return { min: 0, max: canonicalInt((1n << bits) - 1n) };
@@ -51,7 +51,7 @@ export function assignInt(from: FieldType, to: FieldType, isHexLiteral: boolean)
         return whole;
       };
     }
-    // Half a second behind the last of a minute is the next one: 10:10:59.5 is 101100.
+    // Rounding carries into the minutes: 10:10:59.5 becomes 101100.
     case 'time':
       return (value, site) => clamp(timeToNumber(inSeconds(value as number, site)), site);
     case 'datetime':
@@ -76,7 +76,7 @@ function inSeconds(micros: number, { context }: Site): number {
   return context.sqlMode.timeTruncateFractional ? truncateMicros(micros, 0) : roundMicros(micros, 0);
 }
 
-/** Rounded half to even; doubles beyond 64 bits become integers beyond every range. */
+/** Rounds half to even. A double beyond 64 bits becomes an integer outside the range of every column. */
 function wholeOfReal(value: number): number | bigint {
   const floor = Math.floor(value);
   const rest = value - floor;
@@ -90,13 +90,13 @@ function hexNumber(bytes: Uint8Array): number | bigint {
   return canonicalInt(value);
 }
 
-/** 1366; `zero` is what is stored then. */
+/** Reports error 1366 and returns `zero`, which is stored instead. */
 function noNumber(kind: string, text: string, site: Site, zero: Datum): Datum {
   report(site, sqlErrors.truncatedWrongValueForField(kind, text, site.column.name, site.row));
   return zero;
 }
 
-/** Temporal values, decimals and JSON as exact numbers. */
+/** Returns a function that converts numeric, temporal and JSON values to exact decimals. */
 function exactNumber(from: FieldType): (value: Value, site: Site) => Decimal {
   switch (from.class) {
     case 'decimal':

@@ -1,4 +1,4 @@
-/** Into BIT, YEAR, ENUM and SET. */
+/** Assignment to BIT, YEAR, ENUM and SET columns, with MySQL's conversions and warnings. */
 
 import { trimEndSpaces } from '../../charset/weighted-order.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -13,7 +13,7 @@ import { type Assignment, report, type Site, shown } from './site.ts';
 
 type Value = Exclude<Datum, null>;
 
-/** Text and bytes are bit strings; numbers are their two's complement. */
+/** Strings are read as big-endian bit strings, and numbers as their two's complement. */
 export function assignBit(from: FieldType): Assignment {
   const bitsOf = bitsFunction(from);
   return (value, site) => {
@@ -35,7 +35,7 @@ function bitsFunction(from: FieldType): (value: Value) => bigint {
       const bytes = value instanceof Uint8Array ? value : Buffer.from(text(value), 'utf8');
       let bits = 0n;
       const first = bytes.findIndex((byte) => byte !== 0);
-      // Nine bytes are too many for any column.
+      // Nine significant bytes already overflow every BIT column.
       for (const byte of first < 0 ? [] : bytes.subarray(first, first + 9)) bits = (bits << 8n) | BigInt(byte);
       return bits;
     };
@@ -43,12 +43,15 @@ function bitsFunction(from: FieldType): (value: Value) => bigint {
   return (value) => BigInt.asUintN(64, wholeOf(value));
 }
 
-/** A numeric or temporal value as an integer: decimals rounded half away from zero, reals cut. */
+/**
+ * Converts a numeric or temporal value to an integer. Decimals are rounded half away from zero, and floats are
+ * truncated.
+ */
 function wholeOf(value: Value): bigint {
   return value instanceof Decimal ? value.toBigInt() : cutToWhole(value);
 }
 
-/** As `wholeOf`, decimals cut too. */
+/** Like `wholeOf`, but truncates decimals too. */
 function cutToWhole(value: Value): bigint {
   if (value instanceof Decimal) return value.truncate(0).toBigInt();
   if (value instanceof DateTime) return BigInt(value.toNumber());
@@ -103,7 +106,10 @@ function statementYear(context: EvaluationContext): number {
   return DateTime.fromEpochMicros(context.statementMicros + offset)?.year ?? 0;
 }
 
-/** Two-digit years turn at 70. As a text, zero is 2000 unless written 0000; as a number it is 0000. Undefined: no year. */
+/**
+ * Expands two-digit years, with 70 as the pivot. A zero means 2000 in a string other than '0000', and 0000 as a number.
+ * Returns undefined for a year out of range.
+ */
 function yearInRange(year: number, zeroIs2000: boolean, site: Site): number | undefined {
   if (year < 0 || (year >= 100 && year < FIRST_YEAR) || year > LAST_YEAR) {
     report(site, sqlErrors.warnDataOutOfRange(site.column.name, site.row));
@@ -130,7 +136,10 @@ const DIGITS = /^ *\+?\d+$/;
 /** MySQL reads a string that names no member of a SET as a number, unless it is longer than this. */
 const MAX_SET_NUMBER_LENGTH = 21;
 
-/** Members are found under the column's collation, trailing spaces ignored; a text that is a number is an index. */
+/**
+ * Matches members under the column's collation, ignoring trailing spaces. A numeric string that matches no member is
+ * used as an index.
+ */
 export function assignEnum(from: FieldType, to: FieldType): Assignment {
   const byText = from.class === 'string' || from.class === 'bytes' || from.class === 'enum' || from.class === 'set';
   if (!byText && from.class !== 'json' && from.class !== 'datetime' && from.class !== 'time') {
@@ -148,10 +157,10 @@ export function assignEnum(from: FieldType, to: FieldType): Assignment {
   };
 }
 
-/** Equal to no member. */
+/** Stands in for undecodable bytes, and matches no member. */
 const UNDECODABLE = '\ufffd';
 
-/** Bytes are taken for text of the column's character set. */
+/** Binary strings are decoded in the column's character set. */
 function memberText(from: FieldType, to: FieldType): (value: Value) => string {
   if (from.class !== 'bytes') return textFunction(from);
   return (value) => to.charset.decode(value as Uint8Array) ?? UNDECODABLE;
@@ -167,7 +176,7 @@ function truncated(site: Site): void {
   report(site, sqlErrors.warnDataTruncated(site.column.name, site.row));
 }
 
-/** 1-based; 0 when `text` is no member. */
+/** Returns the 1-based index of a member, or 0 if there is none. */
 function findMember(text: string, type: FieldType): number {
   const exact = type.elements.indexOf(text);
   if (exact >= 0) return exact + 1;

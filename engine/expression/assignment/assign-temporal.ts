@@ -1,4 +1,4 @@
-/** Into DATE, DATETIME, TIMESTAMP and TIME. */
+/** Assignment to DATE, DATETIME, TIMESTAMP and TIME columns, with MySQL's validation, rounding and warnings. */
 
 import { timestampToUtc } from '../../encoding/time-zone-shift.ts';
 import type { SqlError } from '../../errors/sql-error.ts';
@@ -23,7 +23,7 @@ import { type Assignment, isStrict, note, report, type Site, shown, storableDate
 type Value = Exclude<Datum, null>;
 
 const MICRO_DIGITS = 6;
-/** Numbers from here on are a date with a time. */
+/** Numbers at least this large are read as a date with a time. */
 const FIRST_DATETIME_NUMBER = 10_000_000_000;
 const MAX_DATETIME_NUMBER = 99_991_231_235_959;
 /** TIMESTAMP's range in UTC: 1970-01-01 00:00:01 … 2038-01-19 03:14:07.999999. */
@@ -32,7 +32,7 @@ const MAX_TIMESTAMP = (2 ** 31 - 1) * MICROS_PER_SECOND + 999_999;
 
 type Fault = 'truncated' | 'out of range';
 
-/** In strict mode every fault reads `Incorrect … value`, otherwise the warning tells what happened. */
+/** In strict mode every problem is reported as `Incorrect … value`. Otherwise the warning names the kind of problem. */
 function faultError(fault: Fault, text: string, site: Site): SqlError {
   const { name, type } = site.column;
   const kind = type.name === 'timestamp' ? 'datetime' : type.name;
@@ -82,7 +82,7 @@ export function assignDateTime(from: FieldType, to: FieldType): Assignment {
 
 type Finish = (value: DateTime, text: () => string, site: Site) => Datum;
 
-/** Spelled out, as a spread costs more than reading the date. */
+/** The fields are listed explicitly, because an object spread costs more than parsing the date. */
 function storedDates({ context: { sqlMode } }: Site): DateRules {
   const { allowInvalidDates: invalidDates, timeTruncateFractional: cutsFraction } = sqlMode;
   return { zeroDate: true, zeroInDate: true, invalidDates, cutsFraction };
@@ -100,7 +100,7 @@ function fromText(text: string, finish: Finish, site: Site): Datum {
   return finish(value, () => text, site);
 }
 
-/** Well formed, but no day of the calendar. */
+/** Returns whether a rejected string is well formed but not a valid calendar date. */
 function isNearlyDate(text: string): boolean {
   return /^0+$/.test(text) || parseDateTime(text, { ...LENIENT_DATES, invalidDates: true }) !== undefined;
 }

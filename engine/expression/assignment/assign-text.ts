@@ -1,4 +1,4 @@
-/** Into character strings and byte strings. */
+/** Assignment to character and binary string columns, with character set checks, truncation and padding. */
 
 import { TextBuilder } from '../../../base/index.ts';
 import { inWholeUnits } from '../../charset/charset.ts';
@@ -11,7 +11,7 @@ import { doubleCastText, doubleTextInWidth } from '../../types/number-text.ts';
 import { textFunction } from '../cast/text-of.ts';
 import { type Assignment, isStrict, note, report, type Site } from './site.ts';
 
-/** Bytes that the TEXT and BLOB types hold; undefined for the types that count characters. */
+/** Returns the capacity of a TEXT or BLOB type in bytes, or undefined for the types with a declared length. */
 function byteLimit(type: FieldType): number | undefined {
   switch (type.name) {
     case 'tinytext':
@@ -48,13 +48,13 @@ export function assignText(from: FieldType, to: FieldType): Assignment {
   };
 }
 
-/** A double gives up digits until it fits the column. */
+/** A double is printed with fewer digits until it fits the column. */
 function realToText(to: FieldType): Assignment {
   return (value, site) =>
     doubleTextInWidth(value as number, to.length) ?? fitCharacters(doubleCastText(value as number), to, site);
 }
 
-/** Bytes stored in a character column are taken for text of its character set. */
+/** Decodes a binary string in the character set of the column. */
 function decoded(binary: string, to: FieldType, site: Site): string {
   const bytes = inWholeUnits(Buffer.from(binary, 'latin1'), to.charset);
   const text = to.charset.decode(bytes);
@@ -65,8 +65,8 @@ function decoded(binary: string, to: FieldType, site: Site): string {
 }
 
 /**
- * Bytes in the place of text are what a client or a file sent that is no text of its character set. Byte strings take them
- * whole, everything else up to the first that is wrong.
+ * Handles string values that arrive as bytes, because a client or a file sent invalid text. Binary columns store them
+ * whole, and other columns only up to the first invalid byte.
  */
 export function acceptingBytes(from: FieldType, to: FieldType, ofText: Assignment): Assignment {
   if (to.class === 'bytes') return ofText;
@@ -78,7 +78,7 @@ export function acceptingBytes(from: FieldType, to: FieldType, ofText: Assignmen
   };
 }
 
-/** Characters that the column's set lacks are refused, or become '?'. */
+/** Characters that the column's character set lacks raise an error in strict mode, and otherwise become '?'. */
 function representable(text: string, to: FieldType, site: Site): string {
   if (to.charset.name === 'utf8mb4' || to.charset.canEncode(text)) return text;
   const result = new TextBuilder();
@@ -123,7 +123,10 @@ function fitBytes(value: string, to: FieldType, limit: number, site: Site): stri
   return cutText(value, kept ?? '', to, site);
 }
 
-/** Spaces may go (with a note, or silently from CHAR); anything else is an error, or a warning 1265 without strict mode. */
+/**
+ * Reports a truncation. Losing only spaces gives a note, or nothing for CHAR. Anything else is an error in strict mode
+ * and warning 1265 otherwise.
+ */
 function cutText(value: string, kept: string, to: FieldType, site: Site): string {
   if (/^ *$/.test(value.slice(kept.length))) {
     if (to.name !== 'char') note(site, sqlErrors.warnDataTruncated(site.column.name, site.row));

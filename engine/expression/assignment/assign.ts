@@ -1,7 +1,7 @@
 /**
- * Values on their way into columns: what INSERT, UPDATE, LOAD DATA and column defaults do to a value of one type that is
- * stored in a column of another. Strict mode raises MySQL's error for the row; otherwise (or with IGNORE) the error
- * becomes a warning and the nearest value is stored.
+ * Converts values to the type of the column that stores them, for INSERT, UPDATE, LOAD DATA and column defaults. In
+ * strict mode, a value that does not fit raises MySQL's error. Otherwise, or with IGNORE, it gives a warning and the
+ * nearest valid value is stored.
  */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
@@ -23,14 +23,14 @@ import { type Assignment, type AssignmentTarget, report, type Site } from './sit
 export interface AssignmentOptions {
   /** The source is a literal like x'41' or 0x41, which counts as a number in numeric columns. */
   readonly isHexLiteral?: boolean;
-  /** NULL for a NOT NULL column is an error without strict mode, too: the only row of an INSERT … VALUES. */
+  /** Whether NULL in a NOT NULL column is an error even without strict mode, as in a single-row INSERT … VALUES. */
   readonly refusesNull?: boolean;
 }
 
-/** Stores `value` of row `row` (counted from 1 within the statement, for messages). */
+/** Returns the value to store. `row` is the 1-based row number within the statement, for messages. */
 export type ColumnAssigner = (context: EvaluationContext, value: Datum, row: number) => Datum;
 
-/** The conversion from values of type `from` to `column`, made once per plan. Throws SqlError in strict mode. */
+/** Builds the conversion from type `from` to `column`, once per plan. The conversion throws SqlError in strict mode. */
 export function columnAssigner(
   from: FieldType,
   column: AssignmentTarget,
@@ -38,7 +38,7 @@ export function columnAssigner(
 ): ColumnAssigner {
   // A quotient is stored with all its computed digits, also in a string column.
   const ofText = assignment(declaredType(from), column.type, options);
-  // A BIT takes any bytes, whether they are a text or not.
+  // A BIT column accepts any bytes, whether or not they are valid text.
   const takesBytes = column.type.name === 'bit' || from.class !== 'string';
   const plain = takesBytes ? ofText : acceptingBytes(from, column.type, ofText);
   const assign = column.type.geometry === undefined ? plain : assignGeometry(from);
@@ -48,7 +48,7 @@ export function columnAssigner(
   };
 }
 
-/** One value at a time; in loops make a `columnAssigner`. */
+/** Converts a single value. In a loop, use `columnAssigner` instead. */
 export function convertForStore(
   value: Datum,
   from: FieldType,
@@ -88,7 +88,7 @@ function assignment(from: FieldType, to: FieldType, options: AssignmentOptions):
   }
 }
 
-/** NULL into NOT NULL becomes the implicit default where it is no error. */
+/** A NULL in a NOT NULL column raises an error or becomes the type's zero value. */
 function assignNull(site: Site, refusesNull: boolean): Datum {
   const { type, name } = site.column;
   if (type.nullable) return null;
@@ -109,12 +109,14 @@ function isFirstNull({ context, column }: Site): boolean {
   return columns.size < columns.add(column.name).size;
 }
 
-/** What takes the place of a NULL that is not allowed: an ENUM gets '', not its first member. */
+/** Returns the value that replaces a disallowed NULL. For ENUM this is '', not the first member. */
 export function zeroValue(type: FieldType): Datum {
   return type.class === 'enum' ? 0 : implicitDefault(type);
 }
 
-/** What a NOT NULL column without DEFAULT gets where MySQL has to choose: zero, '' or the first member. */
+/**
+ * Returns MySQL's implicit default for a NOT NULL column without a DEFAULT clause: zero, '' or the first ENUM member.
+ */
 export function implicitDefault(type: FieldType): Datum {
   switch (type.class) {
     case 'int':

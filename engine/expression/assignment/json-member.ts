@@ -1,6 +1,6 @@
 /**
- * A value of a JSON document on its way into a typed result, as JSON_TABLE's columns and JSON_VALUE's RETURNING have it:
- * what is missing and what does not fit is NULL, a default or an error, as the statement says.
+ * Converts a value inside a JSON document to a SQL type, for the columns of JSON_TABLE and for JSON_VALUE … RETURNING.
+ * The ON EMPTY and ON ERROR clauses decide whether a missing or unsuitable value gives NULL, a default or an error.
  */
 
 import { SqlError } from '../../errors/sql-error.ts';
@@ -11,7 +11,7 @@ import { isJsonArray, isJsonObject, Json, type JsonNode } from '../../types/json
 import type { EvaluationContext } from '../evaluation-context.ts';
 import { type ColumnAssigner, columnAssigner } from './assign.ts';
 
-/** What ON EMPTY and ON ERROR answer; a default is converted as what is found is. */
+/** The action of an ON EMPTY or ON ERROR clause. A default is converted in the same way as a value that was found. */
 export type JsonResponse =
   | { readonly kind: 'null' }
   | { readonly kind: 'error' }
@@ -20,7 +20,7 @@ export type JsonResponse =
 /** The errors that ERROR ON EMPTY and ERROR ON ERROR raise. */
 export interface JsonFaults {
   missing(): SqlError;
-  /** An array or object for a scalar; undefined where its text will do. */
+  /** The error for an array or object in a scalar column. If it is undefined, the JSON text is used instead. */
   composite?: (() => SqlError) | undefined;
   unfit(cause: SqlError): SqlError;
 }
@@ -32,7 +32,7 @@ export interface JsonMember {
   readonly onError: JsonResponse;
 }
 
-/** `strict` is a context in which data errors are thrown; `node` undefined where the path leads nowhere. */
+/** `strict` is a context that throws data errors. `node` is undefined if the path matches nothing. */
 export type JsonMemberReader = (strict: EvaluationContext, node: JsonNode | undefined) => Datum;
 
 export function jsonMemberReader(member: JsonMember, faults: JsonFaults): JsonMemberReader {
@@ -60,7 +60,7 @@ export function jsonMemberReader(member: JsonMember, faults: JsonFaults): JsonMe
   };
 }
 
-/** Strings lose their quotes where text is wanted; numbers are read by JSON's rules. */
+/** JSON strings are unquoted for non-numeric targets. Numeric targets use the JSON conversion rules. */
 function conversion(type: FieldType, name: string): (context: EvaluationContext, node: JsonNode) => Datum {
   if (type.class === 'json') return (_context, node) => new Json(node);
   const target = { name, type };

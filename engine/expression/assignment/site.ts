@@ -1,4 +1,7 @@
-/** Where a value is being stored, for messages, and how faults are reported. */
+/**
+ * Describes the column and row that a value is being assigned to, and reports conversion problems as errors, warnings
+ * or notes.
+ */
 
 import type { SqlError } from '../../errors/sql-error.ts';
 import type { DateRules } from '../../types/date-time-parse.ts';
@@ -17,23 +20,23 @@ export interface AssignmentTarget {
 export interface Site {
   readonly context: EvaluationContext;
   readonly column: AssignmentTarget;
-  /** From 1, as in `at row 1`. */
+  /** The 1-based row number, as in `at row 1`. */
   readonly row: number;
 }
 
 export type Assignment = (value: Exclude<Datum, null>, site: Site) => Datum;
 
-/** Throws in strict mode, else warns. */
+/** Throws the error in strict mode, and otherwise adds it as a warning. */
 export function report(site: Site, error: SqlError): void {
   reportDataError(site.context, error);
 }
 
-/** A remark that is never an error. */
+/** Adds a note, which never becomes an error. */
 export function note(site: Site, error: SqlError): void {
   site.context.warn({ level: 'Note', errno: error.errno, message: error.message });
 }
 
-/** Which dates may be stored under the session's sql_mode. */
+/** Returns the rules for which dates may be stored under the session's sql_mode. */
 export function storableDates(context: EvaluationContext): DateRules {
   const { sqlMode } = context;
   const enforced = sqlMode.strict && !context.ignoreErrors;
@@ -48,7 +51,10 @@ export function isStrict(context: EvaluationContext): boolean {
   return context.sqlMode.strict && !context.ignoreErrors;
 }
 
-/** A given value inside a message: bytes beyond ASCII as \xC3, characters outside the basic plane as '?'. Text ends at a NUL. */
+/**
+ * Formats a value for a message. Unprintable bytes are shown as \xC3, and characters outside the Basic Multilingual
+ * Plane as '?'. A string ends at its first NUL.
+ */
 export function shown(value: Exclude<Datum, null>, text: string): string {
   if (value instanceof Uint8Array) {
     return text.replace(

@@ -1,6 +1,6 @@
 /**
- * Conversions between type classes, written for non-null values: `converter(from, to)`. They serve CAST, CONVERT and the
- * casts that binding puts in.
+ * Conversions of non-null values between type classes. They are used by CAST, CONVERT and the implicit casts that
+ * binding inserts.
  */
 
 import { inWholeUnits } from '../../charset/charset.ts';
@@ -38,7 +38,7 @@ export type Converter = (context: EvaluationContext, value: Exclude<Datum, null>
 
 const identity: Converter = (_context, value) => value;
 
-/** The conversion of values of `source.type` to `to`; `explicit` for CAST, which warns and pads. */
+/** Returns the conversion from the type of `source` to `to`. */
 export function converter(source: Expression, to: FieldType): Converter {
   const from = source.type;
   if (from.class === 'null') return () => null;
@@ -69,10 +69,13 @@ function isHexLiteral(source: Expression): boolean {
   return source.kind === 'constant' && source.isHexLiteral === true;
 }
 
-/** They return one of their arguments. */
+/** The functions that return one of their arguments. */
 const CHOICES: ReadonlySet<string> = new Set(['if', 'case', 'ifnull', 'coalesce', 'nullif', 'greatest', 'least']);
 
-/** These leave the conversion to the branch that they take: a column is quiet there, and a literal is not. */
+/**
+ * These functions leave the conversion to the chosen branch, where a column converts without a warning and a literal
+ * does not.
+ */
 const BRANCHING: ReadonlySet<string> = new Set(['if', 'case', 'nullif']);
 
 const OTHER_QUIET_FUNCTIONS: ReadonlySet<string> = new Set(['any_value', 'regexp_replace', 'regexp_substr']);
@@ -95,7 +98,7 @@ export function convertsQuietly(source: Expression): boolean {
   );
 }
 
-/** The value of a byte string read as a big-endian number, its last eight bytes at most. */
+/** Reads the last eight bytes of a binary string as a big-endian integer. */
 function intOfBytes(bytes: Uint8Array): number | bigint {
   let value = 0n;
   for (const byte of bytes.subarray(-8)) value = (value << 8n) | BigInt(byte);
@@ -148,7 +151,10 @@ export function isBeyondBigint(real: number): boolean {
   return real >= 2 ** 63 || real < -(2 ** 63);
 }
 
-/** What no BIGINT holds is an error where a function computed it, and the nearest one otherwise: of a column with a warning. */
+/**
+ * A value outside the BIGINT range is an error if a function computed it. Otherwise it is clamped, with a warning if it
+ * comes from a DOUBLE column.
+ */
 function realToInt(source: Expression, unsigned: boolean): Converter {
   const isComputed = source.kind === 'call' && !CHOICES.has(source.name);
   const warns = source.kind === 'column' && source.type.name === 'double';
@@ -162,7 +168,7 @@ function realToInt(source: Expression, unsigned: boolean): Converter {
   };
 }
 
-/** hhmmss of a TIME, negative before zero. */
+/** Returns a TIME as the signed number hhmmss. */
 function timeNumber(micros: number): number {
   const seconds = Math.floor(Math.abs(micros) / MICROS_PER_SECOND);
   const number = Math.floor(seconds / 3600) * 10_000 + (Math.floor(seconds / 60) % 60) * 100 + (seconds % 60);
@@ -284,7 +290,7 @@ function toBytes(from: FieldType): Converter {
   return (_context, value) => bytesOfBinaryString(text(value));
 }
 
-/** A conversion to the type of the call. */
+/** Defines an internal function that converts its argument to the result type of the call. */
 export function castDefinition(name: string, convert: (call: CallExpression) => Converter): FunctionDefinition {
   return {
     name,
@@ -303,11 +309,14 @@ function define(name: string): FunctionDefinition {
   return castDefinition(name, (call) => converter(call.args[0]!, call.type));
 }
 
-/** Implicit conversions; never resolved by name. */
+/** The implicit conversions, which SQL cannot call by name. */
 export const castFunction = define('cast');
 export const toDecimalFunction = define('to decimal');
 
-/** For comparisons with JSON: unlike CAST(… AS JSON), a text becomes a JSON string. */
+/**
+ * Converts an operand of a comparison with JSON. Unlike CAST(… AS JSON), it turns a string into a JSON string instead
+ * of parsing it.
+ */
 export const toJsonFunction: FunctionDefinition = {
   ...define('to json'),
   compile: (call, args) => {

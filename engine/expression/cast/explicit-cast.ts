@@ -1,6 +1,6 @@
 /**
- * CAST and CONVERT as written by the user: the plain conversion (`cast.ts`), then cut, padded, rounded and range-checked to
- * the target, with MySQL's warnings.
+ * Explicit CAST and CONVERT. After the plain conversion of `cast.ts`, the value is truncated, padded, rounded and
+ * range-checked for the target type, with MySQL's warnings.
  */
 
 import type { Collation } from '../../charset/collation.ts';
@@ -30,10 +30,7 @@ import {
 
 type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum;
 
-/**
- * CAST(expression AS type). `type` comes from `castTargets`-like constructors: its `length` is what was written in
- * parentheses, −1 where nothing was.
- */
+/** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
   if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isChoiceOfDates(expression))
     return withAnswers(expression, type, (answer) => resolveCast(answer, type));
@@ -47,7 +44,7 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
         : type;
   const limit = type.class === 'string' || type.class === 'bytes' ? type.length : -1;
   const coercibility: Coercibility | undefined = type.class === 'string' || type.class === 'bytes' ? 2 : undefined;
-  // Texts may be no texts of the wanted character set.
+  // A string cast can fail if the value is invalid in the target character set.
   const mayFail = ['datetime', 'time', 'string', 'bytes'].includes(type.class) || type.name === 'year';
   return {
     kind: 'call',
@@ -58,7 +55,10 @@ export function resolveCast(expression: Expression, type: FieldType): Expression
   };
 }
 
-/** '2020-02-29' + INTERVAL 1 DAY is a text, but one that is a date where a time or a number with a fraction is wanted. */
+/**
+ * An expression like '2020-02-29' + INTERVAL 1 DAY has a string type, but is treated as a date when it is cast to a
+ * time or a number.
+ */
 function asTemporal(expression: Expression, { class: target, name }: FieldType): Expression {
   if (name === 'year') return expression;
   if (target === 'datetime') return withDateOfToday(expression);
@@ -69,7 +69,10 @@ function asTemporal(expression: Expression, { class: target, name }: FieldType):
   return isNumber && isTemporalSum(expression) ? numberOfDate(expression) : expression;
 }
 
-/** `expression COLLATE collation`: the same text, explicit coercibility. Throws 1253 for a collation of another set. */
+/**
+ * Binds `expression COLLATE collation`, which has explicit coercibility. Throws error 1253 if the collation belongs to
+ * another character set.
+ */
 export function resolveCollate(expression: Expression, collation: Collation): Expression {
   const { type } = expression;
   if (type.class === 'string' || type.class === 'enum' || type.class === 'set') {
@@ -145,7 +148,7 @@ export function strictDate(context: EvaluationContext, value: DateTime): DateTim
   return null;
 }
 
-/** Under NO_ZERO_DATE the zero of a TIMESTAMP is no date; that of other columns stays what it is. */
+/** Under NO_ZERO_DATE, a zero TIMESTAMP is not a valid date. The zero value of other temporal types is kept. */
 export function isRefusedZero({ sqlMode }: EvaluationContext, value: DateTime, from: FieldType): boolean {
   return from.name === 'timestamp' && sqlMode.noZeroDate && value.isZero;
 }

@@ -1,6 +1,6 @@
 /**
- * Casts as expression nodes. All of them are calls of `cast`, whose result type says what to do (`cast.ts`); a value that
- * already has the wanted representation is left alone.
+ * Inserts implicit casts into expression trees. Most are calls of `cast`, whose result type selects the conversion
+ * (`cast.ts`). An expression that already has the required representation is left unchanged.
  */
 
 import type { Collation } from '../../charset/collation.ts';
@@ -25,7 +25,7 @@ import {
 } from '../result-types.ts';
 import { binaryStringOf } from '../text/binary-string.ts';
 
-/** A cast node without any check. */
+/** Wraps the expression in a cast unconditionally. */
 export function castNode(expression: Expression, type: FieldType): CallExpression {
   return { kind: 'call', name: 'cast', args: [expression], type: withNullable(type, expression.type.nullable) };
 }
@@ -35,18 +35,21 @@ function toDecimalNode(expression: Expression, type: FieldType): Expression {
   return { kind: 'call', name: 'to decimal', args: [expression], type: withNullable(type, expression.type.nullable) };
 }
 
-/** The digits of a text that is a date or time. */
+/** Converts a string that holds a date or time to the number formed by its digits. */
 export function numberOfDate(expression: Expression): Expression {
   return { kind: 'call', name: 'number of date', args: [expression], type: withNullable(decimalType(20, 6), true) };
 }
 
-/** Prepares a value for being read as a date: a time that ADDTIME or SUBTIME returns as a string counts from today, like a TIME. */
+/**
+ * Prepares a value to be read as a date. A time that ADDTIME or SUBTIME returns as a string is relative to the current
+ * date, like a TIME.
+ */
 export function withDateOfToday(expression: Expression): Expression {
   if (!isTimeSum(expression)) return expression;
   return { kind: 'call', name: 'with date of today', args: [expression], type: expression.type };
 }
 
-/** Unlike CAST(… AS JSON), makes a JSON string of a text. */
+/** Unlike CAST(… AS JSON), turns a string into a JSON string instead of parsing it. */
 function toJsonNode(expression: Expression): Expression {
   return {
     kind: 'call',
@@ -56,7 +59,7 @@ function toJsonNode(expression: Expression): Expression {
   };
 }
 
-/** Brings an argument into the representation that a function wants. `collation` is that of `text` results. */
+/** Casts an argument to the representation that a function expects. `collation` applies to the kind `text`. */
 export function castTo(expression: Expression, kind: ArgumentKind, collation: Collation): Expression {
   const isNumber = kind === 'int' || kind === 'real' || kind === 'decimal';
   if (isNumber && expression.kind === 'call' && expression.name === 'date or text') {
@@ -96,8 +99,8 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
   }
 }
 
-/** Of the arguments of IF and CASE those that may be the answer. */
-function isAnswer({ name, args }: CallExpression, index: number): boolean {
+/** Returns whether an argument of IF or CASE is a result branch rather than a condition. */
+function isResultBranch({ name, args }: CallExpression, index: number): boolean {
   return name === 'if' ? index > 0 : index % 2 === 1 || index === args.length - 1;
 }
 
@@ -105,8 +108,8 @@ function hasMembers(typeClass: TypeClass): boolean {
   return typeClass === 'enum' || typeClass === 'set';
 }
 
-/** What became a text in a branch, if it is of such a class. */
-function behind(branch: Expression, isOf: (typeClass: TypeClass) => boolean): Expression | undefined {
+/** If the branch is a cast from a class that satisfies `isOf`, returns the operand of the cast. */
+function castOperand(branch: Expression, isOf: (typeClass: TypeClass) => boolean): Expression | undefined {
   const inner = branch.kind === 'call' && branch.name === 'cast' ? branch.args[0] : undefined;
   return inner !== undefined && isOf(inner.type.class) ? inner : undefined;
 }
@@ -116,15 +119,21 @@ type Choice = CallExpression & { readonly name: 'if' | 'case' };
 function isChoiceOf(call: Expression, isOf: (typeClass: TypeClass) => boolean): call is Choice {
   if (call.kind !== 'call' || call.type.class !== 'string') return false;
   const isChoice = call.name === 'if' || call.name === 'case';
-  return isChoice && call.args.some((arg, i) => isAnswer(call, i) && behind(arg, isOf) !== undefined);
+  return isChoice && call.args.some((arg, i) => isResultBranch(call, i) && castOperand(arg, isOf) !== undefined);
 }
 
-/** Where a number is wanted, an ENUM or SET in a branch gives its own. */
+/**
+ * Returns whether this is a string-typed IF or CASE with an ENUM or SET branch, which yields its numeric value in a
+ * numeric context.
+ */
 export function isChoiceOfMembers(call: Expression): call is Choice {
   return isChoiceOf(call, hasMembers);
 }
 
-/** IF and CASE with dates in some branches and texts in others: a text, but where no text is wanted each branch gives its own. */
+/**
+ * Returns whether this is an IF or CASE that mixes temporal and string branches. Its type is a string, but in other
+ * contexts each branch is converted directly.
+ */
 export function isChoiceOfDates(call: Expression): call is Choice {
   return isChoiceOf(call, isTemporal);
 }
@@ -136,7 +145,7 @@ const TYPES_OF_CHOICES: Partial<Record<ArgumentKind, (choice: Expression) => Fie
   time: (choice) => timeType(fractionOf(choice)),
 };
 
-/** The same choice among answers that `convert` has brought to `type`. */
+/** Rebuilds an IF or CASE with each result branch converted to `type` by `convert`. */
 export function withAnswers(
   choice: CallExpression,
   type: FieldType,
@@ -144,7 +153,7 @@ export function withAnswers(
 ): Expression {
   const isOwn = (typeClass: TypeClass): boolean =>
     isTemporal(typeClass) || (hasMembers(typeClass) && !isTemporal(type.class));
-  const args = choice.args.map((arg, i) => (isAnswer(choice, i) ? convert(behind(arg, isOwn) ?? arg) : arg));
+  const args = choice.args.map((arg, i) => (isResultBranch(choice, i) ? convert(castOperand(arg, isOwn) ?? arg) : arg));
   return {
     kind: 'call',
     name: choice.name,
@@ -164,14 +173,14 @@ export function castToText(expression: Expression, collation: Collation): Expres
   return castNode(expression, stringType(wanted === 'bytes' ? byteLength(type) : textLength(type), collation));
 }
 
-/** A view of the same text with another order: a comparison's collation may differ from the operand's own. */
+/** Gives a string another collation, because a comparison's collation may differ from that of its operand. */
 export function inCollation(expression: Expression, collation: Collation): Expression {
   const { type } = expression;
   if (type.class !== 'string' || type.collation === collation) return expression;
   return castNode(expression, { ...type, collation });
 }
 
-/** A JSON document as the text that it is written as. */
+/** Casts a JSON document to its text form. */
 export function jsonText(expression: Expression): Expression {
   return { ...castNode(expression, stringType(textLength(expression.type), jsonCollation)), coercibility: 2 };
 }
@@ -180,7 +189,7 @@ function isConstant(expression: Expression): boolean {
   return expression.kind === 'constant' || (expression.kind === 'call' && expression.args.every(isConstant));
 }
 
-/** Fraction digits that a value can bring into a temporal one. */
+/** Returns the fractional seconds precision that a value has when it is converted to a temporal type. */
 export function fractionOf(expression: Expression): number {
   const { type } = expression;
   const value = expression.kind === 'constant' ? expression.value : undefined;
@@ -215,13 +224,16 @@ function fractionOfDateSum({ args }: CallExpression): number {
   return hasFraction ? 6 : 0;
 }
 
-/** Fraction digits of seconds read as a number: texts always bring six. */
+/**
+ * Returns the fractional seconds precision of a value that is read as a number of seconds. Strings always have six
+ * digits.
+ */
 export function numericFractionOf(expression: Expression): number {
   const { class: typeClass } = expression.type;
   return typeClass === 'string' || typeClass === 'bytes' ? 6 : fractionOf(expression);
 }
 
-/** DECIMAL as wide as the value. */
+/** Returns a DECIMAL type wide enough for the values of `type`. */
 function implicitDecimal(type: FieldType): FieldType {
   if (type.class === 'real' || type.class === 'string' || type.class === 'bytes' || type.class === 'json') {
     return decimalType(65, 30);

@@ -1,4 +1,4 @@
-/** Between JSON and the other classes. */
+/** Casts between JSON and the other type classes. */
 
 import { defined } from '../../../base/index.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -20,7 +20,7 @@ import { textFunction } from './text-of.ts';
 type Value = Exclude<Datum, null>;
 type Converter = (context: EvaluationContext, value: Value) => Datum;
 
-/** CAST(value AS JSON): texts are parsed, everything else becomes a scalar. */
+/** Implements CAST(value AS JSON): strings are parsed, and other values become JSON scalars. */
 export function jsonConverter(source: Expression): Converter {
   const from = source.type;
   if (from.class === 'json') return (_context, value) => value;
@@ -31,7 +31,10 @@ export function jsonConverter(source: Expression): Converter {
   return (_context, value) => new Json(toNode(value));
 }
 
-/** Values as JSON scalars: what JSON_ARRAY, JSON_OBJECT and comparisons with JSON make of an argument. */
+/**
+ * Returns the conversion of a SQL value to a JSON value without parsing, as JSON_ARRAY, JSON_OBJECT and comparisons
+ * with JSON use it.
+ */
 export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
   const from = source.type;
   switch (from.class) {
@@ -64,7 +67,7 @@ export function jsonNodeOf(source: Expression): (value: Value) => JsonNode {
   }
 }
 
-/** What ST_AsGeoJSON makes of it. */
+/** Converts a geometry as ST_AsGeoJSON does. */
 function geoJsonOf(value: Value): JsonNode {
   const geometry = defined(readGeometry(value as Uint8Array), 'a geometry can be read');
   return geoJson(geometry.shape, Number.MAX_SAFE_INTEGER);
@@ -125,12 +128,12 @@ function opaqueType(type: FieldType): number {
   }
 }
 
-/** Warning 3156; `to` names the target. */
+/** Reports error 3156, usually as a warning. `to` names the target type. */
 export function cannotConvert(context: EvaluationContext, to: string): void {
   reportDataError(context, sqlErrors.invalidJsonValueForCast(to, '', 1));
 }
 
-/** The number of a JSON scalar; `to` names the target in the warning. */
+/** Converts a JSON scalar to a decimal. `to` names the target type in the warning. */
 export function jsonToDecimal(context: EvaluationContext, value: Json, to: string): Decimal {
   const { root } = value;
   if (root instanceof Decimal) return root;

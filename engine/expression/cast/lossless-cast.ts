@@ -1,4 +1,7 @@
-/** A text that has to go into the character set of another one with all of its characters: error 3854 where it cannot. */
+/**
+ * An implicit character set conversion that must not lose characters. It raises error 3854 if the string cannot be
+ * converted exactly.
+ */
 
 import type { Collation } from '../../charset/collation.ts';
 import { shownBytes } from '../../charset/valid-prefix.ts';

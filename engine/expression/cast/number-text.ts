@@ -1,4 +1,7 @@
-/** Numbers out of texts, the way MySQL reads strings in numeric context: the longest prefix counts, the rest warns. */
+/**
+ * Converts strings and numbers to numeric types as MySQL does. The longest numeric prefix of a string is used, and
+ * trailing characters give a warning.
+ */
 
 import { canonicalInt } from '../../types/datum.ts';
 import { Decimal, parseDecimalPrefix } from '../../types/decimal.ts';
@@ -13,12 +16,12 @@ export const INT64_MIN = -9223372036854775808n;
 export const UINT64_MAX = 18446744073709551615n;
 const TWO_64 = 1n << 64n;
 
-/** The bits of a signed integer read as unsigned. */
+/** Reinterprets a signed 64-bit integer as unsigned. */
 export function asUnsigned(value: number | bigint): number | bigint {
   return value >= 0 ? value : canonicalInt(BigInt(value) + TWO_64);
 }
 
-/** The bits of an unsigned integer read as signed. */
+/** Reinterprets an unsigned 64-bit integer as signed. */
 export function asSigned(value: number | bigint): number | bigint {
   return value > INT64_MAX ? canonicalInt(BigInt(value) - TWO_64) : value;
 }
@@ -44,7 +47,7 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
     });
     return asUnsigned(value);
   }
-  // Millions of digits would take seconds, and are as far out of range as 21.
+  // Parsing millions of digits would take seconds, and 21 digits are already out of range.
   const value = BigInt(digits.replace(/^([+-]?)0*(?=\d)/, '$1').slice(0, 22));
   if (!unsigned && value > INT64_MAX && value <= UINT64_MAX) {
     context.warn({
@@ -61,13 +64,13 @@ export function intOfText(context: EvaluationContext, text: string, unsigned: bo
   return canonicalInt(unsigned ? BigInt.asUintN(64, value) : BigInt.asIntN(64, value));
 }
 
-/** What a text begins with, without a word about the rest. */
+/** Parses the numeric prefix of a string without any warning. */
 export function quietRealOfText(text: string): number {
   const value = Number(REAL_PREFIX.exec(text)?.[0] ?? 0);
   return Number.isFinite(value) ? value : Math.sign(value) * Number.MAX_VALUE;
 }
 
-/** A text in a DOUBLE context. */
+/** Converts a string in a DOUBLE context. */
 export function realOfText(context: EvaluationContext, text: string): number {
   const match = REAL_PREFIX.exec(text);
   if (match === null) {
@@ -89,7 +92,7 @@ export function decimalOfText(context: EvaluationContext, text: string): Decimal
   return value ?? Decimal.zero;
 }
 
-/** Rounds half to even, as rint() does for doubles in integer context; clamps. */
+/** Rounds half to even, like rint(), and clamps to the BIGINT range. */
 export function intOfReal(value: number, unsigned: boolean): number | bigint {
   const rounded = roundHalfEven(value);
   if (Number.isSafeInteger(rounded)) return unsigned ? asUnsigned(rounded + 0) : rounded + 0;
@@ -104,7 +107,7 @@ export function roundHalfEven(value: number): number {
   return rounded - value === 0.5 && rounded % 2 !== 0 ? rounded - 1 : rounded;
 }
 
-/** Rounds half away from zero; negative numbers wrap when unsigned is wanted; clamps with a warning. */
+/** Rounds half away from zero, and clamps with a warning. Negative numbers wrap around if the target is unsigned. */
 export function intOfDecimal(context: EvaluationContext, value: Decimal, unsigned: boolean): number | bigint {
   const whole = value.scale === 0 ? value.coefficient : value.round(0).coefficient;
   if (typeof whole === 'number') return unsigned ? asUnsigned(whole) : whole;

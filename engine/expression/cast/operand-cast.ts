@@ -1,7 +1,10 @@
 /**
- * How a value meets a column of another type in a comparison. A literal, a parameter or anything else that is fixed for the
- * execution is read as the column would store it (manual, "Type Conversion in Expression Evaluation"), so that keys can
- * answer it; what no column could store keeps its place in the order, equal to nothing.
+ * Converts the operands of a comparison between different types (MySQL manual, "Type Conversion in Expression
+ * Evaluation").
+ *
+ * A literal, a parameter or any other value that is fixed for the execution is converted to the type of the column, so
+ * that an index can be used. A value that the column could not store keeps its position in the order but equals
+ * nothing.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -25,18 +28,21 @@ import { decimalOfText, realOfText } from './number-text.ts';
 import { statementDateTime, textToDateTime } from './temporal-cast.ts';
 import { textFunction } from './text-of.ts';
 
-/** The same value for every row of one execution. */
+/** Returns whether the expression has the same value for every row of one execution. */
 export function isFixed(expression: Expression): boolean {
   if (expression.kind === 'call') return expression.args.length > 0 && expression.args.every(isFixed);
   return expression.kind !== 'column';
 }
 
-/** A `?`, whose value is read as what stands beside it. */
+/** Returns whether the expression is a `?` placeholder, which takes the type of the other operand. */
 export function isMarker(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'marker';
 }
 
-/** Doubles cannot tell neighbours of these types apart. */
+/**
+ * Returns whether `expression` is a BIGINT or wide DECIMAL whose adjacent values a comparison as doubles could not
+ * distinguish.
+ */
 export function isBeyondDouble(expression: Expression, beside: Expression): boolean {
   const { type } = expression;
   if (expression.kind !== 'column' && !isMarker(beside)) return false;
@@ -44,7 +50,7 @@ export function isBeyondDouble(expression: Expression, beside: Expression): bool
   return type.class === 'decimal' && type.length > 15;
 }
 
-/** Digits that a BIGINT cannot hold are compared as a double after all. */
+/** An integer string outside the BIGINT range is compared as a double after all. */
 function isOutOfRange(expression: Expression, { unsigned }: FieldType): boolean {
   if (expression.kind !== 'constant' || typeof expression.value !== 'string') return false;
   const digits = /^\s*([+-]?\d{1,100})\s*$/.exec(expression.value)?.[1];
@@ -57,39 +63,42 @@ function node(name: string, expression: Expression, type: FieldType): Expression
   return { kind: 'call', name, args: [expression], type: withNullable(type, expression.type.nullable) };
 }
 
-/** A text beside a BIGINT or DECIMAL: all of its digits count. */
+/** Converts a string that is compared with a BIGINT or DECIMAL, keeping all of its digits. */
 export function exactNumber(expression: Expression): Expression {
   return node('exact number', expression, decimalType(65, 30));
 }
 
-/** A number or text beside a YEAR column: 98 is 1998. */
+/** Converts a number or string that is compared with a YEAR column, so that 98 means 1998. */
 export function fixedYear(expression: Expression): Expression {
   return node('fixed year', expression, bigintType());
 }
 
-/** A literal beside a DATE or DATETIME: error 1525 where it is none. */
+/** Converts a literal that is compared with a DATE or DATETIME. An invalid date raises error 1525. */
 export function dateLiteral(expression: Expression, beside: FieldType): Expression {
   return node(`${beside.name} literal`, expression, datetimeType(6));
 }
 
-/** Any other text beside a DATE or DATETIME: what is no date is the zero date. */
+/** Converts any other string that is compared with a DATE or DATETIME. An invalid date becomes the zero date. */
 export function comparedDate(expression: Expression, beside: FieldType): Expression {
   return node(beside.name === 'date' ? 'compared date' : 'compared datetime', expression, datetimeType(6));
 }
 
 const BEFORE_ALL_DATES = new DateTime(-1, 0);
 
-/** A fixed number beside a DATE or DATETIME: what is no date keeps its place among the numbers that dates are. */
+/**
+ * Converts a fixed number that is compared with a DATE or DATETIME. A number that is not a valid date keeps its numeric
+ * order among the dates.
+ */
 export function dateNumber(expression: Expression, beside: FieldType): Expression {
   return node(beside.name === 'date' ? 'date number' : 'datetime number', expression, datetimeType(6));
 }
 
-/** The same beside a TIME. */
+/** Like `dateNumber`, for a comparison with a TIME. */
 export function timeNumber(expression: Expression): Expression {
   return node('time number', expression, timeType(6));
 }
 
-/** A fixed text beside a TIME. */
+/** Converts a fixed string that is compared with a TIME. */
 export function fixedTime(expression: Expression): Expression {
   return node('fixed time', expression, timeType(6));
 }
@@ -99,12 +108,15 @@ export function dateTextOfJson(expression: Expression, type: FieldType): Express
   return { kind: 'call', name: 'date text of json', args: [expression], type: withNullable(type, true) };
 }
 
-/** A double rounded to the digits that both sides of a comparison are declared with. */
+/** Rounds a double to the number of decimals that both sides of a comparison declare. */
 export function inFixedDigits(expression: Expression, digits: number): Expression {
   return node('in fixed digits', expression, doubleType(digits));
 }
 
-/** A date as text, or where it is NULL another text; in numeric context the date is a number (see `castTo`). */
+/**
+ * Returns `date` as a string, or `text` if the date is NULL. In a numeric context the date is used as a number (see
+ * `castTo`).
+ */
 export function dateOrText(date: Expression, text: Expression): Expression {
   return { ...text, kind: 'call', name: 'date or text', args: [date, text] };
 }
@@ -148,27 +160,33 @@ function dateFunction(name: string, otherwise: (context: EvaluationContext, text
   });
 }
 
-/** The fraction of a number whose whole part is a date or a time. */
-function microsBehind({ sqlMode }: EvaluationContext, number: number, whole: number): number {
+/** Returns the fraction of a date or time number in microseconds. */
+function fractionMicros({ sqlMode }: EvaluationContext, number: number, whole: number): number {
   const micros = (number - whole) * MICROS_PER_SECOND;
-  // The digits of a double are not exact: what is next to a microsecond is that one.
+  // A double is inexact, so a value just below a whole microsecond counts as that microsecond.
   return sqlMode.timeTruncateFractional ? Math.trunc(micros + Math.sign(micros) / 20) : Math.round(micros);
 }
 
-/** Between the zero date and all others: where small numbers are. */
-const BEHIND_ZERO = new DateTime(0, 1);
+/** Sorts between the zero date and all other dates, which is where small numbers belong. */
+const AFTER_ZERO_DATE = new DateTime(0, 1);
 
-/** The last date is 99991231, or 99991231235959 with its time. */
+/**
+ * Maps a number that is not a valid date to a value with the same position in the order. The last date is 99991231, or
+ * 99991231235959 with a time.
+ */
 function placeAmongDates(number: number, isDate: boolean): DateTime {
   if (number < 0) return BEFORE_ALL_DATES;
   const days = Math.min(isDate ? number : number / 1_000_000, 99_991_231);
-  if (days < 10_101) return BEHIND_ZERO;
+  if (days < 10_101) return AFTER_ZERO_DATE;
   const [year, month, day] = [Math.floor(days / 10_000), Math.floor(days / 100) % 100, Math.floor(days) % 100];
-  // An hour that no day has: equal to no date, and behind the last one before it.
+  // Hour 24 makes the value sort after that whole day without being equal to any date.
   return new DateTime(DateTime.of(year, Math.min(month, 12), Math.min(day, 31)).date, MICROS_PER_DAY);
 }
 
-/** A double has no room for a date, a time and all of its fraction. Undefined for what is no date. */
+/**
+ * Converts a decimal exactly, because a double cannot hold a date, a time and six fraction digits. Returns undefined
+ * for an invalid date.
+ */
 function exactDateTime({ sqlMode }: EvaluationContext, value: Decimal): DateTime | undefined {
   const rounded = sqlMode.timeTruncateFractional ? value.truncate(6) : value.round(6);
   const whole = rounded.truncate(0);
@@ -188,12 +206,12 @@ function dateNumberFunction(name: string, isDate: boolean): FunctionDefinition {
       if (number === 0) return DateTime.zero;
       const whole = Math.trunc(number);
       const date = dateTimeFromNumber(whole, LENIENT_DATES)?.value ?? placeAmongDates(number, isDate);
-      return number === whole ? date : date.withMicros(date.micros + microsBehind(context, number, whole));
+      return number === whole ? date : date.withMicros(date.micros + fractionMicros(context, number, whole));
     };
   });
 }
 
-/** hhmmss; 99 has too many seconds, and its place behind 59. */
+/** Maps an invalid hhmmss number to its position in the order: 99 has too many seconds, and sorts just after 59. */
 function placeAmongTimes(number: number): number {
   const digits = Math.abs(number);
   const [hours, minutes] = [Math.floor(digits / 10_000), Math.floor(digits / 100) % 100];
@@ -202,7 +220,7 @@ function placeAmongTimes(number: number): number {
   return Math.sign(number) * Math.min(micros + MICROS_PER_SECOND - 0.5, BEYOND_TIME);
 }
 
-/** Behind and before all values of TIME. */
+/** Greater than every TIME value. Its negation is less than all of them. */
 const BEYOND_TIME = 839 * MICROS_PER_HOUR;
 
 export const operandCastFunctions: readonly FunctionDefinition[] = [
@@ -251,7 +269,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
       const whole = Math.trunc(number);
       const time = timeFromNumber(whole);
       if (time === undefined || time.outOfRange) return placeAmongTimes(number);
-      return time.value + microsBehind(context, number, whole);
+      return time.value + fractionMicros(context, number, whole);
     };
   }),
   dateFunction('compared date', (context, text) => {
@@ -271,7 +289,7 @@ export const operandCastFunctions: readonly FunctionDefinition[] = [
   dateFunction('timestamp literal', (_context, text) => {
     throw sqlErrors.wrongValue('TIMESTAMP', text);
   }),
-  // What is no time compares as texts do: letters lie behind digits.
+  // An invalid time compares as a string would, so letters sort after digits.
   ofText('fixed time', () => (context, text) => {
     const parsed = parseTime(text, context.sqlMode.timeTruncateFractional);
     if (parsed !== undefined) return parsed.value;

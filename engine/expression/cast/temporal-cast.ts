@@ -1,4 +1,4 @@
-/** To DATE, DATETIME, TIME and YEAR from every class; what is no date becomes NULL with warning 1292. */
+/** Casts from every type class to DATE, DATETIME, TIME and YEAR. An invalid value becomes NULL with warning 1292. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
@@ -17,7 +17,7 @@ import { textFunction } from './text-of.ts';
 type Value = Exclude<Datum, null>;
 type Converter = (context: EvaluationContext, value: Value) => Datum;
 
-/** How strictly dates are read from texts and numbers under the session's sql_mode. */
+/** Returns the rules for parsing dates from strings and numbers under the session's sql_mode. */
 function dateRules(context: EvaluationContext): DateRules {
   return {
     zeroDate: !context.sqlMode.noZeroDate,
@@ -27,7 +27,9 @@ function dateRules(context: EvaluationContext): DateRules {
   };
 }
 
-/** Texts that are only looked at: zero parts are fine, the zero date is not under NO_ZERO_DATE. */
+/**
+ * The rules for strings that are only inspected: zero parts are allowed, but the zero date is not under NO_ZERO_DATE.
+ */
 function partRules(context: EvaluationContext): DateRules {
   return { ...dateRules(context), zeroInDate: true };
 }
@@ -37,12 +39,12 @@ function incorrect(context: EvaluationContext, kind: 'datetime' | 'time', text: 
   return null;
 }
 
-/** The session's wall clock at the start of the statement. */
+/** Returns the start time of the statement in the session time zone. */
 export function statementDateTime(context: EvaluationContext): DateTime {
   return localDateTime(context, context.statementMicros);
 }
 
-/** A UTC instant (microseconds since the epoch) in the session's time zone. */
+/** Converts a UTC instant (microseconds since the epoch) to the session time zone. */
 export function localDateTime(context: EvaluationContext, utcMicros: number): DateTime {
   context.usesTimeZone = true;
   const offset = context.timeZone.offsetSecondsAt(utcMicros);
@@ -64,7 +66,7 @@ export function datetimeConverter(from: FieldType, to: FieldType): Converter {
   };
 }
 
-/** The year of a column begins with a date; one out of a cast or YEAR() is but a number. */
+/** A YEAR column converts to January 1 of that year. The result of a cast or of YEAR() converts as a plain number. */
 export function isYearColumn(type: FieldType): boolean {
   return type.name === 'year' && type.zerofill;
 }
@@ -111,7 +113,7 @@ function numberToDateTime(context: EvaluationContext, number: number, micros: nu
   return micros === 0 ? parsed : (parsed.plus(0, micros) ?? null);
 }
 
-/** Splits off the fraction as microseconds, rounded half up unless the session cuts it. */
+/** Splits off the fraction as microseconds. It is rounded half up, or truncated under TIME_TRUNCATE_FRACTIONAL. */
 function splitDecimal(
   { sqlMode }: EvaluationContext,
   value: Decimal,
@@ -137,7 +139,7 @@ export function textToDateTime(
   return parsed.offsetSeconds === undefined ? parsed.value : inSessionZone(context, parsed.value, parsed.offsetSeconds);
 }
 
-/** `2024-01-01 10:00:00+02:00`. */
+/** Matches a trailing time zone offset, as in `2024-01-01 10:00:00+02:00`. */
 const OFFSET = /\d[+-]\d\d:\d\d\s*$/;
 
 function inSessionZone(context: EvaluationContext, value: DateTime, offsetSeconds: number): DateTime {

@@ -1,4 +1,4 @@
-/** Values as text, by their type: what CONCAT sees, what CAST(… AS CHAR) answers, and what the text protocol sends. */
+/** Formats values as strings according to their type, as CONCAT, CAST(… AS CHAR) and the text protocol need them. */
 
 import { clockText, type DateTime } from '../../types/date-time.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -10,7 +10,7 @@ import { binaryStringOf } from '../text/binary-string.ts';
 
 export type TextOf = (value: Exclude<Datum, null>) => string;
 
-/** The function that turns non-null values of `type` into text. */
+/** Returns the function that formats non-null values of `type`. */
 export function textFunction(type: FieldType): TextOf {
   const text = plainText(type);
   if (!type.zerofill || (type.class !== 'real' && type.class !== 'decimal')) return text;
@@ -70,7 +70,7 @@ export function timeText(micros: number, fsp: number): string {
   return micros < 0 ? `-${clockText(-micros, fsp)}` : clockText(micros, fsp);
 }
 
-/** Members in order of declaration, joined by commas. */
+/** Returns the members of a SET value in declaration order, joined by commas. */
 export function setText(mask: number | bigint, elements: readonly string[]): string {
   const bits = BigInt(mask);
   return elements.filter((_, i) => (bits >> BigInt(i)) & 1n).join(',');
