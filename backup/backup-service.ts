@@ -22,10 +22,10 @@ import { type ClusterView, type Storage, TransactionError } from '../tikv-lite/i
 import { type Manifest, makeMark, requireMark } from './layout.ts';
 import { LogShipper } from './log-shipper.ts';
 import { openTarget, refuseForeignEndpoint } from './open-target.ts';
-import { adoptGtids, copyFor, logBehind, replayLog } from './replay.ts';
+import { adoptGtids, copyFor, logAfter, replayLog } from './replay.ts';
 import { requireEmpty, restoreCopy } from './restore.ts';
 import { wallTimeReached } from './shipped-log.ts';
-import { type GarbageHold, takeBackup } from './take-backup.ts';
+import { type GcHold, takeBackup } from './take-backup.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
 export interface BackupServiceOptions {
@@ -34,7 +34,7 @@ export interface BackupServiceOptions {
   readonly storage: Storage;
   readonly cluster: ClusterView;
   readonly binlog: BinaryLog | undefined;
-  readonly garbage: GarbageHold;
+  readonly garbage: GcHold;
   /** Identifies this gateway within the cluster. */
   readonly owner: string;
   readonly version: string;
@@ -133,7 +133,7 @@ export class BackupService implements Backups {
     await requireMark(target);
     const { until } = options;
     const manifest = await copyFor(target, until);
-    const log = until && (await logBehind(target, manifest, until));
+    const log = until && (await logAfter(target, manifest, until));
     await requireEmpty(place);
     // The new cluster does not inherit timestamps that a clock jump had put ahead.
     const copiedMs = physicalMsOf(BigInt(manifest.ts) as Ts) - (manifest.clockSkewMs ?? 0);

@@ -2,7 +2,7 @@
 
 import { isAbsolute, join } from 'node:path';
 import { type Disk, DiskError, type DiskFile, type Env, realEnv } from '../base/index.ts';
-import { LeaseLock, type LeaseSurroundings, lockedError } from './lease-lock.ts';
+import { type LeaseEnv, LeaseLock, lockedError } from './lease-lock.ts';
 import { BackupError, type BackupTarget, type TargetReader, type TargetWriter } from './target.ts';
 
 const PARTIAL = '.part';
@@ -41,11 +41,11 @@ function explained(error: unknown, url: string): unknown {
 export class DirectoryTarget implements BackupTarget {
   readonly url: string;
   readonly #disk: Disk;
-  readonly #env: LeaseSurroundings & Pick<Env, 'host'>;
+  readonly #env: LeaseEnv & Pick<Env, 'host'>;
   readonly #directory: string;
 
   /** Throws BackupError if the URL does not name a directory. */
-  constructor(disk: Disk, url: string, env: LeaseSurroundings & Pick<Env, 'host'> = realEnv) {
+  constructor(disk: Disk, url: string, env: LeaseEnv & Pick<Env, 'host'> = realEnv) {
     this.#disk = disk;
     this.#env = env;
     this.#directory = directoryOf(url);

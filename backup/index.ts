@@ -1,9 +1,9 @@
 /** The public API of `backup`. */
 export { BackupService } from './backup-service.ts';
-export { barrierHold, LocalHold } from './garbage-holds.ts';
+export { barrierHold, LocalGcHold } from './gc-holds.ts';
 export type { Manifest } from './layout.ts';
 export { openTarget } from './open-target.ts';
 export { isS3, withVariables } from './s3/s3-location.ts';
-export type { GarbageHold } from './take-backup.ts';
+export type { GcHold } from './take-backup.ts';
 export { BackupError } from './target.ts';
 export { verifyTarget } from './verify.ts';

@@ -8,7 +8,7 @@
 import { type Env, pause, type TimerHandle } from '../base/index.ts';
 import { BackupError, type BackupTarget } from './target.ts';
 
-export type LeaseSurroundings = Pick<Env, 'clock' | 'timers' | 'random'>;
+export type LeaseEnv = Pick<Env, 'clock' | 'timers' | 'random'>;
 type LeaseFiles = Pick<BackupTarget, 'url' | 'list' | 'get' | 'put' | 'remove'>;
 
 const RENEW_MS = 4000;
@@ -24,7 +24,7 @@ export function lockedError(url: string, holder: string): BackupError {
 }
 
 export class LeaseLock {
-  readonly #env: LeaseSurroundings;
+  readonly #env: LeaseEnv;
   readonly #files: LeaseFiles;
   readonly #name: string;
   #state: typeof WAITING | 'held' = WAITING;
@@ -32,14 +32,14 @@ export class LeaseLock {
   #renewed: Promise<void> = Promise.resolve();
   #isLost = false;
 
-  private constructor(env: LeaseSurroundings, files: LeaseFiles, owner: string) {
+  private constructor(env: LeaseEnv, files: LeaseFiles, owner: string) {
     this.#env = env;
     this.#files = files;
     this.#name = `LOCK.${owner}`;
   }
 
   /** `owner` is hexadecimal, and no other live process may use it. Throws BackupError if another process holds the lock. */
-  static async take(env: LeaseSurroundings, files: LeaseFiles, owner = randomHex(env)): Promise<LeaseLock> {
+  static async take(env: LeaseEnv, files: LeaseFiles, owner = randomHex(env)): Promise<LeaseLock> {
     const lock = new LeaseLock(env, files, owner);
     await lock.#write();
     try {
@@ -117,6 +117,6 @@ export class LeaseLock {
   }
 }
 
-function randomHex({ random }: LeaseSurroundings): string {
+function randomHex({ random }: LeaseEnv): string {
   return Buffer.from(random.bytes(8)).toString('hex');
 }

@@ -64,7 +64,7 @@ export async function readShipper(storage: Storage): Promise<ShipperRecord | und
 }
 
 /** Acquires or renews the uploader's lease. Returns false if another gateway holds an unexpired one. */
-export async function takeLog(storage: Storage, record: ShipperRecord, nowMs: number): Promise<boolean> {
+export async function acquireShipperLease(storage: Storage, record: ShipperRecord, nowMs: number): Promise<boolean> {
   let isOurs = false;
   await inTransaction(storage, async (transaction) => {
     const found = decode<ShipperRecord>(await transaction.get(SHIPPER));

@@ -18,7 +18,14 @@ import {
 } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
 import { makeMark, manifestsIn, readMark } from './layout.ts';
-import { readAccess, readOrder, readShipper, type ShippingOrder, takeLog, writeOrder } from './log-record.ts';
+import {
+  acquireShipperLease,
+  readAccess,
+  readOrder,
+  readShipper,
+  type ShippingOrder,
+  writeOrder,
+} from './log-record.ts';
 import { openTarget } from './open-target.ts';
 import { withoutTemporaryCredentials } from './s3/s3-location.ts';
 import { addSettings, logFolder, readSettings, readShipped, type SettingsAt, writeShipped } from './shipped-log.ts';
@@ -348,7 +355,7 @@ export class LogShipper {
     if (this.#shipping !== undefined && nowMs - this.#renewedMs < RENEW_MS) return true;
     if (this.#shipping === undefined && !(await this.#reaches(order))) return false;
     const ms = physicalMsOf(await storage.currentTs());
-    if (!(await takeLog(storage, { owner, untilMs: ms + LEASE_MS, status: this.own }, ms))) return false;
+    if (!(await acquireShipperLease(storage, { owner, untilMs: ms + LEASE_MS, status: this.own }, ms))) return false;
     this.#renewedMs = nowMs;
     return true;
   }

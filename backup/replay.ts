@@ -63,7 +63,7 @@ export async function adoptGtids({ sessions }: SqlLayer, gtids: string): Promise
 }
 
 /** Returns the part of the binlog to replay. Throws BackupError if the binlog does not reach the recovery point. */
-export async function logBehind(
+export async function logAfter(
   target: BackupTarget,
   { log, timeMs }: Manifest,
   until: Moment,

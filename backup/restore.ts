@@ -11,8 +11,8 @@ import { pairsOf } from './block-file.ts';
 import { blocksOf } from './copied-file.ts';
 import type { CopiedFile, Manifest } from './layout.ts';
 import { rangeOf } from './plan.ts';
-import { SideBySide } from './side-by-side.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import { WorkerPool } from './worker-pool.ts';
 
 export interface RestorePlace {
   readonly timers: Timers;
@@ -96,7 +96,7 @@ class Filling {
   readonly #schema: KvPair[];
   #bytes = 0;
   #pairs = 0;
-  readonly #workers = new SideBySide();
+  readonly #workers = new WorkerPool();
 
   constructor(
     place: RestorePlace,

@@ -29,11 +29,11 @@ import {
 } from './layout.ts';
 import { secretRange } from './log-record.ts';
 import { planRanges, rangeOf, rangesWithout } from './plan.ts';
-import { SideBySide } from './side-by-side.ts';
 import { BackupError, type BackupTarget } from './target.ts';
+import { WorkerPool } from './worker-pool.ts';
 
 /** Prevents garbage collection of the versions that a snapshot reads. */
-export interface GarbageHold {
+export interface GcHold {
   /**
    * Starts or renews the hold. Rejects if the snapshot may already be collected. In a cluster the hold expires after an
    * hour without renewal.
@@ -51,7 +51,7 @@ export interface CopySource {
   readonly storage: Storage;
   readonly cluster: ClusterView;
   readonly binlog: BinaryLog | undefined;
-  readonly garbage: GarbageHold;
+  readonly garbage: GcHold;
   /** @@server_uuid of the cluster. */
   readonly serverUuid: string;
   readonly version: string;
@@ -168,7 +168,7 @@ class Copying {
   readonly #options: CopyOptions;
   readonly #snapshot: Snapshot;
   readonly #sinceMs: number;
-  readonly #workers = new SideBySide();
+  readonly #workers = new WorkerPool();
   readonly #task: Task;
   #heldMs: number;
   #bytes = 0;

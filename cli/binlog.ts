@@ -19,7 +19,7 @@ import { exportMetric } from './status/metric-definitions.ts';
  * Lets the storage layer, which is opened first, ask the binlog which versions garbage collection must keep because
  * they are not logged yet.
  */
-export class BinlogPlace {
+export class BinlogGcLink {
   node: BinlogNode | undefined;
   readonly #isOn: boolean;
 

@@ -11,7 +11,7 @@ import { type Disk, type Logger, openFilesLimit } from '../base/index.ts';
 const OTHER_FILES = 256;
 
 export async function connectionLimit(disk: Disk, wanted: number, log: Logger): Promise<number> {
-  const limit = await mostConnections(disk);
+  const limit = await hardConnectionLimit(disk);
   if (wanted <= limit) return wanted;
   log.warn(
     `max_connections is ${limit} instead of ${wanted}, because the limit on open files is too low (see ulimit -n)`,
@@ -20,7 +20,7 @@ export async function connectionLimit(disk: Disk, wanted: number, log: Logger): 
 }
 
 /** Returns the hard limit on connections, which SET GLOBAL max_connections cannot raise. */
-export async function mostConnections(disk: Disk): Promise<number> {
+export async function hardConnectionLimit(disk: Disk): Promise<number> {
   const files = (await openFilesLimit(disk)) ?? Number.POSITIVE_INFINITY;
   return Math.max(files - OTHER_FILES, Math.floor(files / 2));
 }

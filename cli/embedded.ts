@@ -1,7 +1,7 @@
 /** The single-process server of `shoal start`: one store, PD, the binlog and the SQL layer. */
 
 import { join } from 'node:path';
-import { LocalHold } from '../backup/index.ts';
+import { LocalGcHold } from '../backup/index.ts';
 import { type Env, type Logger, MemoryDisk, type Metrics, memoryShares, Opened } from '../base/index.ts';
 import {
   type ChangeFeed,
@@ -16,7 +16,7 @@ import {
   refuseForeignDirectory,
   type Store,
 } from '../tikv-lite/index.ts';
-import { BinlogPlace, openBinlog, registerBinlogMetrics } from './binlog.ts';
+import { BinlogGcLink, openBinlog, registerBinlogMetrics } from './binlog.ts';
 import { lockDirectory } from './cluster-options.ts';
 import type { Config } from './config.ts';
 import type { RunningRole } from './run-role.ts';
@@ -43,8 +43,8 @@ async function openStorageRoles(
   config: Config,
   log: Logger,
   opened: Opened,
-  binlog: BinlogPlace,
-  garbage: LocalHold,
+  binlog: BinlogGcLink,
+  garbage: LocalGcHold,
 ): Promise<StorageRoles> {
   const engine = config.server.memory ? MemoryEngine.lasting() : undefined;
   const shortcuts = config.store.shortcuts === 'on';
@@ -97,8 +97,8 @@ export async function openEmbeddedCluster(env: Env, given: Config, log: Logger):
   try {
     const config = given.server.memory ? inMemory(env, given, opened) : given;
     const stored = config.server.memory ? { ...env, disk: new MemoryDisk() } : env;
-    const binlog = new BinlogPlace(config);
-    const garbage = new LocalHold();
+    const binlog = new BinlogGcLink(config);
+    const garbage = new LocalGcHold();
     const { store, storage, cluster, feed } = await openStorageRoles(stored, config, log, opened, binlog, garbage);
     binlog.node = await openBinlog(stored, config, log, opened, { storage, feed });
     return await openSqlFrontEnd(env, config, log, opened, {

@@ -111,14 +111,14 @@ addCtlCommands(
   async (question) => {
     const flags = ctl.opts<CommonFlags>();
     await orExplain(async () => {
-      const { askDriver } = await import('./ctl/ask-driver.ts');
+      const { askDriver } = await import('./ctl/pd-request.ts');
       await askDriver(configOf('ctl', flags), question, flags.json === true);
     });
   },
   async (storeIds, isAgreed) => {
     const flags = ctl.opts<CommonFlags>();
     await orExplain(async () => {
-      const { recoverRegions } = await import('./ctl/ask-driver.ts');
+      const { recoverRegions } = await import('./ctl/pd-request.ts');
       await recoverRegions(configOf('ctl', flags), { storeIds, isAgreed, isJson: flags.json === true });
     });
   },

@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import type { GarbageHold } from '../backup/index.ts';
+import type { GcHold } from '../backup/index.ts';
 import { BackupService } from '../backup/index.ts';
 import {
   type Disk,
@@ -40,7 +40,7 @@ import {
 import type { ChangeFeed, ClusterView, Storage } from '../tikv-lite/index.ts';
 import { watchClock } from './clock-watch.ts';
 import type { Config } from './config.ts';
-import { connectionLimit, mostConnections } from './connection-limit.ts';
+import { connectionLimit, hardConnectionLimit } from './connection-limit.ts';
 import { openFlight } from './flight.ts';
 import { columnarSettings, helperSettings } from './helper-settings.ts';
 import { runInitScript } from './init-script.ts';
@@ -67,7 +67,7 @@ export interface SqlFrontEndOptions {
   /** Access to the regions and stores of the cluster. */
   readonly cluster: ClusterView;
   /** Protects the snapshot of a running backup from garbage collection. */
-  readonly garbage: GarbageHold;
+  readonly garbage: GcHold;
   /** The CDC feed that updates columnar replicas. Without it there are no replicas. */
   readonly feed?: ChangeFeed | undefined;
   /** The connections to the columnar nodes. Absent in a single-process server. */
@@ -283,7 +283,7 @@ export async function openSqlFrontEnd(
     host: settings.host,
     port: settings['sql-port'],
     version,
-    maxConnections: await mostConnections(env.disk),
+    maxConnections: await hardConnectionLimit(env.disk),
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     tls: certificate,
     passwordKey: () => passwordKeyIn(keys, settings['data-dir']),

@@ -9,8 +9,8 @@
 import { join } from 'node:path';
 import { type Disk, DiskError, type Network } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
-import { textIn } from './s3-answers.ts';
 import { amazonUrl, type S3Credentials, type Variables } from './s3-location.ts';
+import { textIn } from './s3-xml.ts';
 
 export interface FoundCredentials {
   readonly credentials: S3Credentials;

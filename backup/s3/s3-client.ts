@@ -9,8 +9,8 @@ import { type Env, pause } from '../../base/index.ts';
 import { BackupError } from '../target.ts';
 import { SourceUnavailableError } from './credential-sources.ts';
 import { RenewedCredentials } from './renewed-credentials.ts';
-import { isWholeWith, textIn } from './s3-answers.ts';
 import { amazonUrl, type S3Credentials, type S3Location } from './s3-location.ts';
+import { isWholeWith, textIn } from './s3-xml.ts';
 
 export interface S3Request {
   readonly method: 'GET' | 'HEAD' | 'PUT' | 'POST' | 'DELETE';
@@ -36,7 +36,7 @@ export interface Digests {
   readonly md5: Buffer;
 }
 
-export interface S3Answer {
+export interface S3Response {
   readonly status: number;
   readonly headers: Headers;
   readonly body: Buffer;
@@ -47,7 +47,7 @@ interface Failure {
   readonly retry: 'now' | 'later' | 'never';
 }
 
-export type S3Surroundings = Pick<Env, 'clock' | 'timers' | 'random' | 'disk' | 'network'>;
+export type S3Env = Pick<Env, 'clock' | 'timers' | 'random' | 'disk' | 'network'>;
 
 const MAX_ATTEMPTS = 10;
 const FIRST_PAUSE_MS = 100;
@@ -103,7 +103,7 @@ const MAX_SIGNING_KEYS = 16;
 
 export class S3Client {
   readonly location: S3Location;
-  readonly #env: S3Surroundings;
+  readonly #env: S3Env;
   readonly #credentials: RenewedCredentials;
   #region: string;
   /** How far the store's clock is ahead of ours. Signatures include the time. */
@@ -111,7 +111,7 @@ export class S3Client {
   /** A cache of signing keys, which are derived from the secret for each day. */
   readonly #signingKeys = new Map<string, ArrayBuffer>();
 
-  constructor(env: S3Surroundings, location: S3Location) {
+  constructor(env: S3Env, location: S3Location) {
     this.#env = env;
     this.location = location;
     this.#region = location.region;
@@ -119,7 +119,7 @@ export class S3Client {
   }
 
   /** Sends a request. Rejects with BackupError unless the status is a success or listed in `expected`. */
-  async ask(request: S3Request): Promise<S3Answer> {
+  async ask(request: S3Request): Promise<S3Response> {
     const digests = request.digests ?? digestsOf(request.body);
     for (let attempt = 1; ; attempt++) {
       const outcome = await this.#attempt(request, digests).catch((error: unknown) => {
@@ -134,7 +134,7 @@ export class S3Client {
     }
   }
 
-  async #attempt(request: S3Request, digests: Digests): Promise<S3Answer | Failure> {
+  async #attempt(request: S3Request, digests: Digests): Promise<S3Response | Failure> {
     const credentials = await this.#credentials.current();
     const answer = await this.#send(request, digests, credentials).catch((error: unknown) => this.#brokenOff(error));
     if (answer instanceof BackupError) return { error: answer, retry: 'later' };
@@ -156,7 +156,7 @@ export class S3Client {
     return { error, retry: isTransient ? 'later' : 'never' };
   }
 
-  async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Answer> {
+  async #send(request: S3Request, { sha256, md5 }: Digests, credentials: S3Credentials): Promise<S3Response> {
     const { method, key = '', query, headers, body, responseBytes = 0 } = request;
     const url = new URL(`${this.#bucketUrl()}/${encodedPath(key)}`);
     for (const [name, value] of Object.entries(query ?? {})) url.searchParams.set(name, value);
@@ -195,7 +195,7 @@ export class S3Client {
   }
 
   /** Adopts the region or the time that an error response reports, and returns whether a retry may now succeed. */
-  #learns({ headers }: S3Answer, code: string, text: string): boolean {
+  #learns({ headers }: S3Response, code: string, text: string): boolean {
     const region = headers.get('x-amz-bucket-region') ?? textIn(text, 'Region');
     const isElsewhere = ['PermanentRedirect', 'AuthorizationHeaderMalformed', 'TemporaryRedirect', ''].includes(code);
     if (isElsewhere && /^[a-z0-9-]+$/.test(region) && region !== this.#region) {

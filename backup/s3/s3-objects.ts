@@ -4,8 +4,8 @@
  */
 
 import { BackupError } from '../target.ts';
-import { elementsIn, textIn } from './s3-answers.ts';
 import type { S3Client } from './s3-client.ts';
+import { elementsIn, textIn } from './s3-xml.ts';
 
 export interface ListedObject {
   readonly key: string;

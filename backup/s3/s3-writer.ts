@@ -5,9 +5,9 @@
 
 import { createHash } from 'node:crypto';
 import { BackupError, type TargetWriter } from '../target.ts';
-import { textIn } from './s3-answers.ts';
 import type { Digests, S3Client } from './s3-client.ts';
 import { abortUpload, listParts, listUploads, type Upload, type UploadedPart } from './s3-objects.ts';
+import { textIn } from './s3-xml.ts';
 
 const FIRST_PART_BYTES = 8 << 20;
 const PARTS_PER_STEP = 100;

@@ -1,6 +1,6 @@
 /** `shoal sql`: a stateless MySQL gateway for a cluster. Any number of gateways can run at the same time. */
 
-import type { GarbageHold } from '../../backup/index.ts';
+import type { GcHold } from '../../backup/index.ts';
 import { barrierHold } from '../../backup/index.ts';
 import { type Env, type Logger, type Metrics, Opened, type StoreId } from '../../base/index.ts';
 import { RemoteLog } from '../../binlog/remote/index.ts';
@@ -37,7 +37,7 @@ interface Below {
    * The CDC feed. Undefined on TiKV, whose feed lacks the order of changes within a transaction and their old values.
    */
   readonly feed: ChangeFeed | undefined;
-  readonly garbage: GarbageHold;
+  readonly garbage: GcHold;
   readonly binlog: RemoteLog | undefined;
   readonly members: (own: () => OwnMember) => ClusterMembers;
   readonly columnarNodes: ColumnarNodesLink;

@@ -2,7 +2,7 @@
 
 import { join } from 'node:path';
 import { BackupService } from '../../backup/backup-service.ts';
-import { LocalHold } from '../../backup/garbage-holds.ts';
+import { LocalGcHold } from '../../backup/gc-holds.ts';
 import { createLogger, type Disk, realEnv, TemporaryFiles } from '../../base/index.ts';
 import { BinlogNode, SessionDecoder } from '../../binlog/index.ts';
 import { openSql } from '../../sql/index.ts';
@@ -35,7 +35,7 @@ export async function openBackedServer(disk: Disk, uuid: string, given?: Store):
     settings: { serverId: 7, serverVersion: '8.0.44', maxFileBytes: 1 << 30, rowMetadata: 'full' },
   });
   const env = { ...realEnv, disk };
-  const garbage = new LocalHold();
+  const garbage = new LocalGcHold();
   const backups = new BackupService({ env, logger, storage, cluster, binlog, garbage, owner: uuid, version: '0.1.0' });
   const layer = await openSql({
     env: realEnv,

@@ -6,8 +6,8 @@
 import { pairsOf } from '../../../backup/block-file.ts';
 import { blocksOf } from '../../../backup/copied-file.ts';
 import { DirectoryTarget } from '../../../backup/directory-target.ts';
-import { barrierHold } from '../../../backup/garbage-holds.ts';
-import { type GarbageHold, takeBackup } from '../../../backup/take-backup.ts';
+import { barrierHold } from '../../../backup/gc-holds.ts';
+import { type GcHold, takeBackup } from '../../../backup/take-backup.ts';
 import { type KeyRange, type KvPair, pause, type Random, type Ts } from '../../../base/index.ts';
 import { recordRange, SqlError } from '../../../engine/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
@@ -102,7 +102,7 @@ export async function backUpLate({ sql, storage, pd, machine }: ClientContext, n
       expected.push(...(await pairsIn(storage.snapshot(ts), recordRange(id))));
     await pause(machine.timers, LONG_MS);
   };
-  const garbage: GarbageHold = { ...barrier, hold };
+  const garbage: GcHold = { ...barrier, hold };
   const target = new DirectoryTarget(machine.disk, `/backup-${number}`);
   const { clock, timers } = machine;
   const manifest = await takeBackup(

@@ -6,7 +6,7 @@ import { tmpdir } from 'node:os';
 import { join, sep } from 'node:path';
 import { test } from 'node:test';
 import { BackupService } from '../../../backup/backup-service.ts';
-import { LocalHold } from '../../../backup/garbage-holds.ts';
+import { LocalGcHold } from '../../../backup/gc-holds.ts';
 import { createLogger, realEnv, realOutsideFiles } from '../../../base/index.ts';
 import { startSqlServer } from '../session/sql-server.ts';
 import { openMemoryStore } from '../support/memory-store.ts';
@@ -24,7 +24,7 @@ test('BACKUP_ADMIN stays inside secure_file_priv, and does not borrow the creden
     storage,
     cluster,
     binlog: undefined,
-    garbage: new LocalHold(),
+    garbage: new LocalGcHold(),
     owner: 'server',
     version: '0.1.0',
   });

@@ -5,14 +5,14 @@
 
 import type { Ts } from '../base/index.ts';
 import type { PdClient } from '../pd/index.ts';
-import type { GarbageHold } from './take-backup.ts';
+import type { GcHold } from './take-backup.ts';
 
 /** The lifetime of the GC barrier, and therefore the time within which an interrupted backup can be resumed. */
 const BARRIER_SECONDS = 3600;
 const NAME = 'shoal-backup';
 
 /** The hold of a single process. The garbage collector consults it through `neededAfter`. */
-export class LocalHold implements GarbageHold {
+export class LocalGcHold implements GcHold {
   #ts: Ts | undefined;
 
   async hold(ts: Ts): Promise<void> {
@@ -36,7 +36,7 @@ export class LocalHold implements GarbageHold {
 }
 
 /** Returns a hold that uses a GC barrier in PD. `who` identifies the gateway. */
-export function barrierHold(pd: PdClient, who: string): GarbageHold {
+export function barrierHold(pd: PdClient, who: string): GcHold {
   const name = `${NAME} ${who}`;
   let ts: Ts | undefined;
   return {

@@ -1,5 +1,5 @@
 /** A worker pool that processes a list with bounded concurrency and stops at the first failure. */
-export class SideBySide {
+export class WorkerPool {
   #failure: { readonly error: unknown } | undefined;
 
   /** Throws the error of a worker that has failed, so that the others stop early. */
