@@ -23,6 +23,7 @@ export {
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
+export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
 export { parseDuration } from './duration.ts';
 export type {

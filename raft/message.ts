@@ -6,6 +6,8 @@
  * means "none".
  */
 
+import { uvarintLength } from '../base/index.ts';
+
 export const NONE = 0;
 
 /** The `to` of MsgStorageAppend and `from` of MsgStorageAppendResp: the host's log writer. Never on the wire. */
@@ -198,20 +200,14 @@ export function isEmptyHardState(state: HardState): boolean {
   return state.term === 0 && state.vote === 0 && state.commit === 0;
 }
 
-function varintSize(value: number): number {
-  let size = 1;
-  for (let rest = value; rest >= 128; rest = Math.floor(rest / 128)) size += 1;
-  return size;
-}
-
 /**
  * Returns the protobuf-encoded size of an entry in bytes, which is the unit of maxSizePerMsg and
  * maxCommittedSizePerReady.
  */
 export function entrySize(entry: Entry): number {
   const length = entry.data.length;
-  const payload = length === 0 ? 0 : 1 + varintSize(length) + length;
-  return 4 + varintSize(entry.term) + varintSize(entry.index) + payload;
+  const payload = length === 0 ? 0 : 1 + uvarintLength(length) + length;
+  return 4 + uvarintLength(entry.term) + uvarintLength(entry.index) + payload;
 }
 
 export function entriesSize(entries: readonly Entry[]): number {

@@ -1,6 +1,7 @@
 /** Reads what `ByteWriter` writes. Every method throws AssertionError when the bytes end too early. */
 
 import { AssertionError } from '../assert.ts';
+import type { Key } from '../ids.ts';
 
 export class ByteReader {
   readonly #bytes: Buffer;
@@ -92,6 +93,13 @@ export class ByteReader {
     throw new AssertionError('varint is longer than ten bytes');
   }
 
+  /** Reads an unsigned varint that must be a safe integer. */
+  uvarintNumber(): number {
+    const value = this.uvarint();
+    if (typeof value !== 'number') throw new AssertionError('varint is longer than 53 bits');
+    return value;
+  }
+
   uvarintBig(): bigint {
     return BigInt(this.uvarint());
   }
@@ -127,6 +135,15 @@ export class ByteReader {
 
   compactBinaryString(): string {
     return this.binaryString(Number(this.varint()));
+  }
+
+  /** Reads an unsigned varint length and returns a view of that many bytes. */
+  sizedBytes(): Buffer {
+    return this.bytes(this.uvarintNumber());
+  }
+
+  key(): Key {
+    return this.binaryString(this.uvarintNumber()) as Key;
   }
 
   #take(count: number): number {

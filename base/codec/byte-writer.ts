@@ -1,6 +1,8 @@
 /** Builds byte records: a growing buffer with the number formats of TiKV and TiDB. */
 
-import { writeUtf8 } from './bytes.ts';
+import { assert } from '../assert.ts';
+import { partOf, writeUtf8 } from './bytes.ts';
+import { writeUvarint } from './varint.ts';
 
 const INITIAL_BYTES = 64;
 
@@ -18,9 +20,32 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Forgets what was written; the room is kept. */
-  clear(): void {
+  /** Discards what was written. The buffer is kept, unless it has grown beyond `keepBytes`. */
+  clear(keepBytes = Number.POSITIVE_INFINITY): void {
     this.#length = 0;
+    if (this.#bytes.length <= keepBytes) return;
+    this.#bytes = Buffer.allocUnsafeSlow(keepBytes);
+    this.#view = new DataView(this.#bytes.buffer);
+  }
+
+  /** Discards everything from offset `length` on. */
+  truncate(length: number): void {
+    assert(length <= this.#length, 'cannot truncate beyond the end');
+    this.#length = length;
+  }
+
+  /** What was written, without a copy. It is valid until the next write. */
+  get written(): Buffer {
+    return partOf(this.#bytes, 0, this.#length);
+  }
+
+  /** Writes zeros, which the caller may fill in later through `written`. Returns their offset. */
+  skip(count: number): number {
+    this.#reserve(count);
+    const at = this.#length;
+    this.#length += count;
+    this.#bytes.fill(0, at, this.#length);
+    return at;
   }
 
   /** A copy of what was written. */
@@ -99,11 +124,7 @@ export class ByteWriter {
       }
       rest = Number(rest);
     }
-    while (rest >= 0x80) {
-      this.#bytes[this.#length++] = (rest & 0x7f) | 0x80;
-      rest = rest < 0x8000_0000 ? rest >>> 7 : Math.floor(rest / 128);
-    }
-    this.#bytes[this.#length++] = rest;
+    this.#length = writeUvarint(this.#bytes, this.#length, rest);
     return this;
   }
 
@@ -144,6 +165,15 @@ export class ByteWriter {
 
   compactBinaryString(value: string): this {
     return this.varint(value.length).binaryString(value);
+  }
+
+  /** Writes the length as an unsigned varint, then the bytes. */
+  sizedBytes(value: Uint8Array): this {
+    return this.uvarint(value.length).bytes(value);
+  }
+
+  key(key: string): this {
+    return this.uvarint(key.length).binaryString(key);
   }
 
   #reserve(extra: number): void {

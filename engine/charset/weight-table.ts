@@ -7,7 +7,7 @@
  * previous run. Code points outside all runs get weights computed by the collation's rule.
  */
 
-import { partitionPoint } from '../../base/index.ts';
+import { partitionPoint, ByteReader } from '../../base/index.ts';
 
 /** The weights of one code point. Ignorable characters have none. */
 export type Weights = readonly number[];
@@ -20,23 +20,12 @@ interface Run {
 }
 
 function* decodeRuns(base64: string): Generator<Run, undefined> {
-  const bytes = Buffer.from(base64, 'base64');
-  let at = 0;
-  const next = (): number => {
-    let value = 0;
-    for (let scale = 1; ; scale *= 128) {
-      const byte = bytes[at++] ?? 0;
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
-  };
-  const nextSigned = (): number => {
-    const value = next();
-    return value % 2 === 0 ? value / 2 : -(value + 1) / 2;
-  };
+  const reader = new ByteReader(Buffer.from(base64, 'base64'));
+  const next = (): number => reader.uvarintNumber();
+  const nextSigned = (): number => Number(reader.varint());
   let end = 0;
   let first = 0;
-  while (at < bytes.length) {
+  while (!reader.atEnd) {
     const start = end + next();
     end = start + next();
     const length = next();

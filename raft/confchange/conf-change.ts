@@ -2,7 +2,7 @@
  * Raft configuration changes and their encoding in log entries, which is protobuf with eraftpb's field numbers.
  * UpdateNode, which eraftpb lacks, has the value 3.
  */
-import { assert, defined } from '../../base/index.ts';
+import { assert, ByteReader, ByteWriter, defined } from '../../base/index.ts';
 import { EMPTY_BYTES, type Entry, type EntryType } from '../message.ts';
 
 export type ConfChangeType = 'AddNode' | 'RemoveNode' | 'AddLearnerNode' | 'UpdateNode';
@@ -82,22 +82,12 @@ export function parseConfChanges(text: string): readonly ConfChangeSingle[] | { 
   return changes;
 }
 
-function putVarint(out: number[], value: number): void {
-  let rest = value;
-  for (; rest >= 128; rest = Math.floor(rest / 128)) out.push((rest % 128) | 128);
-  out.push(rest);
+function putNumber(out: ByteWriter, field: number, value: number): void {
+  if (value !== 0) out.u8(field << 3).uvarint(value);
 }
 
-function putNumber(out: number[], field: number, value: number): void {
-  if (value === 0) return;
-  out.push(field << 3);
-  putVarint(out, value);
-}
-
-function putBytes(out: number[], field: number, value: ArrayLike<number>): void {
-  out.push((field << 3) | 2);
-  putVarint(out, value.length);
-  for (let i = 0; i < value.length; i++) out.push(value[i]!);
+function putBytes(out: ByteWriter, field: number, value: Uint8Array): void {
+  out.u8((field << 3) | 2).sizedBytes(value);
 }
 
 /** Returns the entry type and data for proposing a change. Leaving a joint configuration has empty data. */
@@ -105,46 +95,35 @@ export function encodeConfChange(change: ConfChange | ConfChangeV2): {
   readonly type: EntryType;
   readonly data: Uint8Array;
 } {
-  const out: number[] = [];
+  const out = new ByteWriter();
   if (change.kind === 'ConfChange') {
     putNumber(out, 2, TYPES.indexOf(change.type));
     putNumber(out, 3, change.nodeId);
     if (change.context.length > 0) putBytes(out, 4, change.context);
-    return { type: 'EntryConfChange', data: Uint8Array.from(out) };
+    return { type: 'EntryConfChange', data: Uint8Array.from(out.written) };
   }
   putNumber(out, 1, TRANSITIONS.indexOf(change.transition));
   for (const { type, nodeId } of change.changes) {
-    const single: number[] = [];
+    const single = new ByteWriter();
     putNumber(single, 1, TYPES.indexOf(type));
     putNumber(single, 2, nodeId);
-    putBytes(out, 2, single);
+    putBytes(out, 2, single.written);
   }
   if (change.context.length > 0) putBytes(out, 3, change.context);
-  return { type: 'EntryConfChangeV2', data: Uint8Array.from(out) };
+  return { type: 'EntryConfChangeV2', data: Uint8Array.from(out.written) };
 }
 
 type Field = { readonly number: number; readonly value: number; readonly bytes: Uint8Array };
 
 function readFields(data: Uint8Array): readonly Field[] {
   const fields: Field[] = [];
-  let at = 0;
-  const varint = (): number => {
-    let value = 0;
-    for (let scale = 1; ; scale *= 128) {
-      const byte = defined(data[at], 'conf change ends inside a field');
-      at += 1;
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
-  };
-  while (at < data.length) {
-    const tag = varint();
-    const value = varint();
+  for (const reader = new ByteReader(data); !reader.atEnd; ) {
+    const tag = reader.uvarintNumber();
+    const value = reader.uvarintNumber();
     const isBytes = (tag & 7) === 2;
     assert(isBytes || (tag & 7) === 0, `conf change has a field of wire type ${tag & 7}`);
-    const bytes = isBytes ? data.subarray(at, at + value) : EMPTY_BYTES;
-    assert(!isBytes || bytes.length === value, 'conf change ends inside a field');
-    at += bytes.length;
+    const start = reader.position;
+    const bytes = isBytes ? data.subarray(start, reader.skip(value).position) : EMPTY_BYTES;
     fields.push({ number: tag >>> 3, value, bytes });
   }
   return fields;

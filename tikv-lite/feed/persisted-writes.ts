@@ -7,8 +7,7 @@
  * stand, as after a while with an older version, costs those who follow the store a scan and nothing else.
  */
 
-import { decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';
-import { ByteReader, ByteWriter } from '../raftstore/byte-writer.ts';
+import { ByteReader, ByteWriter, decodeUint64, encodeUint64, type Key, type Ts } from '../../base/index.ts';
 import type { SpanSummary, WrittenSpan } from './written-spans.ts';
 
 export const keptWritesKey = '\x01feed' as Key;
@@ -28,20 +27,20 @@ export const FORMAT = 1;
 export function encodeKeptWrites(all: readonly KeptWrites[]): Uint8Array {
   const writer = new ByteWriter(1024);
   writer.u8(FORMAT);
-  writer.varint(all.length);
+  writer.uvarint(all.length);
   for (const { checkpoint, wholeAbove, entries } of all) {
     writer.key(checkpoint as Key);
     writer.key(encodeUint64(wholeAbove) as Key);
-    writer.varint(entries.length);
-    for (const entry of entries) writer.sized(entry);
+    writer.uvarint(entries.length);
+    for (const entry of entries) writer.sizedBytes(entry);
   }
   for (const { wholeAbove, summary } of all) writeSummary(writer, summary ?? { wholeAbove, spans: [] });
-  return Uint8Array.from(writer.bytes);
+  return Uint8Array.from(writer.written);
 }
 
 function writeSummary(writer: ByteWriter, { wholeAbove, spans }: SpanSummary): void {
   writer.key(encodeUint64(wholeAbove) as Key);
-  writer.varint(spans.length);
+  writer.uvarint(spans.length);
   for (const { first, last, newestTs } of spans) {
     writer.key(first);
     writer.key(last);
@@ -56,18 +55,18 @@ function readSummary(reader: ByteReader): SpanSummary {
     last: reader.key(),
     newestTs: decodeUint64(reader.key()) as Ts,
   });
-  return { wholeAbove, spans: Array.from({ length: reader.varint() }, readSpan) };
+  return { wholeAbove, spans: Array.from({ length: reader.uvarintNumber() }, readSpan) };
 }
 
 export function decodeKeptWrites(record: Uint8Array): readonly KeptWrites[] {
   const reader = new ByteReader(Buffer.from(record.buffer, record.byteOffset, record.byteLength));
   if (reader.u8() !== FORMAT) return [];
-  const all = Array.from({ length: reader.varint() }, () => {
+  const all = Array.from({ length: reader.uvarintNumber() }, () => {
     const checkpoint = reader.key();
     const wholeAbove = decodeUint64(reader.key()) as Ts;
     // Copies: a part that stays would hold the whole record.
-    const entries = Array.from({ length: reader.varint() }, () => Uint8Array.from(reader.sized()));
+    const entries = Array.from({ length: reader.uvarintNumber() }, () => Uint8Array.from(reader.sizedBytes()));
     return { checkpoint, wholeAbove, entries };
   });
-  return reader.isAtEnd ? all : all.map((kept) => ({ ...kept, summary: readSummary(reader) }));
+  return reader.atEnd ? all : all.map((kept) => ({ ...kept, summary: readSummary(reader) }));
 }

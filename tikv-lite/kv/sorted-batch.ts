@@ -15,13 +15,13 @@ import {
   readBinary,
   viewOf,
   writeBinary,
+  writeUvarint,
 } from '../../base/index.ts';
 import type { EvenPairs } from '../../engine/index.ts';
 import { PLACES } from './entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
 import { RecordAllocator } from './record-allocator.ts';
-import { putVarint } from './varint.ts';
 
 export const OPERATION_PUT = 1;
 /** Of a pair beside its key and value: its kind, its family and two lengths. */
@@ -52,10 +52,10 @@ export class SortedBatchWriter {
     const places = this.#places;
     const valueLength = head.length + tail.length;
     bytes[this.#end] = OPERATION_PUT;
-    const keyStart = putVarint(bytes, this.#end + 1, 1 + key.length);
+    const keyStart = writeUvarint(bytes, this.#end + 1, 1 + key.length);
     bytes[keyStart] = this.#family;
     const keyEnd = keyStart + 1 + writeBinary(bytes, keyStart + 1, key);
-    const valueStart = putVarint(bytes, keyEnd, valueLength);
+    const valueStart = writeUvarint(bytes, keyEnd, valueLength);
     bytes.set(head, valueStart);
     bytes.set(tail, valueStart + head.length);
     const at = PLACES * this.#count++;

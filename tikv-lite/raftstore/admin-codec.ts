@@ -4,10 +4,18 @@
  * conf change entry, the others as ordinary entries.
  */
 
-import { assert, assertNever, defined, type Key, type PeerId, type RegionId } from '../../base/index.ts';
+import {
+  assert,
+  assertNever,
+  type ByteReader,
+  ByteWriter,
+  defined,
+  type Key,
+  type PeerId,
+  type RegionId,
+} from '../../base/index.ts';
 import type { PeerChange, PeerChangeKind, Region } from '../../pd/index.ts';
 import type { Entry, EntryType } from '../../raft/index.ts';
-import { type ByteReader, ByteWriter } from './byte-writer.ts';
 import { readPeer, readRegion, writePeer, writeRegion } from './region-codec.ts';
 import type { RegionSplit } from './region-kv.ts';
 
@@ -75,10 +83,10 @@ export function encodeAdminCommand(formatVersion: number, command: AdminCommand)
   const writer = new ByteWriter(128);
   writer.u8(formatVersion);
   writer.u8(codes[command.kind]);
-  writer.varint(command.epochVersion);
-  writer.varint(command.confVer);
+  writer.uvarint(command.epochVersion);
+  writer.uvarint(command.confVer);
   writeBody(writer, command);
-  return Uint8Array.prototype.slice.call(writer.bytes);
+  return Uint8Array.prototype.slice.call(writer.written);
 }
 
 function writeBody(writer: ByteWriter, command: AdminCommand): void {
@@ -87,24 +95,24 @@ function writeBody(writer: ByteWriter, command: AdminCommand): void {
       writeSplits(writer, command.splits);
       return;
     case 'change-peers':
-      writer.varint(command.changes.length);
+      writer.uvarint(command.changes.length);
       for (const { kind, peer } of command.changes) {
         writer.u8(changeKinds.indexOf(kind));
         writePeer(writer, peer);
       }
       return;
     case 'prepare-merge':
-      writer.varint(command.minIndex);
+      writer.uvarint(command.minIndex);
       writeRegion(writer, command.target);
       return;
     case 'commit-merge':
       writeRegion(writer, command.source);
-      writer.varint(command.commit);
-      writer.varint(command.commitTerm);
+      writer.uvarint(command.commit);
+      writer.uvarint(command.commitTerm);
       writeEntries(writer, command.entries);
       return;
     case 'rollback-merge':
-      writer.varint(command.commit);
+      writer.uvarint(command.commit);
       return;
     default:
       assertNever(command);
@@ -112,22 +120,22 @@ function writeBody(writer: ByteWriter, command: AdminCommand): void {
 }
 
 function writeSplits(writer: ByteWriter, splits: readonly RegionSplit[]): void {
-  writer.varint(splits.length);
+  writer.uvarint(splits.length);
   for (const { splitKey, newRegionId, newPeerIds } of splits) {
     writer.key(splitKey);
-    writer.varint(newRegionId);
-    writer.varint(newPeerIds.length);
-    for (const peerId of newPeerIds) writer.varint(peerId);
+    writer.uvarint(newRegionId);
+    writer.uvarint(newPeerIds.length);
+    for (const peerId of newPeerIds) writer.uvarint(peerId);
   }
 }
 
 function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
-  writer.varint(entries.length);
+  writer.uvarint(entries.length);
   for (const { type, term, index, data } of entries) {
     writer.u8(entryTypes.indexOf(type));
-    writer.varint(term);
-    writer.varint(index);
-    writer.sized(data);
+    writer.uvarint(term);
+    writer.uvarint(index);
+    writer.sizedBytes(data);
   }
 }
 
@@ -135,22 +143,22 @@ function writeEntries(writer: ByteWriter, entries: readonly Entry[]): void {
 export function readAdminCommand(code: number, epochVersion: number, reader: ByteReader): AdminCommand | undefined {
   const kind = (Object.keys(codes) as AdminCommand['kind'][]).find((one) => codes[one] === code);
   if (kind === undefined) return undefined;
-  const confVer = reader.varint();
+  const confVer = reader.uvarintNumber();
   switch (kind) {
     case 'split':
       return { kind, epochVersion, confVer, splits: listOf(reader, readSplit) };
     case 'change-peers':
       return { kind, epochVersion, confVer, changes: listOf(reader, readChange) };
     case 'prepare-merge':
-      return { kind, epochVersion, confVer, minIndex: reader.varint(), target: readRegion(reader) };
+      return { kind, epochVersion, confVer, minIndex: reader.uvarintNumber(), target: readRegion(reader) };
     case 'commit-merge': {
       const source = readRegion(reader);
-      const commit = reader.varint();
-      const commitTerm = reader.varint();
+      const commit = reader.uvarintNumber();
+      const commitTerm = reader.uvarintNumber();
       return { kind, epochVersion, confVer, source, commit, commitTerm, entries: listOf(reader, readEntry) };
     }
     case 'rollback-merge':
-      return { kind, epochVersion, confVer, commit: reader.varint() };
+      return { kind, epochVersion, confVer, commit: reader.uvarintNumber() };
     default:
       return assertNever(kind);
   }
@@ -158,14 +166,14 @@ export function readAdminCommand(code: number, epochVersion: number, reader: Byt
 
 function listOf<T>(reader: ByteReader, readOne: (reader: ByteReader) => T): T[] {
   const list: T[] = [];
-  for (let count = reader.varint(); count > 0; count--) list.push(readOne(reader));
+  for (let count = reader.uvarintNumber(); count > 0; count--) list.push(readOne(reader));
   return list;
 }
 
 function readSplit(reader: ByteReader): RegionSplit {
   const splitKey: Key = reader.key();
-  const newRegionId = reader.varint() as RegionId;
-  return { splitKey, newRegionId, newPeerIds: listOf(reader, (one) => one.varint() as PeerId) };
+  const newRegionId = reader.uvarintNumber() as RegionId;
+  return { splitKey, newRegionId, newPeerIds: listOf(reader, (one) => one.uvarintNumber() as PeerId) };
 }
 
 function readChange(reader: ByteReader): PeerChange {
@@ -176,7 +184,7 @@ function readChange(reader: ByteReader): PeerChange {
 
 function readEntry(reader: ByteReader): Entry {
   const type = defined(entryTypes[reader.u8()], 'an entry has a known type');
-  const term = reader.varint();
-  const index = reader.varint();
-  return { type, term, index, data: Buffer.from(reader.sized()) };
+  const term = reader.uvarintNumber();
+  const index = reader.uvarintNumber();
+  return { type, term, index, data: Buffer.from(reader.sizedBytes()) };
 }

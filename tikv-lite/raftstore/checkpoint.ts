@@ -9,9 +9,9 @@
  * and the log of a replica that a checkpoint knows, stay in the log until a newer checkpoint covers them.
  */
 
+import type { ByteReader, ByteWriter } from '../../base/index.ts';
 import { defined, type PeerId, type RegionId } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
-import type { ByteReader, ByteWriter } from './byte-writer.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { MergeState } from './merging.ts';
 import type { RegionState } from './region.ts';
@@ -48,37 +48,42 @@ export function writeCheckpoint(writer: ByteWriter, replica: RegionCheckpoint): 
   const parts = (mergedInto === undefined ? 0 : HAS_MERGED_INTO) | (installedVersion > 0 ? HAS_INSTALLED_VERSION : 0);
   writer.u8(STATES.indexOf(state) | parts);
   writeRegion(writer, region);
-  writer.varint(peerId);
-  writer.varint(index);
-  writer.varint(term);
+  writer.uvarint(peerId);
+  writer.uvarint(index);
+  writer.uvarint(term);
   if (state === 'merging') writeMerge(writer, defined(merge, 'a region that is merging knows its target'));
   if (mergedInto !== undefined) writeRegion(writer, mergedInto);
-  if (installedVersion > 0) writer.varint(installedVersion);
+  if (installedVersion > 0) writer.uvarint(installedVersion);
 }
 
 function writeMerge(writer: ByteWriter, { target, minIndex, commit, commitTerm }: MergeState): void {
   writeRegion(writer, target);
-  writer.varint(minIndex);
-  writer.varint(commit);
-  writer.varint(commitTerm);
+  writer.uvarint(minIndex);
+  writer.uvarint(commit);
+  writer.uvarint(commitTerm);
 }
 
 function readMerge(reader: ByteReader): MergeState {
   const target = readRegion(reader);
-  return { target, minIndex: reader.varint(), commit: reader.varint(), commitTerm: reader.varint() };
+  return {
+    target,
+    minIndex: reader.uvarintNumber(),
+    commit: reader.uvarintNumber(),
+    commitTerm: reader.uvarintNumber(),
+  };
 }
 
 export function readCheckpoint(reader: ByteReader): RegionCheckpoint {
   const header = reader.u8();
   const state = defined(STATES[header & STATE_MASK], 'a checkpoint has a known state');
   const region = readRegion(reader);
-  const peerId = reader.varint() as PeerId;
-  const replica = { state, region, peerId, index: reader.varint(), term: reader.varint() };
+  const peerId = reader.uvarintNumber() as PeerId;
+  const replica = { state, region, peerId, index: reader.uvarintNumber(), term: reader.uvarintNumber() };
   return {
     ...replica,
     ...(state === 'merging' && { merge: readMerge(reader) }),
     ...((header & HAS_MERGED_INTO) !== 0 && { mergedInto: readRegion(reader) }),
-    ...((header & HAS_INSTALLED_VERSION) !== 0 && { installedVersion: reader.varint() }),
+    ...((header & HAS_INSTALLED_VERSION) !== 0 && { installedVersion: reader.uvarintNumber() }),
   };
 }
 

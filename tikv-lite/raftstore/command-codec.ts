@@ -6,11 +6,10 @@
  * is the leader's no-op.
  */
 
-import { type Key, type KeyRange, writeBinary } from '../../base/index.ts';
+import { ByteReader, type Key, type KeyRange, uvarintLength, writeBinary, writeUvarint } from '../../base/index.ts';
 import type { Entry } from '../../raft/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { keyCountOf, OPERATION_PUT } from '../kv/sorted-batch.ts';
-import { putVarint, varintLength } from '../kv/varint.ts';
 import {
   type AdminCommand,
   COMMIT_MERGE_CODE,
@@ -18,7 +17,6 @@ import {
   PREPARE_MERGE_CODE,
   readAdminCommand,
 } from './admin-codec.ts';
-import { ByteReader } from './byte-writer.ts';
 
 export type RegionCommand =
   | { readonly kind: 'write'; readonly epochVersion: number; readonly operations: readonly WriteOperation[] }
@@ -31,24 +29,24 @@ const KIND_DESTROY_RANGE = 2;
 const OPERATION_DELETE = 0;
 
 function putKey(buffer: Buffer, at: number, key: Key): number {
-  const start = putVarint(buffer, at, key.length);
+  const start = writeUvarint(buffer, at, key.length);
   return start + writeBinary(buffer, start, key);
 }
 
 function putBytes(buffer: Buffer, at: number, bytes: Uint8Array): number {
-  const start = putVarint(buffer, at, bytes.length);
+  const start = writeUvarint(buffer, at, bytes.length);
   buffer.set(bytes, start);
   return start + bytes.length;
 }
 
 function sizedLength(length: number): number {
-  return varintLength(length) + length;
+  return uvarintLength(length) + length;
 }
 
 /** A run becomes its puts. */
 export function encodeWrite(epochVersion: number, operations: readonly WriteOperation[]): Buffer {
   const count = keyCountOf(operations);
-  let size = 2 + varintLength(epochVersion) + varintLength(count);
+  let size = 2 + uvarintLength(epochVersion) + uvarintLength(count);
   for (const operation of operations) {
     size += operation.kind === 'run' ? operation.bytes.length : 1 + sizedLength(operation.key.length);
     if (operation.kind === 'put') size += sizedLength(operation.value.length);
@@ -56,7 +54,7 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
   const buffer = Buffer.allocUnsafe(size);
   buffer[0] = FORMAT_VERSION;
   buffer[1] = KIND_WRITE;
-  let at = putVarint(buffer, putVarint(buffer, 2, epochVersion), count);
+  let at = writeUvarint(buffer, writeUvarint(buffer, 2, epochVersion), count);
   for (const operation of operations) {
     if (operation.kind === 'run') {
       buffer.set(operation.bytes, at);
@@ -73,11 +71,11 @@ export function encodeWrite(epochVersion: number, operations: readonly WriteOper
 export function encodeDestroyRange(epochVersion: number, range: KeyRange): Buffer {
   const end = range.end ?? ('' as Key);
   const buffer = Buffer.allocUnsafe(
-    2 + varintLength(epochVersion) + sizedLength(range.start.length) + sizedLength(end.length),
+    2 + uvarintLength(epochVersion) + sizedLength(range.start.length) + sizedLength(end.length),
   );
   buffer[0] = FORMAT_VERSION;
   buffer[1] = KIND_DESTROY_RANGE;
-  putKey(buffer, putKey(buffer, putVarint(buffer, 2, epochVersion), range.start), end);
+  putKey(buffer, putKey(buffer, writeUvarint(buffer, 2, epochVersion), range.start), end);
   return buffer;
 }
 
@@ -102,7 +100,7 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
   if (version > FORMAT_VERSION)
     throw new Error(`raft entry of format ${version}; this build reads up to ${FORMAT_VERSION}`);
   const kind = reader.u8();
-  const epochVersion = reader.varint();
+  const epochVersion = reader.uvarintNumber();
   switch (kind) {
     case KIND_WRITE:
       return { kind: 'write', epochVersion, operations: decodeOperations(reader) };
@@ -120,12 +118,12 @@ export function decodeCommand(data: Uint8Array): RegionCommand {
 }
 
 function decodeOperations(reader: ByteReader): WriteOperation[] {
-  const count = reader.varint();
+  const count = reader.uvarintNumber();
   const operations: WriteOperation[] = [];
   for (let i = 0; i < count; i++) {
     const kind = reader.u8();
     const key = reader.key();
-    if (kind === OPERATION_PUT) operations.push({ kind: 'put', key, value: Buffer.from(reader.sized()) });
+    if (kind === OPERATION_PUT) operations.push({ kind: 'put', key, value: Buffer.from(reader.sizedBytes()) });
     else operations.push({ kind: 'delete', key });
   }
   return operations;

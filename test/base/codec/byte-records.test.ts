@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { ByteReader, ByteWriter } from '../../../base/index.ts';
+import { ByteReader, ByteWriter, readUvarint, uvarintLength } from '../../../base/index.ts';
 import { fc } from '../../support/fast-check.ts';
 
 const written = (write: (writer: ByteWriter) => void): string => {
@@ -71,4 +71,15 @@ test(`what is written comes back (seed ${seed})`, () => {
     ),
     { seed, numRuns: 300 },
   );
+});
+
+test('the varint functions agree with ByteWriter and refuse damaged input', () => {
+  for (const value of [0, 127, 128, 16_383, 16_384, 2 ** 21, 2 ** 31, 2 ** 32 + 5, Number.MAX_SAFE_INTEGER]) {
+    const bytes = new ByteWriter().uvarint(value).toBytes();
+    assert.deepEqual([readUvarint(bytes, 0), uvarintLength(value)], [value, bytes.length]);
+    assert.equal(new ByteReader(bytes).uvarintNumber(), value);
+  }
+  assert.deepEqual([...new ByteWriter().uvarint(300).toBytes()], [0xac, 0x02]);
+  for (const damaged of [[], [0x80], [0x80, 0], Array<number>(9).fill(0xff)])
+    assert.throws(() => readUvarint(Uint8Array.from(damaged), 0), RangeError);
 });

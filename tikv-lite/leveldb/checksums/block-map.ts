@@ -5,17 +5,9 @@
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
-import { partitionPoint, viewOf } from '../../../base/index.ts';
-import { KEY_SUFFIX_BYTES } from '../direct-scan/segment.ts';
-import {
-  type Block,
-  blockOf,
-  entriesOf,
-  FOOTER_BYTES,
-  footerOf,
-  TRAILER_BYTES,
-  verifiedContents,
-} from '../sstable/sstable.ts';
+import { viewOf } from '../../../base/index.ts';
+import { KEY_SUFFIX_BYTES, type Block, blockOf, entriesOf, FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents } from '../sstable/sstable.ts';
+import { TableIndex } from '../sstable/table-index.ts';
 
 const SPARSE_STRIDE = 8;
 const UNCOMPRESSED = 0;
@@ -39,7 +31,7 @@ export function bloomHash(key: Uint8Array): number {
 
 export type ReadBytes = (offset: number, length: number) => Uint8Array;
 
-export class BlockMap {
+export class BlockMap extends TableIndex {
   /** The smallest key of the table. */
   readonly firstKey: Uint8Array;
   /** The blocks that LevelDB reads when it opens the table: index, filter and the list that names the filter. */
@@ -47,12 +39,6 @@ export class BlockMap {
   /** The index block if it is not compressed, as in small tables. LevelDB then keeps no copy, and searches it in the mapped file. */
   readonly mappedIndex: Block | undefined;
   readonly #filterOffset: number;
-  /** The file offset of each block, and finally the offset after the last one. */
-  readonly #offsets: Float64Array;
-  /** For each group of `#stride` blocks, an upper bound of its keys that is also a lower bound of the next group's keys. */
-  readonly #separators: Buffer;
-  readonly #separatorOffsets: Uint32Array;
-  readonly #stride: number;
   readonly #filter: DataView | undefined;
 
   /** Throws DamagedTableError. */
@@ -60,18 +46,8 @@ export class BlockMap {
     const contentsOf = ({ start, end }: Block): Uint8Array =>
       verifiedContents(read(start, Math.min(end + TRAILER_BYTES, tableBytes) - start), { start, end });
     const { metaIndex, index } = footerOf(read(Math.max(0, tableBytes - FOOTER_BYTES), FOOTER_BYTES), tableBytes);
-    const entries = [...entriesOf(contentsOf(index))];
-    const blocks = entries.map(({ value }) => blockOf(value));
-    this.#offsets = Float64Array.from([0, ...blocks.map(({ end }) => end + TRAILER_BYTES)]);
-    this.#stride = isSparse ? SPARSE_STRIDE : 1;
-    const separators = entries
-      .filter((_, block) => (block + 1) % this.#stride === 0 || block === entries.length - 1)
-      .map(({ keyPart }) => keyPart.subarray(0, -KEY_SUFFIX_BYTES));
-    this.#separators = Buffer.concat(separators);
-    this.#separatorOffsets = new Uint32Array(separators.length + 1);
-    for (const [group, { length }] of separators.entries())
-      this.#separatorOffsets[group + 1] = this.#separatorOffsets[group]! + length;
-    const [firstEntry] = blocks[0] === undefined ? [] : entriesOf(contentsOf(blocks[0]));
+    super(contentsOf(index), isSparse ? SPARSE_STRIDE : 1);
+    const [firstEntry] = this.blocks === 0 ? [] : entriesOf(contentsOf(this.block(0)));
     this.firstKey = Uint8Array.from(firstEntry?.keyPart.subarray(0, -KEY_SUFFIX_BYTES) ?? []);
     const [filterEntry] = entriesOf(contentsOf(metaIndex));
     const filterBlock = filterEntry && blockOf(filterEntry.value);
@@ -82,31 +58,8 @@ export class BlockMap {
     this.#filter = filter === undefined || isSparse ? undefined : viewOf(filter);
   }
 
-  get blocks(): number {
-    return this.#offsets.length - 1;
-  }
-
-  get sizeBytes(): number {
-    const filterBytes = this.#filter?.byteLength ?? 0;
-    return this.#offsets.byteLength + this.#separators.length + this.#separatorOffsets.byteLength + filterBytes;
-  }
-
-  offsetOf(block: number): number {
-    return this.#offsets[block]!;
-  }
-
-  /** Returns the first block that may hold `key` or a greater key; `blocks` if there is none. */
-  firstBlockOf(key: Uint8Array): number {
-    return Math.min(this.blocks, this.#groupOf(key) * this.#stride);
-  }
-
-  /** Returns the block after the last one that may hold `key`. `from` is a block at or before `firstBlockOf(key)`. */
-  endBlockOf(key: Uint8Array, from = this.firstBlockOf(key)): number {
-    const groups = this.#separatorOffsets.length - 1;
-    let group = Math.floor(from / this.#stride);
-    // Older versions of the key may continue in the next block.
-    while (group < groups && this.#compare(group, key) <= 0) group++;
-    return Math.min(this.blocks, (group + 1) * this.#stride);
+  override get sizeBytes(): number {
+    return super.sizeBytes + (this.#filter?.byteLength ?? 0);
   }
 
   /** Returns false if the Bloom filter rules out that the block holds the key with this hash. LevelDB does not read it then. */
@@ -146,22 +99,4 @@ export class BlockMap {
     const at = filter.getUint32(listEnd, true) + 4 * slot;
     return at < listEnd ? at : undefined;
   }
-
-  #groupOf(key: Uint8Array): number {
-    return partitionPoint(0, this.#separatorOffsets.length - 1, (at) => this.#compare(at, key) < 0);
-  }
-
-  #compare(group: number, key: Uint8Array): number {
-    return compareWithKey(this.#separators, this.#separatorOffsets[group]!, this.#separatorOffsets[group + 1]!, key);
-  }
-}
-
-/** Compares `bytes` from `start` to `end` with `key`. Keys are short, so a loop is faster than a native call. */
-export function compareWithKey(bytes: Uint8Array, start: number, end: number, key: Uint8Array): number {
-  const shared = Math.min(end - start, key.length);
-  for (let i = 0; i < shared; i++) {
-    const difference = bytes[start + i]! - key[i]!;
-    if (difference !== 0) return difference;
-  }
-  return end - start - key.length;
 }

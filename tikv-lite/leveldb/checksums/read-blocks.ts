@@ -1,7 +1,7 @@
 /** Works out which blocks of which SSTables LevelDB reads for a point lookup or for a scan. */
 
 import { type Key, type KeyRange, keyToBytes, partitionPoint } from '../../../base/index.ts';
-import { compareWithKey } from './block-map.ts';
+import { compareWithKey } from '../sstable/table-index.ts';
 import type { HeldTable } from './held-table.ts';
 
 /** Tables in key order that do not overlap. Each table of LevelDB's level 0 is a level of its own here. */

@@ -3,12 +3,11 @@
  * its value, and in front of the next key.
  */
 
-import { bufferOver, viewOf } from '../../../base/index.ts';
+import { bufferOver, readUvarint, uvarintLength, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
 import { type Entries, PLACES } from '../../kv/entries.ts';
+import { KEY_SUFFIX_BYTES } from '../sstable/sstable.ts';
 
-/** Behind each key of a table: the number of the write, and whether it was a deletion. */
-export const KEY_SUFFIX_BYTES = 8;
 const PUT = 1;
 /** Longer runs are worth a native call. */
 const LONG_RUN = 96;
@@ -120,15 +119,10 @@ export class SegmentBuilder {
     return isSame(this.#bytes, start, end, this.#bytes, this.#places[at]!, this.#places[at + 1]!);
   }
 
-  /** Seven bits a byte. */
   #number(source: Uint8Array): number {
-    let byte = source[this.#at++]!;
-    if (byte < 128) return byte;
-    let value = byte & 127;
-    for (let scale = 128; byte > 127; scale *= 128) {
-      byte = source[this.#at++]!;
-      value += (byte & 127) * scale;
-    }
+    const first = source[this.#at]!;
+    const value = first < 0x80 ? first : readUvarint(source, this.#at);
+    this.#at += uvarintLength(value);
     return value;
   }
 

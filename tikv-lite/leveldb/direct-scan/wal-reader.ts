@@ -6,6 +6,7 @@
  */
 
 import type { Key, KeyRange, YieldPoint } from '../../../base/index.ts';
+import { readUvarint, uvarintLength } from '../../../base/index.ts';
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
 import { findEntry } from '../../kv/entries.ts';
 import { endOf } from '../../kv/key-tree.ts';
@@ -64,15 +65,15 @@ export class WalReader {
   #addOperation(at: number): number {
     const bytes = this.#bytes;
     const isPut = bytes[at] === PUT;
-    const key = lengthAt(bytes, at + 1);
-    const keyStart = key.end;
-    const keyEnd = keyStart + key.length;
+    const keyLength = readUvarint(bytes, at + 1);
+    const keyStart = at + 1 + uvarintLength(keyLength);
+    const keyEnd = keyStart + keyLength;
     let valueStart = -1;
     let end = keyEnd;
     if (isPut) {
-      const value = lengthAt(bytes, keyEnd);
-      valueStart = value.end;
-      end = valueStart + value.length;
+      const valueLength = readUvarint(bytes, keyEnd);
+      valueStart = keyEnd + uvarintLength(valueLength);
+      end = valueStart + valueLength;
     }
     if (end > bytes.length) throw new RangeError('an operation beyond the end');
     this.#groupOf(keyStart, keyEnd).add(keyStart, keyEnd, valueStart, end);
@@ -167,20 +168,4 @@ async function joinFragments(bytes: Buffer, from: number, yieldPoint: YieldPoint
     await yieldPoint();
   }
   return filled;
-}
-
-const found = { length: 0, end: 0 };
-
-/** A length of seven bits a byte, and where it ends. The answer is valid until the next call. */
-function lengthAt(bytes: Uint8Array, from: number): typeof found {
-  let at = from;
-  let byte = bytes[at++]!;
-  let length = byte & 127;
-  for (let scale = 128; byte > 127; scale *= 128) {
-    byte = bytes[at++]!;
-    length += (byte & 127) * scale;
-  }
-  found.length = length;
-  found.end = at;
-  return found;
 }

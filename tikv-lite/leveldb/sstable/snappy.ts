@@ -5,7 +5,7 @@
  * https://github.com/google/snappy/blob/main/format_description.txt
  */
 
-import { bufferOver, partOf } from '../../../base/index.ts';
+import { bufferOver, partOf, readUvarint } from '../../../base/index.ts';
 
 /** More than Snappy makes of a byte. */
 const MAX_INFLATION = 64;
@@ -33,15 +33,9 @@ const view = new DataView(memory);
 
 /** What `source` takes when it is uncompressed. Throws RangeError when that cannot be. */
 export function uncompressedLength(source: Uint8Array): number {
-  let length = 0;
-  for (let at = 0, scale = 1; at < source.length; scale *= 128) {
-    const byte = source[at++]!;
-    length += (byte & 127) * scale;
-    if (byte > 127) continue;
-    if (length > MAX_INFLATION * source.length) break;
-    return length;
-  }
-  throw new RangeError('a length that cannot be');
+  const length = readUvarint(source, 0);
+  if (length > MAX_INFLATION * source.length) throw new RangeError('corrupt Snappy block: invalid length');
+  return length;
 }
 
 /** Into the beginning of `target`, which is answered. Throws RangeError when the source is damaged. */

@@ -1,16 +1,19 @@
 /**
- * LevelDB's tables as files: blocks with a checksum each, found through an index at the end. LevelDB writes the checksums
- * and, as classic-level opens it, never looks at them.
+ * Reads LevelDB's SSTable format: blocks with a checksum each, found through an index at the end. Every block passes through
+ * `verifyBlock` before it is used. LevelDB writes the checksums, but classic-level cannot make it verify them.
  *
  * https://github.com/google/leveldb/blob/main/doc/table_format.md
  */
 
+import { partOf, readUvarint, uvarintLength } from '../../../base/index.ts';
 import { crc32c, storedCrc32c } from '../../kv/crc32c.ts';
-import { uncompress } from './snappy.ts';
+import { uncompress, uncompressedLength } from './snappy.ts';
 
 export const FOOTER_BYTES = 48;
 /** After each block come its compression type and a checksum of both. */
 export const TRAILER_BYTES = 5;
+/** Each key ends with its sequence number and a byte that tells a put from a deletion. */
+export const KEY_SUFFIX_BYTES = 8;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const SNAPPY = 1;
 /** What is looked at in one go. */
@@ -90,17 +93,38 @@ export function verifyBlock(bytes: Uint8Array, offset: number, { start, end }: B
     throw new DamagedTableError(`the checksum of the block at ${start} is wrong`);
 }
 
-/** Verifies and uncompresses the block with which `bytes` begin. */
-export function verifiedContents(bytes: Uint8Array, block: Block): Uint8Array {
-  verifyBlock(bytes, block.start, block);
-  const stored = bytes.subarray(0, block.end - block.start);
-  return bytes[stored.length] === SNAPPY ? uncompress(stored) : stored;
+/**
+ * Verifies and uncompresses a block. `bytes` are those of the file from `offset` on. With `allocate`, the result is always at the
+ * start of the memory that it returns.
+ */
+export function verifiedContents(
+  bytes: Uint8Array,
+  block: Block,
+  offset = block.start,
+  allocate?: (length: number) => Uint8Array,
+): Uint8Array {
+  verifyBlock(bytes, offset, block);
+  const stored = partOf(bytes, block.start - offset, block.end - offset);
+  const isCompressed = bytes[block.end - offset] === SNAPPY;
+  if (allocate === undefined) return isCompressed ? uncompress(stored) : stored;
+  const length = isCompressed ? uncompressedLength(stored) : stored.length;
+  const target = allocate(length);
+  if (isCompressed) uncompress(stored, target);
+  else target.set(stored);
+  return partOf(target, 0, length);
+}
+
+/** Returns where the entries of a block end and its restart points begin. */
+export function entriesEnd(block: Uint8Array): number {
+  const at = block.length - 4;
+  const restarts = (block[at]! | (block[at + 1]! << 8) | (block[at + 2]! << 16) | (block[at + 3]! << 24)) >>> 0;
+  if (at < 4 * restarts) throw new RangeError('corrupt SSTable block: invalid number of restart points');
+  return at - 4 * restarts;
 }
 
 /** `keyPart` omits the prefix shared with the previous key. It is the whole key in the first entry, and throughout an index block. */
 export function* entriesOf(block: Uint8Array): Generator<{ readonly keyPart: Uint8Array; readonly value: Uint8Array }> {
-  const restarts = new DataView(block.buffer, block.byteOffset, block.length).getUint32(block.length - 4, true);
-  const cursor = new Cursor(block, 0, block.length - 4 * (restarts + 1));
+  const cursor = new Cursor(block, 0, entriesEnd(block));
   while (cursor.at < cursor.end) {
     cursor.varint();
     const keyLength = cursor.varint();
@@ -110,7 +134,7 @@ export function* entriesOf(block: Uint8Array): Generator<{ readonly keyPart: Uin
 }
 
 /** Reads numbers and runs of bytes one behind the other; throws RangeError at the end. */
-class Cursor {
+export class Cursor {
   readonly #bytes: Uint8Array;
   readonly end: number;
   at: number;
@@ -121,21 +145,21 @@ class Cursor {
     this.end = end;
   }
 
-  take(length: number): Uint8Array {
-    const start = this.at;
+  /** Returns the offset before the skipped bytes. */
+  skip(length: number): number {
     this.at += length;
-    if (this.at > this.end) throw new RangeError('beyond the end');
-    return this.#bytes.subarray(start, this.at);
+    if (this.at > this.end) throw new RangeError('corrupt SSTable block: an entry exceeds it');
+    return this.at - length;
+  }
+
+  take(length: number): Uint8Array {
+    return this.#bytes.subarray(this.skip(length), this.at);
   }
 
   varint(): number {
-    let value = 0;
-    for (let scale = 1; ; scale *= 128) {
-      if (this.at >= this.end) throw new RangeError('beyond the end');
-      const byte = this.#bytes[this.at++]!;
-      value += (byte & 127) * scale;
-      if (byte < 128) return value;
-    }
+    const value = readUvarint(this.#bytes, this.at);
+    this.skip(uvarintLength(value));
+    return value;
   }
 
   block(): Block {

@@ -3,9 +3,8 @@
  * region's log and hard state, and the newest checkpoint.
  */
 
-import { assertNever, defined, type RegionId } from '../../../base/index.ts';
+import { assertNever, ByteReader, type ByteWriter, defined, type RegionId } from '../../../base/index.ts';
 import type { Entry, EntryType, HardState } from '../../../raft/index.ts';
-import { ByteReader, type ByteWriter } from '../byte-writer.ts';
 import { checkpointLength, type RegionCheckpoint, readCheckpoint, writeCheckpoint } from '../checkpoint.ts';
 
 export type LogItem =
@@ -78,32 +77,32 @@ export function writeItem(writer: ByteWriter, item: LogItem): void {
       writeEntries(writer, item.regionId, item.entries);
       return;
     case 'hard-state':
-      writer.varint(item.regionId);
-      writer.varint(item.hardState.term);
-      writer.varint(item.hardState.vote);
-      writer.varint(item.hardState.commit);
+      writer.uvarint(item.regionId);
+      writer.uvarint(item.hardState.term);
+      writer.uvarint(item.hardState.vote);
+      writer.uvarint(item.hardState.commit);
       return;
     case 'truncated':
-      writer.varint(item.regionId);
-      writer.varint(item.index);
-      writer.varint(item.term);
+      writer.uvarint(item.regionId);
+      writer.uvarint(item.index);
+      writer.uvarint(item.term);
       return;
     case 'purge':
-      writer.varint(item.regionId);
+      writer.uvarint(item.regionId);
       return;
     case 'link':
-      writer.varint(item.previousSegmentId);
-      writer.varint(item.previousEnd);
+      writer.uvarint(item.previousSegmentId);
+      writer.uvarint(item.previousEnd);
       return;
     case 'checkpoint':
       writer.u8((item.isFirst ? IS_FIRST : 0) | (item.isLast ? IS_LAST : 0));
-      writer.varint(item.replicas.length);
+      writer.uvarint(item.replicas.length);
       for (const replica of item.replicas) writeCheckpoint(writer, replica);
       return;
     case 'applying':
       writeCheckpoint(writer, item.replica);
       if (item.replaced.length === 0) return;
-      writer.varint(item.replaced.length);
+      writer.uvarint(item.replaced.length);
       for (const replica of item.replaced) writeCheckpoint(writer, replica);
       return;
     default:
@@ -112,37 +111,38 @@ export function writeItem(writer: ByteWriter, item: LogItem): void {
 }
 
 function writeEntries(writer: ByteWriter, regionId: RegionId, entries: readonly Entry[]): void {
-  writer.varint(regionId);
-  writer.varint(entries.length);
-  writer.varint(entries[0]?.index ?? 0);
+  writer.uvarint(regionId);
+  writer.uvarint(entries.length);
+  writer.uvarint(entries[0]?.index ?? 0);
   for (const entry of entries) {
-    writer.varint(entry.term);
+    writer.uvarint(entry.term);
     writer.u8(entryTypes.indexOf(entry.type));
-    writer.sized(entry.data);
+    writer.sizedBytes(entry.data);
   }
 }
 
 export function* readItems(payload: Buffer): Generator<LogItem> {
   const reader = new ByteReader(payload);
-  while (!reader.isAtEnd) yield readItem(reader);
+  while (!reader.atEnd) yield readItem(reader);
 }
 
 function readItem(reader: ByteReader): LogItem {
   const code = reader.u8();
-  if (code === codes.link) return { kind: 'link', previousSegmentId: reader.varint(), previousEnd: reader.varint() };
+  if (code === codes.link)
+    return { kind: 'link', previousSegmentId: reader.uvarintNumber(), previousEnd: reader.uvarintNumber() };
   if (code === codes.checkpoint) return readCheckpointPart(reader);
   if (code === codes.applying) return { kind: 'applying', replica: readCheckpoint(reader), replaced: [] };
   if (code === codes.replacing) return readReplacing(reader);
-  const regionId = reader.varint() as RegionId;
+  const regionId = reader.uvarintNumber() as RegionId;
   switch (code) {
     case codes.entries:
       return { kind: 'entries', regionId, entries: readEntries(reader) };
     case codes['hard-state']: {
-      const hardState = { term: reader.varint(), vote: reader.varint(), commit: reader.varint() };
+      const hardState = { term: reader.uvarintNumber(), vote: reader.uvarintNumber(), commit: reader.uvarintNumber() };
       return { kind: 'hard-state', regionId, hardState };
     }
     case codes.truncated:
-      return { kind: 'truncated', regionId, index: reader.varint(), term: reader.varint() };
+      return { kind: 'truncated', regionId, index: reader.uvarintNumber(), term: reader.uvarintNumber() };
     case codes.purge:
       return { kind: 'purge', regionId };
     default:
@@ -153,25 +153,25 @@ function readItem(reader: ByteReader): LogItem {
 function readReplacing(reader: ByteReader): LogItem {
   const replica = readCheckpoint(reader);
   const replaced: RegionCheckpoint[] = [];
-  for (let count = reader.varint(); count > 0; count--) replaced.push(readCheckpoint(reader));
+  for (let count = reader.uvarintNumber(); count > 0; count--) replaced.push(readCheckpoint(reader));
   return { kind: 'applying', replica, replaced };
 }
 
 function readCheckpointPart(reader: ByteReader): LogItem {
   const flags = reader.u8();
   const replicas: RegionCheckpoint[] = [];
-  for (let count = reader.varint(); count > 0; count--) replicas.push(readCheckpoint(reader));
+  for (let count = reader.uvarintNumber(); count > 0; count--) replicas.push(readCheckpoint(reader));
   return { kind: 'checkpoint', replicas, isFirst: (flags & IS_FIRST) !== 0, isLast: (flags & IS_LAST) !== 0 };
 }
 
 function readEntries(reader: ByteReader): Entry[] {
-  const count = reader.varint();
-  const firstIndex = reader.varint();
+  const count = reader.uvarintNumber();
+  const firstIndex = reader.uvarintNumber();
   const entries: Entry[] = [];
   for (let i = 0; i < count; i++) {
-    const term = reader.varint();
+    const term = reader.uvarintNumber();
     const type = defined(entryTypes[reader.u8()], 'raft log entry of unknown type');
-    entries.push({ type, term, index: firstIndex + i, data: Buffer.from(reader.sized()) });
+    entries.push({ type, term, index: firstIndex + i, data: Buffer.from(reader.sizedBytes()) });
   }
   return entries;
 }

@@ -10,8 +10,7 @@
  * hard states that would go with them are written again first (`stateItems`).
  */
 
-import { assert, type Disk, DiskError, type RegionId } from '../../../base/index.ts';
-import { ByteWriter } from '../byte-writer.ts';
+import { assert, ByteWriter, type Disk, DiskError, type RegionId } from '../../../base/index.ts';
 import type { CheckpointBook, RegionCheckpoint } from '../checkpoint.ts';
 import { entryLength, itemLength, type LogItem, writeItem } from './log-items.ts';
 import { RegionLog } from './region-log.ts';
@@ -292,7 +291,7 @@ export class RaftLog {
   }
 
   async #writeGroup(items: readonly LogItem[]): Promise<void> {
-    this.#writer.reset(KEEP_BUFFER_BYTES);
+    this.#writer.clear(KEEP_BUFFER_BYTES);
     const targetBytes = Math.min(RECORD_TARGET_BYTES, this.#options.segmentBytes / 4);
     for (const record of recordsOf(items, targetBytes)) await this.#addRecord(record);
     await this.#flush();
@@ -303,7 +302,7 @@ export class RaftLog {
     const start = this.#encode(items);
     const length = this.#writer.length - start;
     if (this.#current().writeOffset + this.#writer.length > this.#current().sizeBytes) {
-      this.#writer.cut(start);
+      this.#writer.truncate(start);
       await this.#flush();
       await this.#roll();
       assert(
@@ -321,18 +320,18 @@ export class RaftLog {
     for (const item of items) writeItem(writer, item);
     const payloadLength = writer.length - start - RECORD_HEADER_BYTES;
     writer.skip(recordLength(payloadLength) - RECORD_HEADER_BYTES - payloadLength);
-    sealRecord(writer.bytes, start, payloadLength, this.#group, this.#current().seed);
+    sealRecord(writer.written, start, payloadLength, this.#group, this.#current().seed);
     return start;
   }
 
   async #flush(): Promise<void> {
-    const { bytes } = this.#writer;
+    const bytes = this.#writer.written;
     if (bytes.length === 0) return;
     const segment = this.#current();
     await segment.file.writeDurably(segment.writeOffset, [bytes]);
     segment.writeOffset += bytes.length;
     this.#writtenBytes += bytes.length;
-    this.#writer.reset(KEEP_BUFFER_BYTES);
+    this.#writer.clear(KEEP_BUFFER_BYTES);
   }
 
   async #roll(): Promise<void> {

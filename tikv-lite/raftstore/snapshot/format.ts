@@ -8,9 +8,8 @@
  */
 
 import { crc32 } from 'node:zlib';
-import { assert, type Key, type KvPair } from '../../../base/index.ts';
+import { assert, ByteReader, ByteWriter, type Key, type KvPair } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import { ByteReader, ByteWriter } from '../byte-writer.ts';
 import { readRegion, writeRegion } from '../region-codec.ts';
 
 export const FORMAT_VERSION = 1;
@@ -24,7 +23,7 @@ export function encodeDescription(region: Region): Buffer {
   const writer = new ByteWriter(256);
   writer.u8(FORMAT_VERSION);
   writeRegion(writer, region);
-  return Buffer.from(writer.bytes);
+  return Buffer.from(writer.written);
 }
 
 /** Undefined when it is none of ours. */
@@ -45,7 +44,7 @@ export class BlockWriter {
   /** A block when one is full. */
   add({ key, value }: KvPair): Buffer | undefined {
     this.#writer.key(key);
-    this.#writer.sized(value);
+    this.#writer.sizedBytes(value);
     this.#pairs++;
     return this.#writer.length >= BLOCK_BYTES ? this.#close() : undefined;
   }
@@ -58,10 +57,10 @@ export class BlockWriter {
   }
 
   #close(): Buffer {
-    const block = Buffer.from(this.#writer.bytes);
+    const block = Buffer.from(this.#writer.written);
     block.writeUInt32LE(block.byteLength - HEADER_BYTES, 0);
     block.writeUInt32LE(crc32(block.subarray(HEADER_BYTES)), 4);
-    this.#writer.reset(BLOCK_BYTES * 2);
+    this.#writer.clear(BLOCK_BYTES * 2);
     this.#writer.skip(HEADER_BYTES);
     return block;
   }
@@ -69,9 +68,9 @@ export class BlockWriter {
 
 export function* pairsOf(payload: Buffer): Generator<KvPair> {
   const reader = new ByteReader(payload);
-  while (!reader.isAtEnd) {
+  while (!reader.atEnd) {
     const key: Key = reader.key();
-    yield { key, value: Buffer.from(reader.sized()) };
+    yield { key, value: Buffer.from(reader.sizedBytes()) };
   }
 }
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, PeerId, RegionId, StoreId } from '../../../../base/index.ts';
-import { ByteWriter } from '../../../../tikv-lite/raftstore/byte-writer.ts';
+import { ByteWriter } from '../../../../base/index.ts';
 import { CheckpointBook, checkpointItems, type RegionCheckpoint } from '../../../../tikv-lite/raftstore/checkpoint.ts';
 import { type LogItem, readItems, writeItem } from '../../../../tikv-lite/raftstore/log/log-items.ts';
 
@@ -23,7 +23,7 @@ function replicas(count: number, index: number): RegionCheckpoint[] {
 function written(items: readonly LogItem[]): LogItem[] {
   const writer = new ByteWriter(64);
   for (const item of items) writeItem(writer, item);
-  return [...readItems(Buffer.from(writer.bytes))];
+  return [...readItems(Buffer.from(writer.written))];
 }
 
 test('a checkpoint reads back as it was written, in parts of bounded size', () => {
