@@ -8,8 +8,10 @@ import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDirectory } from './peer-directory.ts';
+import type { PeerDirectory, Resident } from './peer-directory.ts';
 import { INITIAL_INDEX } from './region.ts';
+
+type CheckpointedPeer = Resident & Pick<Peer, 'peerId' | 'isInstalling' | 'checkpoint' | 'log' | 'raft'>;
 
 export interface CompletedCheckpoint {
   readonly replicas: readonly RegionCheckpoint[];
@@ -19,7 +21,7 @@ export interface CompletedCheckpoint {
 
 /** Every replica as it is now, and the tombstones of those that are not here any more. */
 export function captureReplicas(
-  peers: PeerDirectory<Peer>,
+  peers: PeerDirectory<CheckpointedPeer>,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
 ): readonly RegionCheckpoint[] {
   const replicas: RegionCheckpoint[] = [];
@@ -59,7 +61,7 @@ function buried({ region, peerId, applied, mergedInto, installedVersion }: Tombs
  */
 export function completeCheckpoint(
   captured: readonly RegionCheckpoint[],
-  peers: PeerDirectory<Peer>,
+  peers: PeerDirectory<CheckpointedPeer>,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
   log: RaftLog,
 ): CompletedCheckpoint {
@@ -74,8 +76,8 @@ export function completeCheckpoint(
     if (state === 'tombstone' && peer === undefined) {
       if (log.isFounded(regionId)) items.push({ kind: 'purge', regionId });
     } else if (state !== 'tombstone' && peer !== undefined && !peer.isInstalling) {
-      if (tooOld.has(regionId)) peer.releaseLog('applied');
-      items.push(...truncation(peer, peer.truncatableTo(index), log));
+      if (tooOld.has(regionId)) peer.log.release('applied');
+      items.push(...truncation(peer, peer.log.truncatableTo(index), log));
     }
   }
   replicas.push(...begunSince(captured, peers, log));
@@ -88,7 +90,7 @@ export function completeCheckpoint(
  */
 function begunSince(
   captured: readonly RegionCheckpoint[],
-  peers: PeerDirectory<Peer>,
+  peers: PeerDirectory<CheckpointedPeer>,
   log: RaftLog,
 ): RegionCheckpoint[] {
   const known = new Set<RegionId>();
@@ -106,7 +108,7 @@ function begunSince(
 /** What a snapshot that began to be applied after the replicas were looked at has made of one of them. */
 function afterSnapshot(
   { region: { regionId }, peerId, index }: RegionCheckpoint,
-  peer: Peer | undefined,
+  peer: CheckpointedPeer | undefined,
   tombstones: ReadonlyMap<RegionId, Tombstone>,
   log: RaftLog,
 ): RegionCheckpoint | undefined {
@@ -117,13 +119,13 @@ function afterSnapshot(
   return noted?.state === 'applying' && noted.index > index ? noted : undefined;
 }
 
-function truncation(peer: Peer, index: number, log: RaftLog): LogItem[] {
+function truncation(peer: CheckpointedPeer, index: number, log: RaftLog): LogItem[] {
   const { regionId } = peer;
   const regionLog = log.region(regionId);
   const term = regionLog.termAt(index);
   if (index <= regionLog.truncatedIndex || term === undefined) return [];
   return [
     { kind: 'truncated', regionId, index, term },
-    { kind: 'hard-state', regionId, hardState: peer.takeHardState() ?? regionLog.hardState },
+    { kind: 'hard-state', regionId, hardState: peer.raft.takeHardState() ?? regionLog.hardState },
   ];
 }

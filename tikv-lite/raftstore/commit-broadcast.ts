@@ -11,8 +11,7 @@ const COMMIT_NEWS_MS = 4;
 /** What is told of a replica. */
 export interface Committer {
   /** Whether it leads a follower that could commit more if it were told. */
-  readonly hasUnsentCommit: boolean;
-  announceCommit(): void;
+  readonly raft: { readonly hasUnsentCommit: boolean; announceCommit(): void };
 }
 
 export class CommitBroadcast<Peer extends Committer> {
@@ -30,7 +29,7 @@ export class CommitBroadcast<Peer extends Committer> {
   /** A round of the replica has ended. */
   note(peer: Peer, hadEntries: boolean): void {
     if (hadEntries && this.#peers.has(peer)) this.#talking.add(peer);
-    if (!peer.hasUnsentCommit || this.#peers.has(peer)) return;
+    if (!peer.raft.hasUnsentCommit || this.#peers.has(peer)) return;
     this.#peers.add(peer);
     if (this.#peers.size === 1) this.#timers.after(COMMIT_NEWS_MS, () => this.#tell());
   }
@@ -41,8 +40,8 @@ export class CommitBroadcast<Peer extends Committer> {
     this.#talking = new Set();
     for (const peer of peers) {
       if (talking.has(peer)) this.note(peer, false);
-      else if (peer.hasUnsentCommit) {
-        peer.announceCommit();
+      else if (peer.raft.hasUnsentCommit) {
+        peer.raft.announceCommit();
         this.#wake(peer);
       }
     }

@@ -24,26 +24,24 @@ export function unneededIndex(node: RawNode, log: RegionLog): number {
 
 /** What trimming needs of a replica. */
 export interface TrimmedReplica {
-  readonly cachedLogBytes: number;
-  /** Lets go of applied entries: of those that nobody needs, or of all. */
-  releaseLog(which: 'unneeded' | 'applied'): void;
+  readonly log: { readonly cachedBytes: number; release(which: 'unneeded' | 'applied'): void };
 }
 
 export function trimLogs(replicas: Iterable<TrimmedReplica>, quotaBytes = MAX_CACHED_LOG_BYTES): void {
   let total = 0;
   const holding: TrimmedReplica[] = [];
   for (const replica of replicas) {
-    if (replica.cachedLogBytes === 0) continue;
-    replica.releaseLog('unneeded');
-    total += replica.cachedLogBytes;
+    if (replica.log.cachedBytes === 0) continue;
+    replica.log.release('unneeded');
+    total += replica.log.cachedBytes;
     holding.push(replica);
   }
   if (total <= quotaBytes) return;
-  holding.sort((a, b) => b.cachedLogBytes - a.cachedLogBytes);
+  holding.sort((a, b) => b.log.cachedBytes - a.log.cachedBytes);
   for (const replica of holding) {
     if (total <= quotaBytes) return;
-    total -= replica.cachedLogBytes;
-    replica.releaseLog('applied');
-    total += replica.cachedLogBytes;
+    total -= replica.log.cachedBytes;
+    replica.log.release('applied');
+    total += replica.log.cachedBytes;
   }
 }

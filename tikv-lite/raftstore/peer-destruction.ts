@@ -17,6 +17,8 @@ import type { Tombstone } from './message-routing.ts';
 import type { Peer } from './peer/peer.ts';
 import { rangesOverlap } from './peer-directory.ts';
 
+export type DestroyedPeer = Pick<Peer, 'regionId' | 'peerId' | 'region' | 'applier' | 'installation' | 'remove'>;
+
 /** How a replica ends. */
 export interface ReplicaEnd extends Pick<Tombstone, 'region' | 'mergedInto' | 'isReplaced'> {
   readonly clearsData: boolean;
@@ -25,11 +27,11 @@ export interface ReplicaEnd extends Pick<Tombstone, 'region' | 'mergedInto' | 'i
 }
 
 /** What departures need of the store. */
-export interface PeerDestructionHost {
+export interface PeerDestructionHost<P extends DestroyedPeer> {
   readonly engine: KvEngine;
   readonly logger: Logger | undefined;
   /** The replica is none of the store's any more. */
-  forget(peer: Peer): void;
+  forget(peer: P): void;
   regionsIn(range: KeyRange): readonly Region[];
   /** Rejects when no checkpoint could be made. */
   makeCheckpoint(): Promise<void>;
@@ -39,8 +41,8 @@ export interface PeerDestructionHost {
   isOver(): boolean;
 }
 
-export class PeerDestruction {
-  readonly #host: PeerDestructionHost;
+export class PeerDestruction<P extends DestroyedPeer> {
+  readonly #host: PeerDestructionHost<P>;
   /** Only the newest are kept, because every checkpoint stores all of them. */
   readonly tombstones = new LruCache<RegionId, Tombstone>(MAX_TOMBSTONES);
   /** Whose log and data are not gone yet. */
@@ -48,7 +50,7 @@ export class PeerDestruction {
   /** Where no replica was when the store was opened; not looked through yet. */
   readonly #unclaimed = new Set<KeyRange>();
 
-  constructor(host: PeerDestructionHost) {
+  constructor(host: PeerDestructionHost<P>) {
     this.#host = host;
   }
 
@@ -84,8 +86,10 @@ export class PeerDestruction {
   }
 
   /** The replica takes part in nothing any more; what it leaves behind goes later. */
-  end(peer: Peer, { clearsData, committed, ...rest }: ReplicaEnd): void {
-    const { regionId, peerId, installedVersion, applied: own } = peer;
+  end(peer: P, { clearsData, committed, ...rest }: ReplicaEnd): void {
+    const { regionId, peerId } = peer;
+    const installedVersion = peer.installation.version;
+    const own = peer.applier.last;
     const { logger } = this.#host;
     const applied = committed !== undefined && committed.index > own.index ? committed : own;
     peer.remove();

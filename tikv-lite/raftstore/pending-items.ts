@@ -12,7 +12,7 @@ import type { LogItem } from './log/log-items.ts';
 /** A replica with a hard state that is not written yet. */
 export interface HardStateOwner {
   readonly regionId: RegionId;
-  takeHardState(): HardState | undefined;
+  readonly raft: { takeHardState(): HardState | undefined };
 }
 
 export class PendingItems {
@@ -41,7 +41,7 @@ export class PendingItems {
   takeHardStates(): readonly LogItem[] {
     const items: LogItem[] = [];
     for (const owner of this.#owners) {
-      const hardState = owner.takeHardState();
+      const hardState = owner.raft.takeHardState();
       if (hardState !== undefined) items.push({ kind: 'hard-state', regionId: owner.regionId, hardState });
     }
     this.#owners.clear();

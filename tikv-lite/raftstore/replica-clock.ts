@@ -5,12 +5,18 @@ import { Hibernation } from './hibernation.ts';
 import { ELECTION_TICKS, HEARTBEAT_TICKS, LOG_TRIM_TICKS, NEIGHBOUR_TICKS, STALE_CHECK_MS, TICK_MS } from './limits.ts';
 import { trimLogs } from './log-trimming.ts';
 import type { Peer } from './peer/peer.ts';
-import type { PeerDirectory } from './peer-directory.ts';
+import type { PeerDirectory, Resident } from './peer-directory.ts';
 import { StallTolerantClock } from './stall-tolerant-clock.ts';
 import { type PeerSignal, type RegionMessage, signalOf } from './transport.ts';
 
-export interface ReplicaClockHost {
-  readonly peers: PeerDirectory<Peer>;
+export type TickedPeer = Resident &
+  Pick<
+    Peer,
+    'peerId' | 'peer' | 'region' | 'leader' | 'isLeader' | 'isRemoved' | 'raft' | 'log' | 'sleep' | 'merging' | 'stir'
+  >;
+
+export interface ReplicaClockHost<P extends TickedPeer> {
+  readonly peers: PeerDirectory<P>;
   monotonicMs(): number;
   /** Calls `tick` once a `TICK_MS`, until that answers false. */
   startClock(): void;
@@ -18,22 +24,22 @@ export interface ReplicaClockHost {
   /** Followers have nothing to say to each other until their leader is gone; then it must not take time. */
   prepare(stores: Iterable<StoreId>): void;
   /** The replica may have something to do. */
-  awaken(peer: Peer): void;
-  driveMerge(source: Peer): void;
+  awaken(peer: P): void;
+  driveMerge(source: P): void;
   /** The replica hears no leader: it may be none of its region's any more. */
-  doubt(peer: Peer): void;
+  doubt(peer: P): void;
 }
 
-export class ReplicaClock {
-  readonly #host: ReplicaClockHost;
-  readonly #ticking = new Set<Peer>();
-  readonly #hibernation = new Hibernation<Peer>();
+export class ReplicaClock<P extends TickedPeer> {
+  readonly #host: ReplicaClockHost<P>;
+  readonly #ticking = new Set<P>();
+  readonly #hibernation = new Hibernation<P>();
   #isRunning = false;
   #ticks = 0;
-  #staleCheck: Iterator<Peer> | undefined;
+  #staleCheck: Iterator<P> | undefined;
   readonly #attention: StallTolerantClock;
 
-  constructor(host: ReplicaClockHost) {
+  constructor(host: ReplicaClockHost<P>) {
     this.#host = host;
     this.#attention = new StallTolerantClock(() => host.monotonicMs());
   }
@@ -51,21 +57,21 @@ export class ReplicaClock {
   }
 
   /** Begins to tick a replica that needs it. */
-  note(peer: Peer): void {
-    if (!peer.needsTicks) return;
+  note(peer: P): void {
+    if (!peer.raft.needsTicks) return;
     this.#ticking.add(peer);
     if (this.#isRunning) return;
     this.#isRunning = true;
     this.#host.startClock();
   }
 
-  forget(peer: Peer): void {
+  forget(peer: P): void {
     this.#ticking.delete(peer);
     this.#hibernation.rouse(peer);
   }
 
   /** Something happened to a replica that may be asleep. */
-  rouse(peer: Peer): void {
+  rouse(peer: P): void {
     if (!this.#hibernation.rouse(peer)) return;
     this.#host.awaken(peer);
     this.note(peer);
@@ -86,7 +92,7 @@ export class ReplicaClock {
     this.#attention.tick();
     const signals: RegionMessage[] = [];
     for (const peer of this.#ticking) {
-      if (peer.needsTicks) this.#tickOne(peer, signals);
+      if (peer.raft.needsTicks) this.#tickOne(peer, signals);
       else this.#ticking.delete(peer);
     }
     if (this.#ticks % LOG_TRIM_TICKS === 0) trimLogs(this.#host.peers.all());
@@ -98,10 +104,10 @@ export class ReplicaClock {
     return this.#isRunning;
   }
 
-  #tickOne(peer: Peer, signals: RegionMessage[]): void {
-    peer.tick();
+  #tickOne(peer: P, signals: RegionMessage[]): void {
+    peer.raft.tick();
     this.#host.awaken(peer);
-    if (peer.mergeState !== undefined) this.#host.driveMerge(peer);
+    if (peer.merging.state !== undefined) this.#host.driveMerge(peer);
     if (peer.sleep.isUnled) this.#host.doubt(peer);
     if (peer.sleep.asks) signalOthers(peer, 'hibernate-request', signals);
     const { leader, region } = peer;
@@ -111,10 +117,10 @@ export class ReplicaClock {
   #watchSleepers(): void {
     if (this.#hibernation.size === 0) return;
     const orphans = this.#hibernation.orphans(this.attentiveMs, ELECTION_TICKS * TICK_MS);
-    for (const peer of orphans) peer.noteSilence();
+    for (const peer of orphans) peer.raft.noteSilence();
     if (this.#ticks % HEARTBEAT_TICKS !== 0) return;
     for (const peer of this.#hibernation.speakers()) {
-      peer.ping();
+      peer.raft.ping();
       this.#host.awaken(peer);
     }
   }
@@ -136,7 +142,7 @@ export class ReplicaClock {
   }
 
   /** What another replica of the region says beside raft. */
-  heed(peer: Peer, { from, signal }: RegionMessage): void {
+  heed(peer: P, { from, signal }: RegionMessage): void {
     if (signal === 'wake-up') peer.stir();
     else if (signal === 'hibernate-request' && peer.sleep.isPossibleUnder(from.peerId)) {
       this.#host.send([signalOf(peer.region, peer.peer, from, 'hibernate-response')]);
@@ -153,7 +159,7 @@ export class ReplicaClock {
   }
 }
 
-function neighboursOf(peers: Iterable<Peer>): ReadonlySet<StoreId> {
+function neighboursOf(peers: Iterable<TickedPeer>): ReadonlySet<StoreId> {
   const stores = new Set<StoreId>();
   for (const { region, peer } of peers) {
     for (const { storeId } of region.peers) if (storeId !== peer.storeId) stores.add(storeId);
@@ -161,7 +167,7 @@ function neighboursOf(peers: Iterable<Peer>): ReadonlySet<StoreId> {
   return stores;
 }
 
-function signalOthers(peer: Peer, signal: PeerSignal, into: RegionMessage[]): void {
+function signalOthers(peer: TickedPeer, signal: PeerSignal, into: RegionMessage[]): void {
   for (const other of peer.region.peers) {
     if (other.peerId !== peer.peerId) into.push(signalOf(peer.region, peer.peer, other, signal));
   }

@@ -42,8 +42,7 @@ export const DEFAULT_SPLIT_LIMITS: SplitLimits = {
 
 /** A replica as the checker sees it. */
 export interface CheckedRegion extends RegionKv {
-  readonly flow: FlowMeter;
-  readonly load: LoadSampler;
+  readonly statistics: { readonly flow: FlowMeter; readonly load: LoadSampler };
 }
 
 export interface CheckedStore {
@@ -100,7 +99,7 @@ export class SplitChecker {
   #checkLoads(): void {
     const { requestsPerSecond, busySeconds } = this.#limits;
     for (const region of this.#store?.checkedRegions ?? []) {
-      const splitKey = region.load.second(requestsPerSecond, busySeconds);
+      const splitKey = region.statistics.load.second(requestsPerSecond, busySeconds);
       if (splitKey === undefined || !region.isLeader) continue;
       const { start, end } = region.region.range;
       if (splitKey > start && (end === undefined || splitKey < end)) void this.#ask(region, [splitKey], 'load');
@@ -125,12 +124,13 @@ export class SplitChecker {
     }
   }
 
-  #isDue({ flow }: CheckedRegion): boolean {
+  #isDue({ statistics: { flow } }: CheckedRegion): boolean {
     return !flow.isMeasured || flow.uncheckedBytes >= this.#limits.splitBytes / 16;
   }
 
   async #checkSize(engine: KvEngine, checked: CheckedRegion): Promise<void> {
-    const { flow, region } = checked;
+    const { region } = checked;
+    const { flow } = checked.statistics;
     const { splitBytes, splitKeys, splitsBySize } = this.#limits;
     const expected = flow.approximateBytes + flow.uncheckedBytes;
     let bytes = await estimateBytes(engine, region.range);

@@ -41,7 +41,7 @@ export interface StaleSuspect {
   /** It has applied what it knew to be committed when the store started: whatever its splits made is here. */
   readonly isReplayed: boolean;
   /** Others that it has heard of. */
-  readonly acquaintances: { readonly all: readonly PeerDescriptor[] };
+  readonly published: { readonly cache: { readonly all: readonly PeerDescriptor[] } };
 }
 
 export interface StaleReplicasHost<P extends StaleSuspect> {
@@ -92,7 +92,7 @@ export class StaleReplicas<P extends StaleSuspect> {
   #askAll(peer: P): void {
     const others = new Map<PeerId, PeerDescriptor>();
     const members = this.#rumours.get(peer)?.members ?? [];
-    for (const one of [...peer.region.peers, ...peer.acquaintances.all, ...members]) others.set(one.peerId, one);
+    for (const one of [...peer.region.peers, ...peer.published.cache.all, ...members]) others.set(one.peerId, one);
     others.delete(peer.peerId);
     const questions = [...others.values()].map((to) => signalOf(peer.region, peer.peer, to, 'check-stale-peer'));
     const target = this.#mergedInto.get(peer.regionId);

@@ -23,13 +23,17 @@ import type { RaftLog } from './log/raft-log.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
 import type { Peer } from './peer/peer.ts';
 import { PendingItems, withNewest } from './pending-items.ts';
-import type { SnapshotReceiver } from './snapshot/receiving.ts';
-import type { SnapshotSender } from './snapshot/sending.ts';
+import type { ReceivingPeer, SnapshotReceiver } from './snapshot/receiving.ts';
+import type { SendingPeer, SnapshotSender } from './snapshot/sending.ts';
 import { noTransport, type RegionMessage, type StoreTransport } from './transport.ts';
 import { WriteBackpressure } from './write-backpressure.ts';
 
+export type LoopPeer = SendingPeer &
+  ReceivingPeer &
+  Pick<Peer, 'peer' | 'region' | 'published' | 'proposals' | 'applier' | 'abandon'>;
+
 /** What the loop needs of its store. */
-export interface LoopHost {
+export interface LoopHost<P extends LoopPeer> {
   readonly env: Env;
   readonly directory: string;
   readonly engine: KvEngine;
@@ -37,20 +41,20 @@ export interface LoopHost {
   readonly transport: StoreTransport;
   readonly logger: Logger | undefined;
   readonly flow: FlowControl;
-  sender(): SnapshotSender;
-  receiver(): SnapshotReceiver;
-  peers(): Iterable<Peer>;
+  sender(): SnapshotSender<P>;
+  receiver(): SnapshotReceiver<P>;
+  peers(): Iterable<P>;
   isClosed(): boolean;
   /** A snapshot takes the place of the peer's log: `items` is what the log is told. */
-  beginInstalling(peer: Peer, snapshot: Snapshot, items: LogItem[]): void;
+  beginInstalling(peer: P, snapshot: Snapshot, items: LogItem[]): void;
   /** The log knows it; `held` answers the leader once the engine has it. */
-  install(peer: Peer, held: readonly Message[]): void;
+  install(peer: P, held: readonly Message[]): void;
   groupWritten(): void;
 }
 
 /** One region's part of a group that is being written. */
-interface Round {
-  readonly peer: Peer;
+interface Round<P> {
+  readonly peer: P;
   readonly ready: Ready;
   /** Committed entries that had to wait for the log write. */
   readonly unapplied: readonly Entry[];
@@ -58,14 +62,14 @@ interface Round {
 
 const NO_ENTRIES: readonly Entry[] = Object.freeze([]);
 
-export class StoreLoop {
+export class StoreLoop<P extends LoopPeer> {
   readonly room: WriteBackpressure;
-  readonly #host: LoopHost;
+  readonly #host: LoopHost<P>;
   readonly #space: DiskSpace;
-  readonly #commitNews: CommitBroadcast<Peer>;
-  readonly #awake = new Set<Peer>();
+  readonly #commitBroadcast: CommitBroadcast<P>;
+  readonly #awake = new Set<P>();
   /** Those that wait for another replica to come to life, while the log is replayed. */
-  readonly #blocked = new Set<Peer>();
+  readonly #blocked = new Set<P>();
   readonly #pending = new PendingItems();
   /** What goes into the next group behind everything else. */
   #groupParts: GroupPart[] = [];
@@ -76,7 +80,7 @@ export class StoreLoop {
   /** Bytes accepted into raft whose log write has not ended. */
   #unwrittenBytes = 0;
   /** Rounds whose log write is done but which cannot be applied while the engine takes no writes. */
-  #resumeWith: readonly Round[] | undefined;
+  #resumeWith: readonly Round<P>[] | undefined;
   readonly #destroying = new Set<Promise<void>>();
   #failure: string | undefined;
   #cause: Error | undefined;
@@ -84,10 +88,10 @@ export class StoreLoop {
   logWrites = 0;
   appliedEntries = 0;
 
-  constructor(host: LoopHost) {
+  constructor(host: LoopHost<P>) {
     this.#host = host;
     this.room = new WriteBackpressure(host.engine, host.env.timers);
-    this.#commitNews = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
+    this.#commitBroadcast = new CommitBroadcast(host.env.timers, (peer) => this.wake(peer));
     this.#space = new DiskSpace({
       env: host.env,
       directory: host.directory,
@@ -134,22 +138,22 @@ export class StoreLoop {
   }
 
   /** Begins to look after a replica. */
-  add(peer: Peer): void {
+  add(peer: P): void {
     this.#awake.add(peer);
   }
 
-  forget(peer: Peer): void {
+  forget(peer: P): void {
     this.#awake.delete(peer);
     this.#blocked.delete(peer);
   }
 
   /** It is asked to go on applying in every round. */
-  block(peer: Peer): void {
+  block(peer: P): void {
     this.#blocked.add(peer);
   }
 
   /** It waits in the next turn, unless it was removed: others may still be at work for it then. */
-  wake(peer: Peer): void {
+  wake(peer: P): void {
     if (peer.isRemoved) return;
     this.#awake.add(peer);
     this.schedule();
@@ -163,7 +167,7 @@ export class StoreLoop {
   }
 
   /** The replica's hard state goes into the next group. */
-  remember(peer: Peer): void {
+  remember(peer: P): void {
     this.#pending.remember(peer);
     this.schedule();
   }
@@ -178,8 +182,8 @@ export class StoreLoop {
   }
 
   /** The next turn looks after it, if it has anything to do. */
-  attend(peer: Peer): void {
-    if (!peer.isRemoved && (peer.hasReady || peer.proposals.areWaiting)) this.#awake.add(peer);
+  attend(peer: P): void {
+    if (!peer.isRemoved && (peer.raft.hasReady || peer.proposals.areWaiting)) this.#awake.add(peer);
   }
 
   /** Most messages and ticks leave nothing to do behind. */
@@ -232,7 +236,7 @@ export class StoreLoop {
 
   /** One Ready of every awake region; false when there was nothing to do. */
   #round(options: { readonly admitsProposals: boolean }): boolean {
-    const rounds: Round[] = [];
+    const rounds: Round<P>[] = [];
     const items: LogItem[] = [];
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
@@ -241,11 +245,11 @@ export class StoreLoop {
     for (const peer of this.#awake) {
       if (options.admitsProposals) this.#admit(peer);
       if (this.#host.receiver().hasArrivals && !this.#host.receiver().mayApply(peer)) continue;
-      if (!peer.hasReady) {
+      if (!peer.raft.hasReady) {
         if (!peer.proposals.areWaiting) this.#awake.delete(peer);
         continue;
       }
-      const ready = peer.ready();
+      const ready = peer.raft.ready();
       if (ready.snapshot !== undefined) this.#host.beginInstalling(peer, ready.snapshot, items);
       else if (this.#host.receiver().hasArrivals) this.#host.receiver().forget(peer);
       mustSync ||= ready.mustSync || ready.snapshot !== undefined;
@@ -274,7 +278,7 @@ export class StoreLoop {
     return true;
   }
 
-  #admit(peer: Peer): void {
+  #admit(peer: P): void {
     if (!peer.proposals.areWaiting) return;
     peer.proposals.admit((entryBytes) => {
       if (this.#unwrittenBytes + writeLength(entryBytes) > this.#host.log.roomBytes) return false;
@@ -296,15 +300,15 @@ export class StoreLoop {
   #applyBlocked(batch: ApplyBatch): void {
     const peers = [...this.#blocked];
     this.#blocked.clear();
-    for (const peer of peers) peer.apply([], batch);
+    for (const peer of peers) peer.applier.apply([], batch);
   }
 
   /** Entries that an earlier round wrote can be applied at once; the others are handed back. */
-  #applyDurable(peer: Peer, ready: Ready, batch: ApplyBatch): readonly Entry[] {
+  #applyDurable(peer: P, ready: Ready, batch: ApplyBatch): readonly Entry[] {
     const last = ready.committedEntries.at(-1);
     const first = ready.entries[0];
     if (last === undefined || (first !== undefined && last.index >= first.index)) return ready.committedEntries;
-    peer.apply(ready.committedEntries, batch);
+    peer.applier.apply(ready.committedEntries, batch);
     this.appliedEntries += ready.committedEntries.length;
     return NO_ENTRIES;
   }
@@ -336,7 +340,7 @@ export class StoreLoop {
     this.#destroying.add(tracked);
   }
 
-  #write(items: readonly LogItem[], rounds: readonly Round[], parts: readonly GroupPart[]): void {
+  #write(items: readonly LogItem[], rounds: readonly Round<P>[], parts: readonly GroupPart[]): void {
     this.#isWriting = true;
     this.#host.flow.logWriteBegins();
     this.logWrites++;
@@ -358,7 +362,7 @@ export class StoreLoop {
   }
 
   /** Answers first; what the answered ones propose next, in this turn of the event loop, still joins the next group. */
-  #written(rounds: readonly Round[]): void {
+  #written(rounds: readonly Round<P>[]): void {
     for (const { ready } of rounds) {
       for (const { data } of ready.entries) this.#unwrittenBytes -= writeLength(data.length);
     }
@@ -374,27 +378,27 @@ export class StoreLoop {
     this.#announceIdle();
   }
 
-  #finishRounds(rounds: readonly Round[]): void {
+  #finishRounds(rounds: readonly Round<P>[]): void {
     const batch = new ApplyBatch();
     const messages: RegionMessage[] = [];
     for (const { peer, ready, unapplied } of rounds) {
       if (peer.isRemoved) continue;
       if (ready.snapshot === undefined) this.#address(peer, ready.messagesAfterAppend, messages);
       else this.#host.install(peer, ready.messagesAfterAppend);
-      peer.apply(unapplied, batch);
+      peer.applier.apply(unapplied, batch);
       this.appliedEntries += unapplied.length;
-      peer.finish();
-      this.#commitNews.note(peer, ready.entries.length > 0);
+      peer.raft.finish();
+      this.#commitBroadcast.note(peer, ready.entries.length > 0);
       this.attend(peer);
     }
     if (messages.length > 0) this.#host.transport.send(messages);
     this.#commit(batch);
   }
 
-  #address(peer: Peer, messages: Ready['messages'], into: RegionMessage[]): void {
+  #address(peer: P, messages: Ready['messages'], into: RegionMessage[]): void {
     const { regionId, epoch, region } = peer;
     for (const message of messages) {
-      const to = peer.describe(message.to);
+      const to = peer.published.describe(message.to);
       if (to === undefined) continue;
       const outgoing = { regionId, epoch, range: region.range, from: peer.peer, to, message };
       if (message.type === 'MsgSnap') this.#host.sender().dispatch(peer, outgoing);
@@ -442,7 +446,7 @@ export class StoreLoop {
   }
 
   /** Sends messages of a replica to the stores of those they are for. */
-  send(peer: Peer, messages: readonly Message[]): void {
+  send(peer: P, messages: readonly Message[]): void {
     const addressed: RegionMessage[] = [];
     this.#address(peer, messages, addressed);
     if (addressed.length > 0) this.#host.transport.send(addressed);

@@ -7,45 +7,19 @@
  * inside the engine needs to be trusted.
  */
 
-import {
-  assert,
-  defined,
-  type Env,
-  type Key,
-  type KeyRange,
-  type Logger,
-  MIN_KEY,
-  pause,
-  type RegionId,
-  type StoreId,
-  type Tracer,
-} from '../../base/index.ts';
+import { assert, defined, type Env, type Key, type KeyRange, type Logger, MIN_KEY, pause, type RegionId, type StoreId, type Tracer } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { EntryId, Message, Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
-import {
-  type CompletedCheckpoint,
-  captureReplicas,
-  completeCheckpoint,
-  isFresh,
-  nameOfCheckpoint,
-} from './checkpoint-scope.ts';
+import { type CompletedCheckpoint, captureReplicas, completeCheckpoint, isFresh, nameOfCheckpoint } from './checkpoint-scope.ts';
 import { Checkpointer, type CheckpointHost, type GroupPart } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
 import type { RegionCommand } from './command-codec.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
-import {
-  MAX_ENTRY_BYTES,
-  MAX_HELD_MESSAGES,
-  MAX_LOG_SEGMENTS,
-  MAX_LONE_ENTRY_BYTES,
-  PASS_ON_TICKS,
-  SNAPSHOT_BYTES_PER_SECOND,
-  TICK_MS,
-} from './limits.ts';
+import { MAX_ENTRY_BYTES, MAX_HELD_MESSAGES, MAX_LOG_SEGMENTS, MAX_LONE_ENTRY_BYTES, PASS_ON_TICKS, SNAPSHOT_BYTES_PER_SECOND, TICK_MS } from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { hasPassed, sameEpoch } from './merging.ts';
@@ -105,7 +79,7 @@ export interface StoreStatistics {
 
 const DAMAGED = 'a table of the engine is damaged; the log says which';
 
-export class Store implements PeerHost, CheckpointHost {
+export class Store implements PeerHost<Peer>, CheckpointHost {
   readonly storeId: StoreId;
   readonly clusterId: number;
   readonly reader: KvEngine;
@@ -113,19 +87,19 @@ export class Store implements PeerHost, CheckpointHost {
   readonly #parts: StoreParts;
   readonly #log: RaftLog;
   readonly #peers = new PeerDirectory<Peer>();
-  readonly #clock: ReplicaClock;
+  readonly #clock: ReplicaClock<Peer>;
   readonly #stale: StaleReplicas<Peer>;
-  readonly #departures: PeerDestruction;
+  readonly #destruction: PeerDestruction<Peer>;
   /** For replicas that a split is about to make; the oldest go first. */
   #held: RegionMessage[] = [];
   readonly flow: FlowControl;
-  readonly #loop: StoreLoop;
+  readonly #loop: StoreLoop<Peer>;
   readonly #checkpointer = new Checkpointer(this);
-  readonly #sender: SnapshotSender;
-  readonly #receiver: SnapshotReceiver;
-  readonly #quietTime: IdleCheckpoint;
+  readonly #sender: SnapshotSender<Peer>;
+  readonly #receiver: SnapshotReceiver<Peer>;
+  readonly #idleCheckpoint: IdleCheckpoint;
   /** For when other stores are lost for good. */
-  readonly recovery: StoreRecovery;
+  readonly recovery: StoreRecovery<Peer>;
   #checkpointTriedIn = 0;
   #isClosed = false;
 
@@ -140,11 +114,11 @@ export class Store implements PeerHost, CheckpointHost {
     this.flow = new FlowControl({ monotonicMs: () => this.monotonicMs(), log: parts.log, maxProposalBytes });
     this.#clock = this.#newClock();
     this.#stale = this.#newStaleReplicas();
-    this.#departures = this.#newDepartures();
+    this.#destruction = this.#newDestruction();
     this.#loop = this.#newLoop();
     this.#sender = this.#newSender();
     this.#receiver = this.#newReceiver();
-    this.#quietTime = new IdleCheckpoint({
+    this.#idleCheckpoint = new IdleCheckpoint({
       timers: parts.env.timers,
       writtenBytes: () => parts.log.writtenBytes,
       makeCheckpoint: () => this.#checkpointNow(),
@@ -153,12 +127,12 @@ export class Store implements PeerHost, CheckpointHost {
     const checkpoint = isFresh(parts.replicas) ? undefined : nameOfCheckpoint(parts.replicas);
     for (const observer of parts.observers) observer.opening?.(parts.engine, checkpoint);
     for (const replica of parts.replicas) this.#revive(replica);
-    this.#departures.clearUnclaimed();
+    this.#destruction.clearUnclaimed();
     this.#loop.schedule();
   }
 
-  #newClock(): ReplicaClock {
-    return new ReplicaClock({
+  #newClock(): ReplicaClock<Peer> {
+    return new ReplicaClock<Peer>({
       peers: this.#peers,
       monotonicMs: () => this.monotonicMs(),
       startClock: () => this.#tickLater(),
@@ -175,16 +149,16 @@ export class Store implements PeerHost, CheckpointHost {
       storeId: this.storeId,
       resident: (regionId) => this.#peers.get(regionId),
       residentsIn: (range) => this.#peers.overlapping(range),
-      tombstone: (regionId) => this.#departures.tombstones.entries.get(regionId),
+      tombstone: (regionId) => this.#destruction.tombstones.entries.get(regionId),
       send: (messages) => this.#parts.transport.send(messages),
       monotonicMs: () => this.monotonicMs(),
       remove: (peer, mergedInto) => this.#removeStale(peer, mergedInto),
     });
   }
 
-  #newDepartures(): PeerDestruction {
+  #newDestruction(): PeerDestruction<Peer> {
     const { engine, logger } = this.#parts;
-    return new PeerDestruction({
+    return new PeerDestruction<Peer>({
       engine,
       logger,
       forget: (peer) => this.#forget(peer),
@@ -195,8 +169,8 @@ export class Store implements PeerHost, CheckpointHost {
     });
   }
 
-  #newLoop(): StoreLoop {
-    return new StoreLoop({
+  #newLoop(): StoreLoop<Peer> {
+    return new StoreLoop<Peer>({
       ...this.#parts,
       flow: this.flow,
       sender: () => this.#sender,
@@ -209,9 +183,9 @@ export class Store implements PeerHost, CheckpointHost {
     });
   }
 
-  #newSender(): SnapshotSender {
+  #newSender(): SnapshotSender<Peer> {
     const { engine, env, transport, logger } = this.#parts;
-    return new SnapshotSender({
+    return new SnapshotSender<Peer>({
       engine,
       timers: env.timers,
       transport,
@@ -222,9 +196,9 @@ export class Store implements PeerHost, CheckpointHost {
     });
   }
 
-  #newReceiver(): SnapshotReceiver {
+  #newReceiver(): SnapshotReceiver<Peer> {
     const { engine, env, staging, logger } = this.#parts;
-    return new SnapshotReceiver({
+    return new SnapshotReceiver<Peer>({
       engine,
       timers: env.timers,
       staging,
@@ -232,7 +206,7 @@ export class Store implements PeerHost, CheckpointHost {
       checkpoint: () => this.#log.checkpoint,
       peer: (regionId) => this.#peers.get(regionId),
       replicasIn: (range) => this.#peers.overlapping(range),
-      isBeingCleared: (range) => this.#departures.isBeingCleared(range),
+      isBeingCleared: (range) => this.#destruction.isBeingCleared(range),
       replacedBy: (region) => this.#stale.replacedBy(region),
       refused: ({ regionId, range, epoch }) => this.#stale.askWhoeverHolds(range, regionId, epoch),
       deliver: (message) => this.receive([message]),
@@ -246,8 +220,8 @@ export class Store implements PeerHost, CheckpointHost {
     });
   }
 
-  #newRecovery(): StoreRecovery {
-    return new StoreRecovery({
+  #newRecovery(): StoreRecovery<Peer> {
+    return new StoreRecovery<Peer>({
       storeId: this.storeId,
       logger: this.#parts.logger,
       replicas: () => this.#peers.all(),
@@ -266,7 +240,7 @@ export class Store implements PeerHost, CheckpointHost {
   #revive({ state, region, peerId, index, term, merge, mergedInto, installedVersion = 0 }: RegionCheckpoint): void {
     const { regionId } = region;
     if (state === 'tombstone') {
-      this.#departures.tombstones.set(regionId, {
+      this.#destruction.tombstones.set(regionId, {
         region,
         peerId,
         applied: { index, term },
@@ -343,11 +317,11 @@ export class Store implements PeerHost, CheckpointHost {
     if (to.storeId !== this.storeId) return;
     this.#clock.heard(message.from.storeId);
     const resident = this.#peers.get(regionId);
-    const tombstone = this.#departures.tombstones.entries.get(regionId);
+    const tombstone = this.#destruction.tombstones.entries.get(regionId);
     const verdict = routeMessage(message, {
       resident,
       tombstone,
-      isLeaving: this.#departures.isLeaving(regionId),
+      isLeaving: this.#destruction.isLeaving(regionId),
       hasLog: this.#log.isFounded(regionId),
       isCovered: () =>
         this.#peers.overlapping(message.range).some((peer) => !this.#stale.isPartOf(peer, regionId, message.epoch)),
@@ -357,7 +331,7 @@ export class Store implements PeerHost, CheckpointHost {
     else if (verdict === 'hold') this.#hold(message);
     else if (verdict === 'remove-own' && resident !== undefined) this.#removeOutdated(resident, message);
     else if (verdict === 'note-members' && resident !== undefined) {
-      if (message.committed !== undefined) resident.learnCommitted(message.committed);
+      if (message.committed !== undefined) resident.raft.learnCommitted(message.committed);
       this.#stale.noteMembers(resident, message);
     } else if (verdict === 'note-merged' && resident !== undefined && message.mergeTarget !== undefined) {
       this.#stale.noteMerged(resident, message.mergeTarget);
@@ -365,7 +339,7 @@ export class Store implements PeerHost, CheckpointHost {
       const answer = answerTo(
         verdict,
         message,
-        resident && { region: resident.region, applied: resident.applied },
+        resident && { region: resident.region, applied: resident.applier.last },
         tombstone,
       );
       if (answer !== undefined) answers.push(answer);
@@ -387,16 +361,16 @@ export class Store implements PeerHost, CheckpointHost {
   }
 
   #removeStale(peer: Peer, mergedInto: Region): void {
-    this.#departures.end(peer, { region: peer.region, mergedInto, clearsData: true });
+    this.#destruction.end(peer, { region: peer.region, mergedInto, clearsData: true });
     for (const observer of this.observers) observer.removed?.(peer.regionId);
   }
 
   #deliver(peer: Peer, arrived: RegionMessage): void {
     const { from, message } = arrived;
-    peer.acquaintances.meet(from, peer.region.peers);
+    peer.published.cache.meet(from, peer.region.peers);
     this.#clock.heed(peer, arrived);
     if (message === undefined || !this.flow.takesEntries(message)) return;
-    peer.step(message);
+    peer.raft.step(message);
     this.#loop.attend(peer);
   }
 
@@ -449,7 +423,7 @@ export class Store implements PeerHost, CheckpointHost {
     this.#tellOfCommit(parent);
     for (const peer of peers) {
       if (peer === parent) continue;
-      if (parent.isLeader) peer.standAsChild();
+      if (parent.isLeader) peer.raft.campaignAfterSplit();
       const waiting = this.#held.filter(({ regionId }) => regionId === peer.regionId);
       this.#held = this.#held.filter(({ regionId }) => regionId !== peer.regionId);
       for (const message of waiting) if (message.to.peerId === peer.peerId) this.#deliver(peer, message);
@@ -458,8 +432,8 @@ export class Store implements PeerHost, CheckpointHost {
 
   /** New regions have no leader before the others have made them, too. */
   #tellOfCommit(parent: Peer): void {
-    if (!parent.hasUnsentCommit) return;
-    parent.announceCommit();
+    if (!parent.raft.hasUnsentCommit) return;
+    parent.raft.announceCommit();
     this.#loop.wake(parent);
   }
 
@@ -473,7 +447,7 @@ export class Store implements PeerHost, CheckpointHost {
       region.peers.find(({ storeId }) => storeId === this.storeId),
       'a part has a replica where its parent has one',
     );
-    const tombstone = this.#departures.tombstones.entries.get(regionId);
+    const tombstone = this.#destruction.tombstones.entries.get(regionId);
     if (tombstone !== undefined && tombstone.peerId >= own.peerId) return undefined;
     const blank = this.#peers.get(regionId);
     if (blank !== undefined) {
@@ -522,21 +496,24 @@ export class Store implements PeerHost, CheckpointHost {
    * store has to decide; or the merge is done, and the others know.
    */
   #driveMerge(source: Peer): void {
-    const { mergeState } = source;
+    const mergeState = source.merging.state;
     if (mergeState === undefined) return;
     const expected = mergeState.target;
     const target = this.#peers.get(expected.regionId);
     if (target !== undefined && sameEpoch(target.epoch, expected.epoch)) {
-      target.commitMerge(source);
+      target.merging.commit(source);
       this.#bringTogether(source, target);
       return;
     }
-    const end = this.#departures.tombstones.entries.get(expected.regionId);
-    const witness = target ?? (end && { epoch: end.region.epoch, installedVersion: end.installedVersion });
-    if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.rollBackMerge();
+    const end = this.#destruction.tombstones.entries.get(expected.regionId);
+    const witness =
+      target === undefined
+        ? end && { epoch: end.region.epoch, installedVersion: end.installedVersion }
+        : { epoch: target.epoch, installedVersion: target.installation.version };
+    if (witness !== undefined && hasPassed(expected.epoch, source.epoch, witness)) source.merging.rollBack();
     else if (this.#clock.ticks % PASS_ON_TICKS === 0) {
       this.#stale.ask(source);
-      source.passOn();
+      source.leadership.transferToAny();
     }
   }
 
@@ -547,12 +524,13 @@ export class Store implements PeerHost, CheckpointHost {
   #bringTogether(source: Peer, target: Peer): void {
     if (!source.isLeader || this.#clock.ticks % PASS_ON_TICKS !== 0) return;
     const leaderStore = target.leader?.storeId;
-    if (leaderStore !== this.storeId || source.entriesOfMerge() === undefined) source.passOn(leaderStore);
+    if (leaderStore !== this.storeId || source.merging.missingEntries() === undefined)
+      source.leadership.transferToAny(leaderStore);
   }
 
   regionMerged(source: Peer, target: Peer, region: Region): void {
     const { regionId } = source;
-    this.#departures.end(source, { region: source.region, mergedInto: region, clearsData: false });
+    this.#destruction.end(source, { region: source.region, mergedInto: region, clearsData: false });
     this.#peers.move([target], () => target.publish(region));
     for (const observer of this.observers) {
       observer.merged?.(regionId, target);
@@ -564,7 +542,7 @@ export class Store implements PeerHost, CheckpointHost {
   removePeer(peer: Peer, region: Region, committed?: EntryId): void {
     if (peer.isRemoved) return;
     const { regionId, isInitialised } = peer;
-    this.#departures.end(peer, { region, committed, clearsData: isInitialised });
+    this.#destruction.end(peer, { region, committed, clearsData: isInitialised });
     if (isInitialised) for (const observer of this.observers) observer.removed?.(regionId);
   }
 
@@ -596,10 +574,10 @@ export class Store implements PeerHost, CheckpointHost {
     for (const [other, mergedInto] of replacing) {
       const { region, regionId } = other;
       replaced.push({ ...other.checkpoint, state: 'tombstone', merge: undefined, region, mergedInto });
-      this.#departures.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
+      this.#destruction.end(other, { region, mergedInto, isReplaced: true, clearsData: true });
       for (const observer of this.observers) observer.removed?.(regionId);
     }
-    peer.beginInstalling(replica);
+    peer.installation.begin(replica);
     items.push({ kind: 'applying', replica, replaced });
   }
 
@@ -607,14 +585,14 @@ export class Store implements PeerHost, CheckpointHost {
     const { region } = peer.checkpoint;
     const formerRange = peer.isInitialised ? peer.region.range : undefined;
     this.#peers.move([peer], () => peer.publish(region));
-    peer.holdMessages(held);
+    peer.installation.hold(held);
     this.#receiver.install(peer, formerRange);
   }
 
   #installed(peer: Peer): void {
-    const { applied } = peer;
+    const applied = peer.applier.last;
     this.#loop.writeToEngine([applyStateWrite(peer.regionId, applied)]);
-    this.#loop.send(peer, peer.endInstalling());
+    this.#loop.send(peer, peer.installation.end());
     this.#parts.logger?.info({ regionId: peer.regionId, index: applied.index }, 'a snapshot was applied');
     for (const observer of this.observers) {
       observer.restored?.(peer);
@@ -633,7 +611,8 @@ export class Store implements PeerHost, CheckpointHost {
 
   /** Resolves once every region that commits alone leads and has applied its whole log. Rejects when the store failed. */
   async untilServing(): Promise<void> {
-    const isServing = (): boolean => this.#peers.inKeyOrder.every((peer) => !peer.isSoleVoter || peer.isServing);
+    const isServing = (): boolean =>
+      this.#peers.inKeyOrder.every((peer) => !peer.published.isSoleVoter || peer.isServing);
     while (!isServing()) {
       const { cause } = this.#loop;
       if (cause !== undefined) throw cause;
@@ -648,7 +627,7 @@ export class Store implements PeerHost, CheckpointHost {
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
-    this.#quietTime.close();
+    this.#idleCheckpoint.close();
     this.#loop.schedule();
     while (this.#loop.failure === undefined && this.#isBusy()) await this.#loop.nextIdle();
     await this.#checkpointer.settled();
@@ -724,7 +703,7 @@ export class Store implements PeerHost, CheckpointHost {
 
   #maybeCheckpoint(): void {
     if (this.#isClosed) return;
-    this.#quietTime.noteWritten();
+    this.#idleCheckpoint.noteWritten();
     if (this.#checkpointer.isRunning) return;
     if (this.#log.segmentsSinceCheckpoint < MAX_LOG_SEGMENTS) return;
     if (this.#checkpointTriedIn === this.#log.currentSegmentId) return;
@@ -740,8 +719,8 @@ export class Store implements PeerHost, CheckpointHost {
   }
 
   captureReplicas(): readonly RegionCheckpoint[] {
-    this.#quietTime.checkpointBegins();
-    const replicas = captureReplicas(this.#peers, this.#departures.tombstones.entries);
+    this.#idleCheckpoint.checkpointBegins();
+    const replicas = captureReplicas(this.#peers, this.#destruction.tombstones.entries);
     const name = nameOfCheckpoint(replicas);
     const kept = this.observers.flatMap((observer) => observer.checkpoint?.(name, this.#isClosed) ?? []);
     if (kept.length > 0) this.#loop.writeToEngine(kept);
@@ -754,7 +733,7 @@ export class Store implements PeerHost, CheckpointHost {
   }
 
   completeCheckpoint(captured: readonly RegionCheckpoint[]): CompletedCheckpoint {
-    return completeCheckpoint(captured, this.#peers, this.#departures.tombstones.entries, this.#log);
+    return completeCheckpoint(captured, this.#peers, this.#destruction.tombstones.entries, this.#log);
   }
 
   writePart(part: GroupPart): void {

@@ -14,17 +14,33 @@ import { INITIAL_INDEX, INITIAL_TERM } from './region.ts';
 import { BlockWriter, encodeDescription } from './snapshot/format.ts';
 import type { RegionMessage } from './transport.ts';
 
-export interface RecoveringStore {
+export type RecoveredPeer = Pick<
+  Peer,
+  | 'regionId'
+  | 'peerId'
+  | 'region'
+  | 'appliedIndex'
+  | 'isInitialised'
+  | 'isInstalling'
+  | 'isServing'
+  | 'isRemoved'
+  | 'raft'
+  | 'log'
+  | 'forceLeader'
+  | 'stir'
+>;
+
+export interface RecoveringStore<P extends RecoveredPeer> {
   readonly storeId: StoreId;
   readonly logger: Logger | undefined;
-  replicas(): Iterable<Peer>;
-  replica(regionId: RegionId): Peer | undefined;
+  replicas(): Iterable<P>;
+  replica(regionId: RegionId): P | undefined;
   /** A replica that knows its name only. */
-  createBlank(regionId: RegionId, own: Region['peers'][number]): Peer;
+  createBlank(regionId: RegionId, own: Region['peers'][number]): P;
   /** See `Store.receiveSnapshot`. */
   install(header: RegionMessage, chunks: AsyncIterable<Uint8Array>): Promise<void>;
-  remove(peer: Peer): void;
-  wake(peer: Peer): void;
+  remove(peer: P): void;
+  wake(peer: P): void;
   monotonicMs(): number;
   pause(ms: number): Promise<void>;
   isOver(): boolean;
@@ -35,10 +51,10 @@ const PATIENCE_MS = 10_000;
 const LOOK_MS = 20;
 const AGAIN_MS = 200;
 
-export class StoreRecovery {
-  readonly #store: RecoveringStore;
+export class StoreRecovery<P extends RecoveredPeer> {
+  readonly #store: RecoveringStore<P>;
 
-  constructor(store: RecoveringStore) {
+  constructor(store: RecoveringStore<P>) {
     this.#store = store;
   }
 
@@ -46,14 +62,14 @@ export class StoreRecovery {
     const untilMs = this.#store.monotonicMs() + PATIENCE_MS;
     const lost = new Set(orders.lost);
     const leading = this.#each(orders.lead, (peer) => this.#lead(peer, lost, untilMs));
-    const shrinking = this.#each(orders.shrink, (peer) => peer.survivor.removeLost());
+    const shrinking = this.#each(orders.shrink, (peer) => peer.forceLeader.removeLost());
     await Promise.all([...leading, ...shrinking]);
     await Promise.all(this.#each(orders.remove, async (peer) => this.#store.remove(peer)));
     for (const region of orders.create) await this.#create(region, untilMs);
     return { round: orders.round, replicas: [...this.#store.replicas()].map(reportOf) };
   }
 
-  #each(regionIds: readonly RegionId[], act: (peer: Peer) => Promise<void>): readonly Promise<void>[] {
+  #each(regionIds: readonly RegionId[], act: (peer: P) => Promise<void>): readonly Promise<void>[] {
     return regionIds.map(async (regionId) => {
       const peer = this.#store.replica(regionId);
       try {
@@ -64,10 +80,10 @@ export class StoreRecovery {
     });
   }
 
-  async #lead(peer: Peer, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
+  async #lead(peer: P, lost: ReadonlySet<StoreId>, untilMs: number): Promise<void> {
     this.#store.logger?.warn({ regionId: peer.regionId, lost: [...lost] }, 'a region goes on without its majority');
     peer.stir();
-    peer.survivor.leadWithout(lost);
+    peer.forceLeader.leadWithout(lost);
     this.#store.wake(peer);
     await this.#until(() => peer.isServing || peer.isRemoved, untilMs);
   }
@@ -97,21 +113,22 @@ export class StoreRecovery {
       }
     }
     await this.#until(() => peer.isInitialised && !peer.isInstalling, untilMs);
-    peer.campaign();
+    peer.raft.campaign();
     this.#store.wake(peer);
     await this.#until(() => peer.isServing, untilMs);
   }
 }
 
-function reportOf(peer: Peer): ReplicaReport {
-  const { region, peerId, lastEntry, appliedIndex } = peer;
+function reportOf(peer: RecoveredPeer): ReplicaReport {
+  const { region, peerId, appliedIndex } = peer;
+  const { lastEntry } = peer.log;
   return {
     region,
     peerId,
     lastTerm: lastEntry.term,
     lastIndex: lastEntry.index,
     appliedIndex,
-    leadsAlone: peer.survivor.isActive && peer.isServing,
+    leadsAlone: peer.forceLeader.isActive && peer.isServing,
   };
 }
 

@@ -74,7 +74,7 @@ export class RegionChecks {
         this.#applied.look(store.storeId, peer, (index) => store.termAt(peer.regionId, index));
         this.#checkEpoch(store.storeId, peer);
         this.#marks.looked(peer);
-        if (peer.canRead) serving.push(peer);
+        if (canRead(store.life.store, peer)) serving.push(peer);
       }
     }
     checkDisjoint(serving);
@@ -224,4 +224,9 @@ function difference(a: string, b: string): string {
   const shown = (lines: readonly string[]): string =>
     JSON.stringify(lines.slice(Math.max(0, at - 1), at + 2).join(' '));
   return `line ${at} of ${left.length}/${right.length}: ${shown(left)} against ${shown(right)}`;
+}
+
+/** Returns whether `read` would succeed now, without waking the peer as `read` does. */
+function canRead(store: Store, peer: Peer): boolean {
+  return peer.isServing && !peer.isMerging && peer.hasLease && store.readRefusal() === undefined;
 }

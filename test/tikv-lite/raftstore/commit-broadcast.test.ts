@@ -15,7 +15,7 @@ test('commits are announced once, when the entries have ceased', () => {
     for (const alarm of alarms.splice(0)) alarm();
   };
   let announced = 0;
-  const peer = { hasUnsentCommit: true, announceCommit: () => void announced++ };
+  const peer = { raft: { hasUnsentCommit: true, announceCommit: () => void announced++ } };
   const news = new CommitBroadcast({ ...realEnv.timers, after }, () => {});
   news.note(peer, false);
   for (let period = 0; period < 5; period++) {

@@ -22,8 +22,8 @@ async function askToLead(atMs: number): Promise<void> {
   };
   const written = write();
   await cluster.world.run(atMs);
-  follower.releaseLog('applied');
-  follower.step(blankMessage('MsgTimeoutNow', follower.peer.peerId, leader.peer.peerId, follower.term));
+  follower.log.release('applied');
+  follower.raft.step(blankMessage('MsgTimeoutNow', follower.peer.peerId, leader.peer.peerId, follower.term));
   node.machine.disk.slowdown = 1;
   await written;
   const contents = (): readonly string[] => node.contents({ start: 'd' as Key, end: 'e' as Key });

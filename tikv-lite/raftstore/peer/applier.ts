@@ -4,9 +4,9 @@
  * in a life; a change of the region holds for the entries behind it at once, and for everyone else with its effect.
  */
 
-import { assert, defined } from '../../../base/index.ts';
+import { assert, defined, type PeerId, type RegionId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import { asConfChangeV2, type ConfChangeV2, decodeConfChange, type Entry } from '../../../raft/index.ts';
+import { asConfChangeV2, decodeConfChange, type Entry, type EntryId, type RawNode } from '../../../raft/index.ts';
 import type { WriteOperation } from '../../kv/kv-engine.ts';
 import type {
   AdminCommand,
@@ -17,36 +17,54 @@ import type {
 } from '../admin-codec.ts';
 import type { RegionCheckpoint } from '../checkpoint.ts';
 import { decodeCommand, isCommitMerge } from '../command-codec.ts';
+import type { RegionLog } from '../log/region-log.ts';
 import { regionAfter } from '../membership.ts';
 import { type MergeState, regionAfterMerge, regionAfterPrepare, regionAfterRollback } from '../merging.ts';
 import { applyStateKey, encodeApplyState, INITIAL_INDEX, INITIAL_TERM } from '../region.ts';
 import { refuseSplit, regionsAfterSplit } from '../region-split.ts';
 import type { ApplyBatch } from './apply-batch.ts';
-import type { Peer } from './peer.ts';
+import type { LeaderLease } from './leader-lease.ts';
+import type { PeerErrors } from './peer-errors.ts';
 import type { PeerBirth, PeerHost } from './peer-host.ts';
+import type { PeerStatistics } from './peer-statistics.ts';
 import type { Proposal } from './proposal-queue.ts';
+import type { Proposals, ProposingReplica } from './proposals.ts';
 
-/** What applying needs of the replica beside its public face. */
-export interface ApplySeam {
-  /** The proposal made here that `entry` is, if any. */
-  proposalOf(entry: Entry): Proposal | undefined;
-  /** Entries of its own log with low < index ≤ high. */
-  ownEntries(low: number, high: number): readonly Entry[];
-  applyConfChange(change: ConfChangeV2): void;
-  /** A PrepareMerge came through the log, to whatever end. */
-  mergeDecided(): void;
-  /** The effect of a PrepareMerge begins. */
-  mergePrepared(): void;
-  /** Answers a proposal with the regions that came of it. */
-  settle(proposal: Proposal | undefined, outcome: readonly Region[]): void;
-  /** Everything up to `last` is applied. */
+export interface ApplyingReplica {
+  readonly peerId: PeerId;
+  readonly regionId: RegionId;
+  readonly isServing: boolean;
+  readonly errors: PeerErrors;
+  readonly statistics: Pick<PeerStatistics, 'flow' | 'load'>;
+  /** The target of a merge calls these on the source. */
+  readonly applier: { catchUp(command: CommitMergeCommand, batch: ApplyBatch): boolean; yieldAt(commit: number): void };
+}
+
+export type ApplyHost<R> = Pick<
+  PeerHost<R>,
+  | 'observers'
+  | 'block'
+  | 'neighbour'
+  | 'membersChanged'
+  | 'regionSplit'
+  | 'mergePrepared'
+  | 'regionMerged'
+  | 'removePeer'
+>;
+
+export interface ApplierParts {
+  readonly node: RawNode;
+  readonly log: RegionLog;
+  readonly lease: LeaderLease;
+  readonly proposals: Pick<Proposals<ProposingReplica>, 'take' | 'mergeDecided' | 'settle'>;
+  /** Called when everything up to `last` is applied. */
   applied(last: Entry, batch: ApplyBatch): void;
 }
 
-export class Applier {
-  readonly #peer: Peer;
-  readonly #host: PeerHost;
-  readonly #seam: ApplySeam;
+export class Applier<R extends ApplyingReplica> {
+  readonly #peer: R;
+  readonly #host: ApplyHost<R>;
+  readonly #parts: ApplierParts;
   /** The last applied entry. */
   index: number;
   term: number;
@@ -60,19 +78,23 @@ export class Applier {
   #hasYielded = false;
 
   constructor(
-    peer: Peer,
-    host: PeerHost,
+    peer: R,
+    host: ApplyHost<R>,
     { region, applied, merge }: Pick<PeerBirth, 'region' | 'applied' | 'merge'>,
-    seam: ApplySeam,
+    parts: ApplierParts,
   ) {
     this.#peer = peer;
     this.#host = host;
-    this.#seam = seam;
+    this.#parts = parts;
     this.region = region;
     this.index = applied.index;
     this.term = applied.term;
     this.mergeState = merge;
     this.#stoppedAt = merge?.commit ?? 0;
+  }
+
+  get last(): EntryId {
+    return { index: this.index, term: this.term };
   }
 
   /** A snapshot takes the place of everything up to its index. */
@@ -94,7 +116,7 @@ export class Applier {
     const { queuedIndex } = this;
     if (queuedIndex < commit) {
       const minIndex = commit - entries.length;
-      const own = queuedIndex < minIndex ? this.#seam.ownEntries(queuedIndex, minIndex) : [];
+      const own = queuedIndex < minIndex ? this.#parts.log.slice(queuedIndex + 1, minIndex + 1) : [];
       this.apply([...own, ...entries], batch);
     }
     return this.index >= commit;
@@ -140,7 +162,7 @@ export class Applier {
       key: applyStateKey(this.#peer.regionId),
       value: encodeApplyState({ index: last.index, term: last.term }),
     });
-    this.#seam.applied(last, batch);
+    this.#parts.applied(last, batch);
   }
 
   /** Whether the source of a merge is here and has applied all it can, or the merge is refused anyway. */
@@ -149,14 +171,14 @@ export class Applier {
     assert(command.kind === 'commit-merge', 'an entry that commits a merge');
     const { version, confVer } = this.region.epoch;
     if (command.epochVersion !== version || command.confVer !== confVer) return true;
-    return this.#host.neighbour(command.source.regionId)?.catchUp(command, batch) === true;
+    return this.#host.neighbour(command.source.regionId)?.applier.catchUp(command, batch) === true;
   }
 
   #applyEntry(entry: Entry, batch: ApplyBatch): void {
-    const proposal = this.#seam.proposalOf(entry);
+    const proposal = this.#parts.proposals.take(entry);
     if (entry.data.length === 0) {
       if (proposal === undefined) return;
-      batch.effects.push(() => proposal.reject(this.#peer.refuse('invalid-change', 'raft refuses it')));
+      batch.effects.push(() => proposal.reject(this.#peer.errors.refuse('invalid-change', 'raft refuses it')));
       return;
     }
     if (entry.type !== 'EntryNormal') {
@@ -165,8 +187,8 @@ export class Applier {
     }
     const command = proposal?.command ?? decodeCommand(entry.data);
     if (command.epochVersion !== this.region.epoch.version) {
-      if (command.kind === 'prepare-merge') this.#seam.mergeDecided();
-      batch.effects.push(() => proposal?.reject(this.#peer.epochNotMatch()));
+      if (command.kind === 'prepare-merge') this.#parts.proposals.mergeDecided();
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
     switch (command.kind) {
@@ -178,7 +200,7 @@ export class Applier {
           range: command.range,
           done: (error) => {
             if (error === undefined) proposal?.resolve();
-            else proposal?.reject(this.#peer.refuse('store-failed', String(error)));
+            else proposal?.reject(this.#peer.errors.refuse('store-failed', String(error)));
           },
         });
         return;
@@ -212,9 +234,9 @@ export class Applier {
     proposal: Proposal | undefined,
     batch: ApplyBatch,
   ): void {
-    this.#seam.mergeDecided();
+    this.#parts.proposals.mergeDecided();
     if (command.confVer !== this.region.epoch.confVer) {
-      batch.effects.push(() => proposal?.reject(this.#peer.epochNotMatch()));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
     const { target, minIndex } = command;
@@ -223,31 +245,31 @@ export class Applier {
     this.mergeState = { target, minIndex, commit: entry.index, commitTerm: entry.term };
     this.#stoppedAt = entry.index;
     batch.effects.push(() => {
-      this.#seam.mergePrepared();
+      this.#parts.lease.revoke();
       this.#host.membersChanged(this.#peer, region);
-      this.#seam.settle(proposal, [region]);
+      this.#parts.proposals.settle(proposal, [region]);
       this.#host.mergePrepared(this.#peer);
     });
   }
 
   #applyCommitMerge(command: CommitMergeCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
     if (command.confVer !== this.region.epoch.confVer) {
-      batch.effects.push(() => proposal?.reject(this.#peer.epochNotMatch()));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
     const region = regionAfterMerge(this.region, command.source);
     const source = defined(this.#host.neighbour(command.source.regionId), 'the source of a merge is here');
-    source.yieldAt(command.commit);
+    source.applier.yieldAt(command.commit);
     this.region = region;
     batch.effects.push(() => {
       this.#host.regionMerged(source, this.#peer, region);
-      this.#seam.settle(proposal, [region]);
+      this.#parts.proposals.settle(proposal, [region]);
     });
   }
 
   #applyRollbackMerge({ commit }: RollbackMergeCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
     if (this.mergeState?.commit !== commit) {
-      batch.effects.push(() => proposal?.reject(this.#peer.epochNotMatch()));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
     const region = regionAfterRollback(this.region);
@@ -255,7 +277,7 @@ export class Applier {
     this.mergeState = undefined;
     batch.effects.push(() => {
       this.#host.membersChanged(this.#peer, region);
-      this.#seam.settle(proposal, [region]);
+      this.#parts.proposals.settle(proposal, [region]);
     });
   }
 
@@ -266,9 +288,9 @@ export class Applier {
     batch: ApplyBatch,
   ): void {
     for (const operation of operations) batch.operations.push(operation);
-    this.#peer.flow.noteWritten(operations);
+    this.#peer.statistics.flow.noteWritten(operations);
     const key = operations[0]?.key;
-    if (key !== undefined && this.#peer.isServing) this.#peer.load.noteWrite(key);
+    if (key !== undefined && this.#peer.isServing) this.#peer.statistics.load.noteWrite(key);
     batch.effects.push(() => {
       for (const observer of this.#host.observers) observer.applied?.(this.#peer.regionId, operations, data);
       proposal?.onApplied?.();
@@ -279,7 +301,7 @@ export class Applier {
   #applySplit({ splits }: SplitCommand, proposal: Proposal | undefined, batch: ApplyBatch): void {
     const problem = refuseSplit(this.region, splits);
     if (problem !== undefined) {
-      batch.effects.push(() => proposal?.reject(this.#peer.refuse('invalid-change', problem)));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.refuse('invalid-change', problem)));
       return;
     }
     const parts = regionsAfterSplit(this.region, splits);
@@ -292,7 +314,7 @@ export class Applier {
     }
     batch.effects.push(() => {
       this.#host.regionSplit(this.#peer, parts);
-      this.#seam.settle(proposal, parts);
+      this.#parts.proposals.settle(proposal, parts);
     });
   }
 
@@ -303,15 +325,15 @@ export class Applier {
     const command = decodeCommand(v2.context);
     assert(command.kind === 'change-peers', 'the context of a conf change says what becomes of the region');
     if (command.confVer !== this.region.epoch.confVer) {
-      batch.effects.push(() => proposal?.reject(this.#peer.epochNotMatch()));
+      batch.effects.push(() => proposal?.reject(this.#peer.errors.epochNotMatch()));
       return;
     }
     const region = regionAfter(this.region, command.changes);
     this.region = region;
-    this.#seam.applyConfChange(v2);
+    this.#parts.node.applyConfChange(v2);
     batch.effects.push(() => {
       this.#host.membersChanged(this.#peer, region);
-      this.#seam.settle(proposal, [region]);
+      this.#parts.proposals.settle(proposal, [region]);
       if (!region.peers.some(({ peerId }) => peerId === this.#peer.peerId)) this.#host.removePeer(this.#peer, region);
     });
   }

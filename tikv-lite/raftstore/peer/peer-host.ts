@@ -10,10 +10,9 @@ import type { RegionLog } from '../log/region-log.ts';
 import type { MergeState } from '../merging.ts';
 import type { ApplyState } from '../region.ts';
 import type { RegionErrorKind, RegionObserver } from '../region-kv.ts';
-import type { Peer } from './peer.ts';
 
 /** What a peer needs of the store it lives in. */
-export interface PeerHost {
+export interface PeerHost<P> {
   readonly storeId: StoreId;
   readonly reader: KvReader;
   readonly observers: readonly RegionObserver[];
@@ -26,9 +25,9 @@ export interface PeerHost {
   /** Why the store answers no reads. */
   readRefusal(): { readonly kind: RegionErrorKind; readonly message: string } | undefined;
   /** The peer has work: it waits in the store's next turn. */
-  wake(peer: Peer): void;
+  wake(peer: P): void;
   /** Hands a raft message to another replica, past raft's own queue. */
-  send(peer: Peer, message: Message): void;
+  send(peer: P, message: Message): void;
   monotonicMs(): number;
   /** The time in which the store could have heard of others, see `StallTolerantClock`. */
   attentiveMs(): number;
@@ -38,22 +37,22 @@ export interface PeerHost {
   /** Resolves after a while. */
   pause(ms: number): Promise<void>;
   /** Publishes the members of `peer`'s region. */
-  membersChanged(peer: Peer, region: Region): void;
+  membersChanged(peer: P, region: Region): void;
   /** Makes the replicas of `parts`, in key order, of which `parent` keeps the last. */
-  regionSplit(parent: Peer, parts: readonly Region[]): void;
+  regionSplit(parent: P, parts: readonly Region[]): void;
   /** Something happened to a replica that may be asleep. */
-  rouse(peer: Peer): void;
+  rouse(peer: P): void;
   /** Another replica of the store. */
-  neighbour(regionId: RegionId): Peer | undefined;
+  neighbour(regionId: RegionId): P | undefined;
   /** The peer cannot apply what is committed before another replica is there: it is asked again in every turn. */
-  block(peer: Peer): void;
-  mergePrepared(source: Peer): void;
+  block(peer: P): void;
+  mergePrepared(source: P): void;
   /** `source` ends, and `target` becomes `region`. */
-  regionMerged(source: Peer, target: Peer, region: Region): void;
+  regionMerged(source: P, target: P, region: Region): void;
   /** A snapshot of the region for raft, if one is ready. */
-  takeSnapshot(peer: Peer): Snapshot | undefined;
+  takeSnapshot(peer: P): Snapshot | undefined;
   /** The replica is no member any more; `region` is the last it knows. */
-  removePeer(peer: Peer, region: Region): void;
+  removePeer(peer: P, region: Region): void;
   /** The regions that lie in a range of region keys, for callers that have to route anew. */
   regionsIn(range: KeyRange): readonly Region[];
 }

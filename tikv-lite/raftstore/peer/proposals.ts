@@ -18,8 +18,9 @@ import { MAX_UNCOMMITTED_BYTES } from '../limits.ts';
 import type { RegionLog } from '../log/region-log.ts';
 import { confChangeOf, hasQuorum, regionAfter } from '../membership.ts';
 import { mergeFrom } from '../merging.ts';
-import type { RegionError, RegionErrorDetails, RegionErrorKind } from '../region-kv.ts';
+import type { RegionError, RegionErrorKind } from '../region-kv.ts';
 import type { LeaderLease } from './leader-lease.ts';
+import type { PeerErrors } from './peer-errors.ts';
 import { type Proposal, ProposalQueue } from './proposal-queue.ts';
 
 /** The replica whose proposals these are. */
@@ -27,19 +28,16 @@ export interface ProposingReplica {
   readonly peerId: PeerId;
   readonly region: Region;
   readonly epoch: RegionEpoch;
-  readonly isSoleVoter: boolean;
+  readonly published: { readonly isSoleVoter: boolean };
   readonly isRemoved: boolean;
   readonly isMerging: boolean;
   /** Has committed entries that it cannot apply before a neighbour is there. */
-  readonly isBlocked: boolean;
+  readonly applier: { readonly isBlocked: boolean };
   /** While it is active there is no majority whose logs could be looked at. */
-  readonly survivor: { readonly isActive: boolean };
+  readonly forceLeader: { readonly isActive: boolean };
   /** Something happens: a sleeping replica wakes up. */
   stir(): void;
-  refuse(kind: RegionErrorKind, message: string, details?: RegionErrorDetails): RegionError;
-  notLeader(): RegionError;
-  proposalInMergingMode(): RegionError;
-  epochNotMatch(): RegionError;
+  readonly errors: PeerErrors;
 }
 
 /** What they need of the store. */
@@ -128,11 +126,13 @@ export class Proposals<R extends ProposingReplica> {
   #enqueue(data: Uint8Array, command: RegionCommand, onApplied: (() => void) | undefined): Promise<void> {
     const replica = this.#replica;
     const refusal = this.#host.refusal(data.length, this.#underWay, command);
-    if (refusal !== undefined) return Promise.reject(replica.refuse(refusal.kind, refusal.message, refusal.details));
-    if (replica.isRemoved) return Promise.reject(replica.refuse('region-not-found', 'the replica was removed'));
+    if (refusal !== undefined)
+      return Promise.reject(replica.errors.refuse(refusal.kind, refusal.message, refusal.details));
+    if (replica.isRemoved) return Promise.reject(replica.errors.refuse('region-not-found', 'the replica was removed'));
     replica.stir();
-    if (!this.#node.isLeader) return Promise.reject(replica.notLeader());
-    if (replica.isMerging && command.kind !== 'rollback-merge') return Promise.reject(replica.proposalInMergingMode());
+    if (!this.#node.isLeader) return Promise.reject(replica.errors.notLeader());
+    if (replica.isMerging && command.kind !== 'rollback-merge')
+      return Promise.reject(replica.errors.proposalInMergingMode());
     return new Promise((resolve, reject) => {
       this.#waiting.push({ data, command, index: 0, term: 0, onApplied, resolve, reject });
       this.#host.wake(replica);
@@ -160,36 +160,41 @@ export class Proposals<R extends ProposingReplica> {
   #hand(proposal: Proposal): RegionError | undefined {
     const { data, command } = proposal;
     const replica = this.#replica;
-    if (!this.#node.isLeader) return replica.notLeader();
-    if (replica.isMerging && command.kind !== 'rollback-merge') return replica.proposalInMergingMode();
-    if (replica.isBlocked) return replica.refuse('server-is-busy', 'the log is still replayed');
+    if (!this.#node.isLeader) return replica.errors.notLeader();
+    if (replica.isMerging && command.kind !== 'rollback-merge') return replica.errors.proposalInMergingMode();
+    if (replica.applier.isBlocked) return replica.errors.refuse('server-is-busy', 'the log is still replayed');
     if (command.kind === 'prepare-merge') return this.#handPrepareMerge(proposal, command);
-    if (command.kind !== 'write' && command.epochVersion !== replica.epoch.version) return replica.epochNotMatch();
+    if (command.kind !== 'write' && command.epochVersion !== replica.epoch.version)
+      return replica.errors.epochNotMatch();
     if (command.kind === 'change-peers') {
       const refusal = this.#refuseMembership(command);
       if (refusal !== undefined) return refusal;
       const outcome = this.#node.proposeConfChange(confChangeOf(command.changes, data));
-      return outcome === 'ok' ? undefined : replica.notLeader();
+      return outcome === 'ok' ? undefined : replica.errors.notLeader();
     }
     return this.#node.propose(data) === 'ok' ? undefined : this.#dropped();
   }
 
   /** Raft takes no proposal: leadership is on its way to somebody else, or no quorum has what was proposed before. */
   #dropped(): RegionError {
-    if (this.#node.leadTransferee !== 0) return this.#replica.notLeader();
-    return this.#replica.refuse('server-is-busy', `a quorum lags more than ${MAX_UNCOMMITTED_BYTES} bytes behind`);
+    if (this.#node.leadTransferee !== 0) return this.#replica.errors.notLeader();
+    return this.#replica.errors.refuse(
+      'server-is-busy',
+      `a quorum lags more than ${MAX_UNCOMMITTED_BYTES} bytes behind`,
+    );
   }
 
   /** Only now is known what of the log some member may lack: `minIndex` completes the command. */
   #handPrepareMerge(proposal: Proposal, command: PrepareMergeCommand): RegionError | undefined {
     const replica = this.#replica;
     const { version, confVer } = replica.epoch;
-    if (command.epochVersion !== version || command.confVer !== confVer) return replica.epochNotMatch();
+    if (command.epochVersion !== version || command.confVer !== confVer) return replica.errors.epochNotMatch();
     const minIndex = this.#node.hasPendingConfChange ? undefined : mergeFrom(this.#node.status(), this.#log);
-    if (minIndex === undefined) return replica.refuse('server-is-busy', 'a member lags too far behind for a merge');
+    if (minIndex === undefined)
+      return replica.errors.refuse('server-is-busy', 'a member lags too far behind for a merge');
     const complete = { ...command, minIndex };
     proposal.command = complete;
-    if (this.#node.propose(encodeAdmin(complete)) !== 'ok') return replica.notLeader();
+    if (this.#node.propose(encodeAdmin(complete)) !== 'ok') return replica.errors.notLeader();
     this.#stoppingFrom = minIndex;
     this.#lease.revoke();
     return undefined;
@@ -197,17 +202,17 @@ export class Proposals<R extends ProposingReplica> {
 
   #refuseMembership({ confVer, changes }: ChangePeersCommand): RegionError | undefined {
     const replica = this.#replica;
-    if (confVer !== replica.epoch.confVer) return replica.epochNotMatch();
+    if (confVer !== replica.epoch.confVer) return replica.errors.epochNotMatch();
     if (this.#node.hasPendingConfChange) {
-      return replica.refuse('server-is-busy', 'another change of members is under way');
+      return replica.errors.refuse('server-is-busy', 'another change of members is under way');
     }
-    if (replica.isSoleVoter || replica.survivor.isActive) return undefined;
+    if (replica.published.isSoleVoter || replica.forceLeader.isActive) return undefined;
     const { progress } = this.#node.status();
     const matchOf = (id: number): number =>
       id === replica.peerId ? this.#node.lastIndex : (progress.get(id)?.match ?? 0);
     return hasQuorum(regionAfter(replica.region, changes), matchOf, this.#log.firstIndex - 1)
       ? undefined
-      : replica.refuse('invalid-change', 'too few of the voters would have the log: add them as learners first');
+      : replica.errors.refuse('invalid-change', 'too few of the voters would have the log: add them as learners first');
   }
 
   /** The proposal made here that `entry`, which is applied now, is, if any. */
@@ -232,13 +237,13 @@ export class Proposals<R extends ProposingReplica> {
 
   /** Refuses what waits to enter the log: all, or `count` of the oldest. */
   refuseWaiting(kind: RegionErrorKind, message: string, count?: number): void {
-    for (const proposal of this.#waiting.takeAll(count)) proposal.reject(this.#replica.refuse(kind, message));
+    for (const proposal of this.#waiting.takeAll(count)) proposal.reject(this.#replica.errors.refuse(kind, message));
   }
 
   /** Gives up on everything unanswered: what already entered the log may or may not be applied. */
   abandon(kind: 'stale-command' | 'store-failed', message: string): void {
     for (const proposal of [...this.#proposed.takeAll(), ...this.#waiting.takeAll()]) {
-      proposal.reject(this.#replica.refuse(kind, message));
+      proposal.reject(this.#replica.errors.refuse(kind, message));
     }
   }
 

@@ -15,6 +15,7 @@ import { type Message, newMessage, type RawNode } from '../../../raft/index.ts';
 import type { KvReader } from '../../kv/kv-engine.ts';
 import { MAX_ASKED_READS, MAX_READ_ROUNDS, MAX_WAITING_READS, READ_RETRY_MS, READ_TIMEOUT_MS } from '../limits.ts';
 import type { RegionError, RegionErrorKind, RegionObserver, RegionReplica } from '../region-kv.ts';
+import type { PeerErrors } from './peer-errors.ts';
 
 /** First byte of the context of a question. */
 export const INDEX_ROUND = 1;
@@ -30,8 +31,7 @@ export interface ReadingReplica extends RegionReplica {
   readonly isInitialised: boolean;
   /** Something happens: a sleeping replica wakes up. */
   stir(): void;
-  refuse(kind: RegionErrorKind, message: string): RegionError;
-  epochNotMatch(): RegionError;
+  readonly errors: PeerErrors;
 }
 
 /** What it needs of its store. */
@@ -104,7 +104,7 @@ export class ReadIndex<R extends ReadingReplica> {
     const refusal = this.#refusal(this.#replica.epoch.version);
     if (refusal !== undefined) throw refusal;
     if (this.#replica.isInstalling)
-      throw this.#replica.refuse('read-index-not-ready', 'a snapshot takes the place of the data here');
+      throw this.#replica.errors.refuse('read-index-not-ready', 'a snapshot takes the place of the data here');
     return this.#host.reader;
   }
 
@@ -120,18 +120,20 @@ export class ReadIndex<R extends ReadingReplica> {
   #refusal(version: number): RegionError | undefined {
     const replica = this.#replica;
     const refusal = this.#host.readRefusal();
-    if (refusal !== undefined) return replica.refuse(refusal.kind, refusal.message);
-    if (replica.isRemoved) return replica.refuse('region-not-found', 'the replica was removed');
-    if (!replica.isInitialised) return replica.refuse('region-not-initialized', 'the replica has no data yet');
+    if (refusal !== undefined) return replica.errors.refuse(refusal.kind, refusal.message);
+    if (replica.isRemoved) return replica.errors.refuse('region-not-found', 'the replica was removed');
+    if (!replica.isInitialised) return replica.errors.refuse('region-not-initialized', 'the replica has no data yet');
     if (replica.isMerging)
-      return replica.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
-    return version === replica.epoch.version ? undefined : replica.epochNotMatch();
+      return replica.errors.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
+    return version === replica.epoch.version ? undefined : replica.errors.epochNotMatch();
   }
 
   #wait(readTs: Ts): Promise<void> {
     const { version } = this.#replica.epoch;
     if (this.#waiting >= MAX_WAITING_READS)
-      return Promise.reject(this.#replica.refuse('server-is-busy', `${this.#waiting} reads wait for the commit index`));
+      return Promise.reject(
+        this.#replica.errors.refuse('server-is-busy', `${this.#waiting} reads wait for the commit index`),
+      );
     return new Promise((resolve, reject) => {
       const untilMs = this.#host.monotonicMs() + READ_TIMEOUT_MS;
       this.#waiting++;
@@ -276,7 +278,9 @@ export class ReadIndex<R extends ReadingReplica> {
   #expire(reads: readonly WaitingRead[]): void {
     for (const { reject } of reads) {
       this.#waiting--;
-      reject(this.#replica.refuse('read-index-not-ready', 'the commit index of the leader was not reached in time'));
+      reject(
+        this.#replica.errors.refuse('read-index-not-ready', 'the commit index of the leader was not reached in time'),
+      );
     }
   }
 
@@ -288,7 +292,7 @@ export class ReadIndex<R extends ReadingReplica> {
     this.#behind = [];
     this.#rounds.clear();
     this.#waiting = 0;
-    for (const { reject } of reads) reject(this.#replica.refuse(kind, message));
+    for (const { reject } of reads) reject(this.#replica.errors.refuse(kind, message));
   }
 }
 

@@ -28,25 +28,30 @@ import { decodeDescription } from './format.ts';
 import { untilSilent } from './idle-timeout.ts';
 import type { SnapshotPoint, StagingArea } from './staging.ts';
 
-export interface ReceivingHost {
+export type ReceivingPeer = Pick<
+  Peer,
+  'regionId' | 'peerId' | 'epoch' | 'isInitialised' | 'isInstalling' | 'isRemoved'
+>;
+
+export interface ReceivingHost<P extends ReceivingPeer> {
   readonly engine: KvEngine;
   readonly timers: Timers;
   readonly staging: StagingArea;
   readonly logger: Logger | undefined;
   checkpoint(): ReadonlyMap<RegionId, RegionCheckpoint> | undefined;
-  peer(regionId: RegionId): Peer | undefined;
-  replicasIn(range: KeyRange): readonly Peer[];
+  peer(regionId: RegionId): P | undefined;
+  replicasIn(range: KeyRange): readonly P[];
   /** Whether a removed replica's data in the range is not gone yet. */
   isBeingCleared(range: KeyRange): boolean;
   /** Replicas of merged regions that end with a snapshot of `region`, each with the region that took its own over. */
-  replacedBy(region: Region): ReadonlyMap<Peer, Region>;
+  replacedBy(region: Region): ReadonlyMap<P, Region>;
   /** A snapshot of the region is refused because of a replica in its range. */
   refused(region: Region): void;
   deliver(message: RegionMessage): void;
   makeCheckpoint(): Promise<void>;
-  clearData(range: KeyRange, except: Peer): Promise<void>;
-  installed(peer: Peer): void;
-  wake(peer: Peer): void;
+  clearData(range: KeyRange, except: P): Promise<void>;
+  installed(peer: P): void;
+  wake(peer: P): void;
   pause(ms: number): Promise<void>;
   /** A store that has failed or is closed installs nothing more. */
   isOver(): boolean;
@@ -61,8 +66,8 @@ interface Arrival {
   hasBegun: boolean;
 }
 
-export class SnapshotReceiver {
-  readonly #host: ReceivingHost;
+export class SnapshotReceiver<P extends ReceivingPeer> {
+  readonly #host: ReceivingHost<P>;
   /** Regions whose contents are on their way into a file. */
   readonly #receiving = new Set<RegionId>();
   /** In their files, given to raft. */
@@ -71,7 +76,7 @@ export class SnapshotReceiver {
   readonly #preparing = new Set<RegionId>();
   #installing: Promise<void> = Promise.resolve();
 
-  constructor(host: ReceivingHost) {
+  constructor(host: ReceivingHost<P>) {
     this.#host = host;
   }
 
@@ -98,7 +103,7 @@ export class SnapshotReceiver {
   }
 
   /** Whether raft may hand out the snapshot that it holds for `peer`; when not, it may later, and the store is woken then. */
-  mayApply(peer: Peer): boolean {
+  mayApply(peer: P): boolean {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return true;
     const { region } = arrival;
@@ -120,9 +125,9 @@ export class SnapshotReceiver {
 
   /** What the log has to say of the replica once raft handed out `snapshot`, and the replicas that end with that. */
   begin(
-    peer: Peer,
+    peer: P,
     { index, term }: Snapshot,
-  ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<Peer, Region> } {
+  ): { readonly replica: RegionCheckpoint; readonly replacing: ReadonlyMap<P, Region> } {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival?.point.index !== index || arrival.point.term !== term) {
       throw new Error(`region ${peer.regionId}: raft restores a snapshot that is not here`);
@@ -134,7 +139,7 @@ export class SnapshotReceiver {
   }
 
   /** Raft had no use for what arrived, or its replica is gone. */
-  forget(peer: Peer): void {
+  forget(peer: P): void {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return;
     this.#arrived.delete(peer.regionId);
@@ -146,14 +151,14 @@ export class SnapshotReceiver {
   }
 
   /** The log says 'applying': what follows. `formerRange` is what the replica held before. */
-  install(peer: Peer, formerRange: KeyRange | undefined): void {
+  install(peer: P, formerRange: KeyRange | undefined): void {
     const arrival = this.#arrived.get(peer.regionId);
     if (arrival === undefined) return;
     this.#arrived.delete(peer.regionId);
     this.#installing = this.#installing.then(() => this.#install(peer, arrival, formerRange));
   }
 
-  async #install(peer: Peer, { point, region }: Arrival, formerRange: KeyRange | undefined): Promise<void> {
+  async #install(peer: P, { point, region }: Arrival, formerRange: KeyRange | undefined): Promise<void> {
     const { engine, staging, logger } = this.#host;
     const isWanted = (): boolean => !peer.isRemoved && !this.#host.isOver();
     while (isWanted()) {
@@ -217,7 +222,7 @@ export class SnapshotReceiver {
   }
 
   /** Step 2 of the above. */
-  #isCovered(peer: Peer, region: Region): boolean {
+  #isCovered(peer: P, region: Region): boolean {
     const checkpoint = this.#host.checkpoint();
     if (checkpoint === undefined) return false;
     const known = checkpoint.get(peer.regionId);

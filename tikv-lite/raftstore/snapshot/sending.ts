@@ -15,7 +15,9 @@ import { contentsOf } from './contents.ts';
 import { decodeDescription, encodeDescription } from './format.ts';
 import type { Pacer } from './rate-limiter.ts';
 
-export interface SendingHost {
+export type SendingPeer = Pick<Peer, 'regionId' | 'isLeader' | 'isRemoved' | 'isMerging' | 'checkpoint' | 'raft'>;
+
+export interface SendingHost<P extends SendingPeer> {
   readonly engine: KvEngine;
   readonly timers: Timers;
   readonly transport: StoreTransport;
@@ -23,7 +25,7 @@ export interface SendingHost {
   readonly logger: Logger | undefined;
   /** Nothing that counts as applied is still on its way into the engine. */
   isSettled(): boolean;
-  wake(peer: Peer): void;
+  wake(peer: P): void;
 }
 
 /** A view of the engine at one index of a region. */
@@ -32,15 +34,15 @@ interface Prepared {
   readonly view: KvSnapshot;
 }
 
-export class SnapshotSender {
-  readonly #host: SendingHost;
-  readonly #wanted = new Set<Peer>();
+export class SnapshotSender<P extends SendingPeer> {
+  readonly #host: SendingHost<P>;
+  readonly #wanted = new Set<P>();
   readonly #prepared = new Map<RegionId, Prepared>();
   /** Handed to raft, not yet in a message. */
-  readonly #handedOut = new Map<Snapshot, { readonly peer: Peer; readonly view: KvSnapshot }>();
+  readonly #handedOut = new Map<Snapshot, { readonly peer: P; readonly view: KvSnapshot }>();
   #sending = 0;
 
-  constructor(host: SendingHost) {
+  constructor(host: SendingHost<P>) {
     this.#host = host;
   }
 
@@ -50,7 +52,7 @@ export class SnapshotSender {
   }
 
   /** The region's snapshot for raft; undefined when there is none yet: then one will be prepared. */
-  take(peer: Peer): Snapshot | undefined {
+  take(peer: P): Snapshot | undefined {
     const prepared = this.#prepared.get(peer.regionId);
     if (prepared === undefined) {
       this.#wanted.add(peer);
@@ -80,13 +82,13 @@ export class SnapshotSender {
       const prepared = { snapshot, view: this.#host.engine.snapshot() };
       this.#prepared.set(peer.regionId, prepared);
       this.#expire(peer.regionId, prepared);
-      peer.ping();
+      peer.raft.ping();
       this.#host.wake(peer);
     }
   }
 
   /** Sends a MsgSnap and the contents; raft hears how it went. */
-  dispatch(peer: Peer, header: RegionMessage): void {
+  dispatch(peer: P, header: RegionMessage): void {
     const snapshot = defined(header.message?.snapshot, 'a MsgSnap carries a snapshot');
     const view = this.#handedOut.get(snapshot)?.view;
     this.#handedOut.delete(snapshot);
@@ -107,7 +109,7 @@ export class SnapshotSender {
   }
 
   /** The replica is gone: lets go of what is held for it and not on its way. */
-  forget(peer: Peer): void {
+  forget(peer: P): void {
     this.#wanted.delete(peer);
     this.#prepared.get(peer.regionId)?.view.release();
     this.#prepared.delete(peer.regionId);
@@ -127,10 +129,10 @@ export class SnapshotSender {
     this.#handedOut.clear();
   }
 
-  #report(peer: Peer, peerId: PeerId, outcome: 'finished' | 'failed'): void {
+  #report(peer: P, peerId: PeerId, outcome: 'finished' | 'failed'): void {
     this.#sending--;
     if (peer.isRemoved) return;
-    peer.reportSnapshot(peerId, outcome);
+    peer.raft.reportSnapshot(peerId, outcome);
     this.#host.wake(peer);
   }
 

@@ -1,0 +1,112 @@
+/**
+ * When a peer serves as the leader, and how it transfers leadership. A Raft leader serves once it has applied an entry of its own
+ * term, because only then does it have everything that was committed before.
+ */
+
+import type { PeerId, StoreId } from '../../../base/index.ts';
+import type { EntryId, RawNode } from '../../../raft/index.ts';
+import { HANDOVER_MS } from '../limits.ts';
+import type { RegionLog } from '../log/region-log.ts';
+import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import { LeaderLease } from './leader-lease.ts';
+import type { PeerErrors } from './peer-errors.ts';
+import type { PeerRegion } from './peer-region.ts';
+
+export interface LeadingReplica extends RegionAdmin {
+  readonly published: PeerRegion;
+  readonly errors: PeerErrors;
+  stir(): void;
+}
+
+export interface LeadershipHost<R> {
+  readonly observers: readonly RegionObserver[];
+  wake(replica: R): void;
+  monotonicMs(): number;
+  randomBelow(bound: number): number;
+  pause(ms: number): Promise<void>;
+}
+
+export class Leadership<R extends LeadingReplica> {
+  readonly lease: LeaderLease;
+  readonly #replica: R;
+  readonly #host: LeadershipHost<R>;
+  readonly #node: RawNode;
+  readonly #log: RegionLog;
+  #isServing = false;
+
+  constructor(replica: R, host: LeadershipHost<R>, node: RawNode, log: RegionLog) {
+    this.#replica = replica;
+    this.#host = host;
+    this.#node = node;
+    this.#log = log;
+    this.lease = new LeaderLease(node, () => host.monotonicMs());
+  }
+
+  get isServing(): boolean {
+    return this.#isServing;
+  }
+
+  /** Returns true if the peer begins to serve now. */
+  startServing(applied: EntryId): boolean {
+    if (this.#isServing || !this.#node.isLeader || applied.term !== this.#node.term) return false;
+    this.lease.began(applied.index);
+    for (const observer of this.#host.observers) observer.becameLeader?.(this.#replica);
+    this.#isServing = true;
+    return true;
+  }
+
+  stopServing(): void {
+    if (!this.#isServing) return;
+    this.#isServing = false;
+    for (const observer of this.#host.observers) observer.lostLeadership?.(this.#replica.regionId);
+  }
+
+  /** Asks the followers for a new lease. Rejects with 'not-leader' if they do not grant it in time. */
+  renewLease(): Promise<void> {
+    const isHeld = this.lease.whenHeld();
+    this.#host.wake(this.#replica);
+    return isHeld.then((held) => {
+      if (!held) throw this.#replica.errors.notLeader();
+    });
+  }
+
+  transfer(to: PeerId): Promise<void> {
+    const { published, errors, isLeader } = this.#replica;
+    const target = published.member(to);
+    if (!isLeader) return Promise.reject(errors.notLeader());
+    if (target === undefined || target.role === 'learner' || target.role === 'demoting-voter')
+      return Promise.reject(errors.refuse('invalid-change', `peer ${to} cannot lead`));
+    return to === published.own.peerId ? Promise.resolve() : this.#handOver(to);
+  }
+
+  /**
+   * Transfers leadership to another voter, if possible the one on `preferred`. Voters that lack entries which this log no longer has
+   * are chosen last, because another voter may still be able to send those.
+   */
+  transferToAny(preferred?: StoreId): void {
+    if (!this.#node.isLeader) return;
+    const { progress, id } = this.#node.status();
+    const isInReach = (peerId: PeerId): boolean => (progress.get(peerId)?.next ?? 0) >= this.#log.firstIndex;
+    const others = this.#replica.region.peers.filter(({ peerId, role }) => role === 'voter' && peerId !== id);
+    const inReach = others.filter(({ peerId }) => isInReach(peerId));
+    const candidates = inReach.length > 0 ? inReach : others;
+    const any = candidates[this.#host.randomBelow(Math.max(1, candidates.length))];
+    const to = candidates.find(({ storeId }) => storeId === preferred) ?? any;
+    if (to !== undefined) this.#handOver(to.peerId).catch(() => {});
+  }
+
+  /** Gives observers a limited time to persist what exists only in the leader's memory, such as pessimistic locks. */
+  async prepareHandover(): Promise<void> {
+    const saved = this.#host.observers.flatMap((observer) => observer.beforeHandover?.(this.#replica) ?? []);
+    if (saved.length > 0) await Promise.race([Promise.allSettled(saved), this.#host.pause(HANDOVER_MS)]);
+  }
+
+  async #handOver(to: PeerId): Promise<void> {
+    await this.prepareHandover();
+    if (!this.#replica.isLeader) throw this.#replica.errors.notLeader();
+    this.#replica.stir();
+    this.lease.handOver();
+    this.#node.transferLeader(to);
+    this.#host.wake(this.#replica);
+  }
+}

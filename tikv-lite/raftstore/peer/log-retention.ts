@@ -1,0 +1,48 @@
+/** Decides which Raft log entries of one peer may be dropped from memory and truncated on disk. */
+
+import type { EntryId, RawNode } from '../../../raft/index.ts';
+import type { RegionLog } from '../log/region-log.ts';
+import { unneededIndex } from '../log-trimming.ts';
+import { type MergeState, preparedFrom } from '../merging.ts';
+
+export interface RetainingReplica {
+  readonly appliedIndex: number;
+  readonly merging: { readonly state: MergeState | undefined };
+  readonly proposals: { readonly stoppingFrom: number | undefined };
+}
+
+export class LogRetention {
+  readonly #replica: RetainingReplica;
+  readonly #node: RawNode;
+  readonly #log: RegionLog;
+
+  constructor(replica: RetainingReplica, node: RawNode, log: RegionLog) {
+    this.#replica = replica;
+    this.#node = node;
+    this.#log = log;
+  }
+
+  get cachedBytes(): number {
+    return this.#log.cachedBytes;
+  }
+
+  get lastEntry(): EntryId {
+    const { lastIndex: index } = this.#log;
+    return { index, term: this.#log.termAt(index) ?? 0 };
+  }
+
+  /** Drops from memory the entries that no follower needs, or all that are applied. */
+  release(which: 'unneeded' | 'applied'): void {
+    const { appliedIndex, merging, proposals } = this.#replica;
+    // Entries after this index may have to be sent with CommitMerge.
+    const mergeFrom = merging.state?.minIndex ?? proposals.stoppingFrom ?? preparedFrom(this.#log, appliedIndex);
+    // During a log write Raft's applied index lags behind the peer's, and Raft may still read the entries between them.
+    const limit = Math.min(this.#node.applied, mergeFrom ?? appliedIndex);
+    this.#log.release(which === 'applied' ? limit : Math.min(limit, unneededIndex(this.#node, this.#log)));
+  }
+
+  /** Returns the last index that is needed neither in memory nor for a replay from a checkpoint at `index`. */
+  truncatableTo(index: number): number {
+    return Math.min(index, this.#log.firstIndex - 1);
+  }
+}

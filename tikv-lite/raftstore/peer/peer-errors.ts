@@ -1,0 +1,42 @@
+/** Builds the region errors of one peer, with the details that a client needs to find the right peer. */
+
+import type { KeyRange, RegionId } from '../../../base/index.ts';
+import type { PeerDescriptor, Region } from '../../../pd/index.ts';
+import { RegionError, type RegionErrorDetails, type RegionErrorKind } from '../region-kv.ts';
+import type { PeerRegion } from './peer-region.ts';
+
+export interface FailingReplica {
+  readonly regionId: RegionId;
+  readonly published: PeerRegion;
+  readonly leader: PeerDescriptor | undefined;
+}
+
+export class PeerErrors {
+  readonly #replica: FailingReplica;
+  readonly #store: { regionsIn(range: KeyRange): readonly Region[] };
+
+  constructor(replica: FailingReplica, store: { regionsIn(range: KeyRange): readonly Region[] }) {
+    this.#replica = replica;
+    this.#store = store;
+  }
+
+  notLeader(): RegionError {
+    return this.refuse('not-leader', 'this replica does not lead', { leader: this.#replica.leader });
+  }
+
+  proposalInMergingMode(): RegionError {
+    return this.refuse('proposal-in-merging-mode', 'the region is about to become part of its neighbour');
+  }
+
+  epochNotMatch(): RegionError {
+    const { region, formerRange } = this.#replica.published;
+    const others = this.#store.regionsIn(formerRange).filter(({ regionId }) => regionId !== region.regionId);
+    return this.refuse('epoch-not-match', 'the region changed while the proposal was under way', {
+      currentRegions: [region, ...others],
+    });
+  }
+
+  refuse(kind: RegionErrorKind, message: string, details: RegionErrorDetails = {}): RegionError {
+    return new RegionError(kind, this.#replica.regionId, message, details);
+  }
+}

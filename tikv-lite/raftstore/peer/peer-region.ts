@@ -1,0 +1,83 @@
+/** The region as one peer has published it: its range and its members. The applier may already be ahead of this. */
+
+import type { KeyRange, PeerId } from '../../../base/index.ts';
+import type { PeerDescriptor, Region } from '../../../pd/index.ts';
+import { userRangeOf } from '../region-keys.ts';
+import { PeerCache } from './peer-cache.ts';
+
+export class PeerRegion {
+  /** The addresses of senders that are not members. */
+  readonly cache = new PeerCache();
+  #own: PeerDescriptor;
+  #region: Region;
+  #userRange: KeyRange;
+  #formerRange: KeyRange;
+  #isSoleVoter = false;
+  #isAlone = false;
+
+  constructor(own: PeerDescriptor, region: Region) {
+    this.#own = own;
+    this.#region = region;
+    this.#formerRange = region.range;
+    this.#userRange = userRangeOf(region.range);
+    this.#noteMembers();
+  }
+
+  get own(): PeerDescriptor {
+    return this.#own;
+  }
+
+  get region(): Region {
+    return this.#region;
+  }
+
+  get userRange(): KeyRange {
+    return this.#userRange;
+  }
+
+  /** The range before its last change. */
+  get formerRange(): KeyRange {
+    return this.#formerRange;
+  }
+
+  /** A sole voter commits by itself, and its lease never ends. */
+  get isSoleVoter(): boolean {
+    return this.#isSoleVoter;
+  }
+
+  /** The region has no other member, not even a learner. */
+  get isAlone(): boolean {
+    return this.#isAlone;
+  }
+
+  member(id: number): PeerDescriptor | undefined {
+    return this.#region.peers.find(({ peerId }) => peerId === id);
+  }
+
+  /** Returns the member or the cached sender with this id. */
+  describe(id: number): PeerDescriptor | undefined {
+    return this.member(id) ?? this.cache.find(id as PeerId);
+  }
+
+  replace(region: Region): { readonly isResized: boolean; readonly hasNewMembers: boolean } {
+    const { range } = this.#region;
+    const hasNewMembers = region.peers.some(({ peerId }) => this.member(peerId) === undefined);
+    const isResized = region.range.start !== range.start || region.range.end !== range.end;
+    if (isResized) {
+      this.#formerRange = range;
+      this.#userRange = userRangeOf(region.range);
+    }
+    this.#region = region;
+    this.#noteMembers();
+    return { isResized, hasNewMembers };
+  }
+
+  #noteMembers(): void {
+    const { peers } = this.#region;
+    const voters = peers.filter(({ role }) => role !== 'learner');
+    this.#own = this.member(this.#own.peerId) ?? this.#own;
+    this.#isSoleVoter = voters.length === 1 && voters[0]?.peerId === this.#own.peerId;
+    this.#isAlone = this.#isSoleVoter && peers.length === 1;
+    this.cache.forget(peers);
+  }
+}

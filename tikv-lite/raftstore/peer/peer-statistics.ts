@@ -1,0 +1,80 @@
+/** What one peer measures for PD and for the split checker: traffic, the keys under load, and the health of its followers. */
+
+import type { Key, PeerId, StoreId } from '../../../base/index.ts';
+import type { Region } from '../../../pd/index.ts';
+import type { RawNode } from '../../../raft/index.ts';
+import { DOWN_AFTER_MS } from '../limits.ts';
+import { LoadSampler } from '../load-sampler.ts';
+import type { RegionLog } from '../log/region-log.ts';
+import type { RegionReport } from '../region-kv.ts';
+import { FlowMeter, FollowerMeter, type FollowerView } from './region-report.ts';
+
+export interface MeasuredReplica {
+  readonly peerId: PeerId;
+  readonly region: Region;
+  readonly sleep: { readonly isAsleep: boolean };
+}
+
+export interface StatisticsHost {
+  monotonicMs(): number;
+  silenceOf(storeId: StoreId): number;
+}
+
+export class PeerStatistics {
+  readonly flow = new FlowMeter();
+  readonly load = new LoadSampler();
+  readonly #followers = new FollowerMeter();
+  readonly #replica: MeasuredReplica;
+  readonly #host: StatisticsHost;
+  readonly #node: RawNode;
+  readonly #log: RegionLog;
+
+  constructor(replica: MeasuredReplica, host: StatisticsHost, node: RawNode, log: RegionLog) {
+    this.#replica = replica;
+    this.#host = host;
+    this.#node = node;
+    this.#log = log;
+  }
+
+  noteRead(from: Key, keys: number, bytes: number, isRaw: boolean): void {
+    this.flow.noteRead(keys, bytes);
+    this.load.note(from, isRaw);
+  }
+
+  rangeChanged(): void {
+    this.flow.forgetSize();
+    this.load.reset();
+  }
+
+  heardFrom(follower: PeerId): void {
+    this.#followers.heard(follower, this.#host.monotonicMs());
+  }
+
+  /** Returns true, once, when a follower that was reported as down or pending is healthy again. */
+  hasRecovered(follower: PeerId): boolean {
+    return this.#followers.isAnybodyAiling && this.#followers.hasRecovered(follower, this.#followerView());
+  }
+
+  forgetFollowers(): void {
+    this.#followers.clear();
+  }
+
+  report(): RegionReport {
+    const health = this.#replica.sleep.isAsleep
+      ? { downPeers: this.#peersOnSilentStores(), pendingPeers: [] }
+      : this.#followers.report(this.#replica.region.peers, this.#followerView());
+    return { ...health, ...this.flow.take() };
+  }
+
+  /** A hibernating leader receives nothing from its followers, but the store monitors their stores. */
+  #peersOnSilentStores(): RegionReport['downPeers'] {
+    return this.#replica.region.peers
+      .filter(({ peerId }) => peerId !== this.#replica.peerId)
+      .map((peer) => ({ peer, downMs: this.#host.silenceOf(peer.storeId) }))
+      .filter(({ downMs }) => downMs >= DOWN_AFTER_MS);
+  }
+
+  #followerView(): FollowerView {
+    return { ...this.#node.status(), firstIndex: this.#log.firstIndex, nowMs: this.#host.monotonicMs() };
+  }
+}

@@ -1,0 +1,183 @@
+/**
+ * Drives the Raft state machine of one peer: ticks and messages go in, and each `Ready` comes out. It filters what Raft must not see,
+ * and passes read states and role changes on to the other parts of the peer.
+ */
+
+import type { PeerId, StoreId } from '../../../base/index.ts';
+import type { EntryId, HardState, Message, RawNode, Ready } from '../../../raft/index.ts';
+import { ALIVE_MS, ELECTION_TICKS, LEASE_MS } from '../limits.ts';
+import type { RegionAdmin, RegionObserver } from '../region-kv.ts';
+import { ElectionClock } from './election-clock.ts';
+import { LEASE_ROUND, type LeaderLease } from './leader-lease.ts';
+import type { PeerRegion } from './peer-region.ts';
+import type { PeerSleep } from './peer-sleep.ts';
+import type { PeerStatistics } from './peer-statistics.ts';
+import { bringsEntries, isFromLeader, isHeartbeat } from './raft-messages.ts';
+import type { ReadIndex, ReadingReplica } from './read-index.ts';
+
+export interface DrivenReplica extends RegionAdmin {
+  readonly published: PeerRegion;
+  readonly isRemoved: boolean;
+  readonly sleep: PeerSleep;
+  readonly forceLeader: { isLost(peerId: number): boolean };
+  readonly statistics: Pick<PeerStatistics, 'heardFrom' | 'hasRecovered'>;
+  stir(): void;
+}
+
+export interface RaftDriverHost<R> {
+  readonly observers: readonly RegionObserver[];
+  wake(replica: R): void;
+  monotonicMs(): number;
+  attentiveMs(): number;
+  silenceOf(storeId: StoreId): number;
+  randomBelow(bound: number): number;
+}
+
+export interface RaftDriverParts {
+  readonly node: RawNode;
+  readonly lease: LeaderLease;
+  readonly readIndex: Pick<ReadIndex<ReadingReplica>, 'tick' | 'asked' | 'confirmed'>;
+  /** The peer has not existed before, so it cannot have granted a lease. */
+  readonly isNewborn: boolean;
+  readonly steppedDown: () => void;
+}
+
+export class RaftDriver<R extends DrivenReplica> {
+  readonly #replica: R;
+  readonly #host: RaftDriverHost<R>;
+  readonly #parts: RaftDriverParts;
+  readonly #node: RawNode;
+  readonly #elections: ElectionClock;
+  /** A lease that this peer granted before a restart may last until then, so it does not vote earlier. */
+  readonly #votesFromMs: number;
+  /** A change of only the commit index is not worth a log write; it goes with the next one. */
+  #unwrittenHardState: HardState | undefined;
+
+  constructor(replica: R, host: RaftDriverHost<R>, parts: RaftDriverParts) {
+    this.#replica = replica;
+    this.#host = host;
+    this.#parts = parts;
+    this.#node = parts.node;
+    this.#votesFromMs = parts.isNewborn ? 0 : host.monotonicMs() + LEASE_MS;
+    this.#elections = new ElectionClock(host.attentiveMs(), (bound) => host.randomBelow(bound));
+  }
+
+  /** A hibernating peer needs no ticks, nor does the leader of a region without other members. */
+  get needsTicks(): boolean {
+    const { isRemoved, sleep, published } = this.#replica;
+    return !isRemoved && !sleep.isAsleep && !(published.isAlone && this.#node.isLeader && !this.#replica.isMerging);
+  }
+
+  tick(): void {
+    const { sleep, published } = this.#replica;
+    const { lease, readIndex } = this.#parts;
+    sleep.noteTick();
+    readIndex.tick();
+    if (this.#replica.isInstalling) {
+      this.#node.tickQuiesced();
+      return;
+    }
+    if (sleep.skipsTick && this.#replica.hasLease) return;
+    if (this.#node.isLeader && !published.isSoleVoter) lease.tick();
+    for (let due = this.#dueTicks(); due > 0; due--) this.#node.tick();
+    if (this.#elections.asksAgain(this.#node.isPreCandidate)) this.#node.campaign();
+    if (lease.isHandedOver && this.#node.leadTransferee === 0) this.#node.standAgain();
+  }
+
+  /** The leader's store has been silent for an election timeout while this peer hibernated. That time counts towards an election. */
+  noteSilence(): void {
+    for (let i = 0; i < ELECTION_TICKS; i++) this.#node.tickQuiesced();
+    this.#replica.stir();
+  }
+
+  step(message: Message): void {
+    const replica = this.#replica;
+    const node = this.#node;
+    if (message.type === 'MsgVote' || message.type === 'MsgPreVote') {
+      if (this.#host.monotonicMs() < this.#votesFromMs) return;
+      // Raft decides by its ticks whether the leader has been silent for long enough.
+      if (!node.isLeader) for (let due = this.#dueTicks(); due > 0; due--) node.tickQuiesced();
+    }
+    if (replica.forceLeader.isLost(message.from)) return;
+    if (bringsEntries(message) && (replica.isInstalling || node.hasPendingSnapshot)) return;
+    if (!isHeartbeat(message) || message.term > node.term) replica.stir();
+    const from = message.from as PeerId;
+    if (node.isLeader) replica.statistics.heardFrom(from);
+    if (message.type === 'MsgReadIndex') this.#parts.readIndex.asked(message);
+    else node.step(message);
+    if (replica.statistics.hasRecovered(from))
+      for (const observer of this.#host.observers) observer.recovered?.(replica);
+    if (message.from !== node.lead) return;
+    replica.sleep.heardLeader();
+    if (message.term === node.term && isFromLeader(message)) this.#elections.heardLeader(this.#host.attentiveMs());
+  }
+
+  get hasReady(): boolean {
+    return this.#node.hasReady();
+  }
+
+  /** Begins a round. `finish` must follow once its work is done. */
+  ready(): Ready {
+    const { lease, readIndex, steppedDown } = this.#parts;
+    const ready = this.#node.ready();
+    if (ready.hardState !== undefined) this.#unwrittenHardState = ready.hardState;
+    for (const { requestContext, index } of ready.readStates) {
+      if (requestContext[0] === LEASE_ROUND) lease.confirmed(requestContext, this.#replica.appliedIndex);
+      else readIndex.confirmed(requestContext, index);
+    }
+    if (ready.softState?.raftState === 'StateLeader') lease.elected();
+    else if (ready.softState !== undefined) steppedDown();
+    return ready;
+  }
+
+  finish(): void {
+    this.#node.advance();
+  }
+
+  /** Returns the hard state that has not been written yet, if there is one. */
+  takeHardState(): HardState | undefined {
+    const hardState = this.#unwrittenHardState;
+    this.#unwrittenHardState = undefined;
+    return hardState;
+  }
+
+  get hasUnsentCommit(): boolean {
+    return !this.#replica.isRemoved && this.#node.hasUnsentCommit;
+  }
+
+  announceCommit(): void {
+    this.#node.announceCommit();
+  }
+
+  /** A former member has applied this entry, so it is committed. */
+  learnCommitted(id: EntryId): void {
+    if (!this.#replica.isInstalling && this.#node.learnCommitted(id)) this.#host.wake(this.#replica);
+  }
+
+  /** Starts an election without waiting for the timeout. */
+  campaign(): void {
+    this.#node.campaign();
+  }
+
+  /** Starts an election for a region that was just split off one that this store leads, when no other peer will compete yet. */
+  campaignAfterSplit(): void {
+    this.#node.stand();
+  }
+
+  /** Sends heartbeats now. */
+  ping(): void {
+    this.#node.ping();
+  }
+
+  reportSnapshot(to: PeerId, outcome: 'finished' | 'failed'): void {
+    this.#node.reportSnapshot(to, outcome);
+  }
+
+  /** A leader gets one tick however late it is, because it also reads the replies of its followers late. */
+  #dueTicks(): number {
+    if (this.#node.isLeader) return 1;
+    const { leader } = this.#replica;
+    const silentMs = leader && this.#host.silenceOf(leader.storeId);
+    return this.#elections.dueTicks(this.#host.attentiveMs(), silentMs !== undefined && silentMs < ALIVE_MS);
+  }
+}

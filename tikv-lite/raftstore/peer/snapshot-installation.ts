@@ -1,0 +1,57 @@
+/** The state of a peer between the moment a snapshot replaces its log and the moment the engine holds the data of that snapshot. */
+
+import type { Message } from '../../../raft/index.ts';
+import type { RegionCheckpoint } from '../checkpoint.ts';
+
+export interface InstallationParts {
+  readonly applier: { jump(snapshot: RegionCheckpoint): void };
+  readonly readIndex: { applied(): void };
+}
+
+export class SnapshotInstallation {
+  readonly #parts: InstallationParts;
+  #isActive = false;
+  #count = 0;
+  #version: number;
+  #heldMessages: readonly Message[] = [];
+
+  constructor(parts: InstallationParts, version: number) {
+    this.#parts = parts;
+    this.#version = version;
+  }
+
+  get isActive(): boolean {
+    return this.#isActive;
+  }
+
+  /** The number of installations that have begun. */
+  get count(): number {
+    return this.#count;
+  }
+
+  /** The epoch version of the last snapshot. A merge may be rolled back only with evidence that this can provide (see `Witness`). */
+  get version(): number {
+    return this.#version;
+  }
+
+  begin(snapshot: RegionCheckpoint): void {
+    this.#isActive = true;
+    this.#count++;
+    this.#version = snapshot.region.epoch.version;
+    this.#parts.applier.jump(snapshot);
+  }
+
+  /** Holds back the replies that acknowledge the snapshot. */
+  hold(messages: readonly Message[]): void {
+    this.#heldMessages = messages;
+  }
+
+  /** Returns the replies that were held back. */
+  end(): readonly Message[] {
+    const held = this.#heldMessages;
+    this.#heldMessages = [];
+    this.#isActive = false;
+    this.#parts.readIndex.applied();
+    return held;
+  }
+}
