@@ -20,10 +20,10 @@ export {
   invertBytes,
   skipBytes,
 } from './codec/memcomparable.ts';
+export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
-export { readUvarint, uvarintLength, writeUvarint } from './codec/varint.ts';
 export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
 export { parseDuration } from './duration.ts';
 export type {

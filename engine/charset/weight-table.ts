@@ -7,7 +7,7 @@
  * previous run. Code points outside all runs get weights computed by the collation's rule.
  */
 
-import { partitionPoint, ByteReader } from '../../base/index.ts';
+import { ByteReader, partitionPoint } from '../../base/index.ts';
 
 /** The weights of one code point. Ignorable characters have none. */
 export type Weights = readonly number[];

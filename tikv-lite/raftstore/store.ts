@@ -7,19 +7,45 @@
  * inside the engine needs to be trusted.
  */
 
-import { assert, defined, type Env, type Key, type KeyRange, type Logger, MIN_KEY, pause, type RegionId, type StoreId, type Tracer } from '../../base/index.ts';
+import {
+  assert,
+  defined,
+  type Env,
+  type Key,
+  type KeyRange,
+  type Logger,
+  MIN_KEY,
+  pause,
+  type RegionId,
+  type StoreId,
+  type Tracer,
+} from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { EntryId, Message, Snapshot } from '../../raft/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { RegionCheckpoint } from './checkpoint.ts';
-import { type CompletedCheckpoint, captureReplicas, completeCheckpoint, isFresh, nameOfCheckpoint } from './checkpoint-scope.ts';
+import {
+  type CompletedCheckpoint,
+  captureReplicas,
+  completeCheckpoint,
+  isFresh,
+  nameOfCheckpoint,
+} from './checkpoint-scope.ts';
 import { Checkpointer, type CheckpointHost, type GroupPart } from './checkpointer.ts';
 import { clearRegionData } from './clear-data.ts';
 import type { RegionCommand } from './command-codec.ts';
 import { makesRoom } from './disk-space.ts';
 import { FlowControl, type ProposalLoad, type Refusal } from './flow-control.ts';
 import { IdleCheckpoint } from './idle-checkpoint.ts';
-import { MAX_ENTRY_BYTES, MAX_HELD_MESSAGES, MAX_LOG_SEGMENTS, MAX_LONE_ENTRY_BYTES, PASS_ON_TICKS, SNAPSHOT_BYTES_PER_SECOND, TICK_MS } from './limits.ts';
+import {
+  MAX_ENTRY_BYTES,
+  MAX_HELD_MESSAGES,
+  MAX_LOG_SEGMENTS,
+  MAX_LONE_ENTRY_BYTES,
+  PASS_ON_TICKS,
+  SNAPSHOT_BYTES_PER_SECOND,
+  TICK_MS,
+} from './limits.ts';
 import type { LogItem } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { hasPassed, sameEpoch } from './merging.ts';

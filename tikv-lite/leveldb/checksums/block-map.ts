@@ -6,7 +6,16 @@
  */
 
 import { viewOf } from '../../../base/index.ts';
-import { KEY_SUFFIX_BYTES, type Block, blockOf, entriesOf, FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents } from '../sstable/sstable.ts';
+import {
+  type Block,
+  blockOf,
+  entriesOf,
+  FOOTER_BYTES,
+  footerOf,
+  KEY_SUFFIX_BYTES,
+  TRAILER_BYTES,
+  verifiedContents,
+} from '../sstable/sstable.ts';
 import { TableIndex } from '../sstable/table-index.ts';
 
 const SPARSE_STRIDE = 8;

@@ -2,10 +2,10 @@
 
 import { type DiskFile, partitionPoint, viewOf } from '../../../base/index.ts';
 import { giveBackMemory, takeMemory } from '../../kv/buffer-pool.ts';
-import { FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents, entriesEnd } from '../sstable/sstable.ts';
+import { entriesEnd, FOOTER_BYTES, footerOf, TRAILER_BYTES, verifiedContents } from '../sstable/sstable.ts';
+import { TableIndex } from '../sstable/table-index.ts';
 import { COPY_SLACK, type Segment, SegmentBuilder } from './segment.ts';
 import type { Segments, Shelf } from './segment-cache.ts';
-import { TableIndex } from '../sstable/table-index.ts';
 
 /** Read at once. */
 const CHUNK_BYTES = 512 << 10;

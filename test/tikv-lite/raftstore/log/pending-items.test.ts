@@ -10,11 +10,13 @@ test('a hard state is taken when the group is put together, once, and after what
   let hardState: HardState | undefined = { term: 5, vote: 0, commit: 5 };
   const owner = {
     regionId,
-    raft: { takeHardState(): HardState | undefined {
-      const taken = hardState;
-      hardState = undefined;
-      return taken;
-    } },
+    raft: {
+      takeHardState(): HardState | undefined {
+        const taken = hardState;
+        hardState = undefined;
+        return taken;
+      },
+    },
   };
   assert.ok(pending.isEmpty);
   pending.remember(owner);
