@@ -1,7 +1,6 @@
 /**
- * Bound, typed expressions: what the planner builds and `compile.ts` turns into closures over batches.
- * Every node carries its result type; conversions are explicit nodes (`call` of a cast), put there by
- * `resolveFunction`, so evaluation never guesses.
+ * The tree of bound, typed expressions that the planner builds and `compile.ts` compiles. Every node carries its result
+ * type. `resolveFunction` inserts conversions as explicit cast nodes, so evaluation never has to infer a type.
  */
 
 import type { Datum } from '../types/datum.ts';
@@ -9,10 +8,9 @@ import type { FieldType } from '../types/field-type.ts';
 
 export type Expression = ColumnExpression | ConstantExpression | ParameterExpression | CallExpression;
 
-/** Column `index` of the input batch. */
 /**
- * How strongly a character expression insists on its collation, MySQL's COERCIBILITY(): 0 explicit COLLATE, 1 no
- * collation, 2 columns and variables, 3 system constants, 4 literals, 5 numbers, 6 NULL. The lower one wins.
+ * MySQL's COERCIBILITY(): 0 for an explicit COLLATE, 1 for no collation, 2 for columns and variables, 3 for system
+ * constants, 4 for literals, 5 for numbers and 6 for NULL. The collation with the lower value wins.
  */
 export type Coercibility = 0 | 1 | 2 | 3 | 4 | 5 | 6;
 
@@ -22,11 +20,11 @@ export interface ColumnExpression {
   readonly type: FieldType;
   /** For messages and EXPLAIN, e.g. `db.t.c`. */
   readonly name: string;
-  /** The truth of EXISTS, IN or ANY: a JSON boolean, where a column of integers is a number. */
+  /** Whether the column is the result of EXISTS, IN or ANY, which converts to a JSON boolean instead of a number. */
   readonly isPredicate?: boolean | undefined;
-  /** Absent: that of a column (see `coercibilityOf`). A subquery's is that of its expression. */
+  /** Defaults to that of a column (see `coercibilityOf`). A subquery has the coercibility of its expression. */
   readonly coercibility?: Coercibility | undefined;
-  /** How messages of errors name it, e.g. `db`.`t`.`c`. */
+  /** The quoted name for error messages, such as `db`.`t`.`c`. */
   readonly source?: string | undefined;
 }
 
@@ -36,22 +34,22 @@ export interface ConstantExpression {
   readonly type: FieldType;
   /** x'41', 0x41, b'01': a byte string that is an unsigned integer in numeric context. */
   readonly isHexLiteral?: boolean | undefined;
-  /** One of b'…': a signed number beside numbers, where X'…' is an unsigned one. */
+  /** Whether this is a b'…' literal, which is signed in arithmetic, whereas X'…' is unsigned. */
   readonly isBitLiteral?: boolean | undefined;
-  /** The value was meant to be text of this type, but its bytes are none: columns of text refuse it. */
+  /** Set if the literal was meant as a string of this type but has invalid bytes. Character columns reject it. */
   readonly meantAs?: FieldType | undefined;
   /** TRUE and FALSE: integers that become JSON booleans. */
   readonly isBooleanLiteral?: boolean | undefined;
-  /** Absent: that of a literal (see `coercibilityOf`). */
+  /** Defaults to that of a literal (see `coercibilityOf`). */
   readonly coercibility?: Coercibility | undefined;
 }
 
-/** A value that changes from execution to execution: `?` markers and literals taken out by the plan cache. */
+/** A value that changes between executions: a `?` placeholder, or a literal that the plan cache has parameterized. */
 export interface ParameterExpression {
   readonly kind: 'parameter';
   readonly index: number;
   readonly type: FieldType;
-  /** A `?`, whose type came with its value, or a subquery; absent for a literal. */
+  /** 'marker' for a `?` placeholder, whose type comes from its value. Absent for a parameterized literal. */
   readonly origin?: 'marker' | 'subquery' | undefined;
   /** See `ColumnExpression`. */
   readonly isPredicate?: boolean | undefined;
@@ -61,7 +59,10 @@ export interface ParameterExpression {
 /** A scalar function or operator, named as in the function registry (`registry.ts`): '+', 'concat', 'if', 'case', 'cast', 'in' … */
 export interface CallExpression {
   readonly kind: 'call';
-  /** For the planner: that argument, which is over these columns, has its elements in the hidden columns at `offsets`. */
+  /**
+   * For the planner: the elements of the argument at `argument`, which reads the columns `uids`, are indexed in the
+   * hidden columns at `offsets`.
+   */
   readonly indexed?: {
     readonly argument: number;
     readonly offsets: readonly number[];
@@ -70,11 +71,13 @@ export interface CallExpression {
   readonly name: string;
   readonly args: readonly Expression[];
   readonly type: FieldType;
-  /** Of string results; set by `resolveFunction`. */
+  /** The coercibility of a string result, set by `resolveFunction`. */
   readonly coercibility?: Coercibility | undefined;
 }
 
-/** Of an AND or an OR however it is nested; anything else is its only operand. */
+/**
+ * Flattens nested calls of `name`, such as AND or OR, into their operands. Any other expression is a single operand.
+ */
 export function operandsOf(name: string, expression: Expression, into: Expression[] = []): Expression[] {
   if (expression.kind !== 'call' || expression.name !== name) into.push(expression);
   else for (const arg of expression.args) operandsOf(name, arg, into);

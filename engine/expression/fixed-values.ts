@@ -1,4 +1,7 @@
-/** Operands that are the same for all rows, of which one condition may have many thousands. */
+/**
+ * Cheap compilation of long lists of operands that are the same for all rows, such as an IN list with thousands of
+ * values.
+ */
 
 import type { Datum } from '../types/datum.ts';
 import { type CompiledNode, NO_ROW } from './compiled-node.ts';
@@ -14,12 +17,12 @@ export function isSameForAllRows(value: Expression): boolean {
 }
 
 export interface FixedValues {
-  /** None of them can warn or throw. */
+  /** Whether none of the values can warn or throw. */
   readonly quiet: boolean;
   readonly valuesIn: (context: EvaluationContext) => Datum[];
 }
 
-/** What computes nothing gets no closures: they would take longer to make than all else. */
+/** Constants and parameters are read directly, because creating a closure for each would dominate the cost. */
 export function compileFixed(values: readonly Expression[], compile: Compile): FixedValues {
   const compiled = values.map((value) => (value.kind === 'call' ? compile(value) : undefined));
   return {

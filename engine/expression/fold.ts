@@ -9,8 +9,8 @@ import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
 
 /**
- * Replaces constant sub-trees by their values. Parameters are not constants: their values change between executions.
- * A sub-tree whose evaluation warns or throws stays as it is, so that the message appears when (and if) a row needs it.
+ * Replaces constant subtrees with their values. Parameters are not folded, because they change between executions. A
+ * subtree that warns or throws is kept, so that the message appears only if a row evaluates it.
  */
 export function foldConstants(expression: Expression, context: EvaluationContext): Expression {
   if (expression.kind !== 'call') return expression;
@@ -38,13 +38,16 @@ export function foldConstants(expression: Expression, context: EvaluationContext
   }
 }
 
-/** A cast to an integer refuses such a value of a function, but not the same literal. */
+/**
+ * Returns whether folding would hide an error: a cast to an integer rejects an out-of-range function result, but clamps
+ * the same literal.
+ */
 function overflowsCast({ name, type }: CallExpression, arg: Expression): boolean {
   const isReal = arg.kind === 'constant' && arg.type.class === 'real';
   return isReal && type.class === 'int' && name.startsWith('cast') && isBeyondBigint(arg.value as number);
 }
 
-/** The same string as a literal would raise a warning. */
+/** Returns whether folding would add a warning, because the same string as a literal converts with one. */
 function isQuietCast({ name, type }: CallExpression, arg: Expression): boolean {
   return name.startsWith('cast') && type.class === 'real' && arg.type.class === 'string' && convertsQuietly(arg);
 }

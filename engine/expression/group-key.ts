@@ -1,6 +1,6 @@
 /**
- * Keys under which equal values (in the sense of `=` of their type) meet in a Map: GROUP BY, DISTINCT, hash joins, IN.
- * A key is a number, bigint or string; keys of different types are never mixed in one map.
+ * Hash keys for GROUP BY, DISTINCT, hash joins and IN. Two values get the same key exactly if they are equal under `=`
+ * for their type. A key is a number, bigint or string, and one map never mixes keys of different SQL types.
  */
 
 import type { Collation } from '../charset/collation.ts';
@@ -14,7 +14,7 @@ import { binaryStringOf } from './text/binary-string.ts';
 
 export type GroupKey = number | bigint | string;
 
-/** The key function of non-null values of a type. */
+/** Returns the key function for non-null values of a type. */
 export function groupKeyOf(type: FieldType): (value: Datum) => GroupKey {
   switch (type.class) {
     case 'real':
@@ -37,18 +37,18 @@ export function groupKeyOf(type: FieldType): (value: Datum) => GroupKey {
   }
 }
 
-/** Whole seconds as a number; date and microseconds together would leave the safe integers. */
+/** Only whole seconds become a number, because a date with microseconds would exceed the safe integer range. */
 function datetimeKey(value: DateTime): GroupKey {
   const { date, micros } = value;
   return micros % 1_000_000 === 0 ? date * 86_400 + micros / 1_000_000 : `${date}.${micros}`;
 }
 
-/** Entries of the memory below. When it is full and was seldom of use, it is given up. */
+/** The capacity of the key cache in `textKey`. After this many misses, a cache with a low hit rate is bypassed. */
 const REMEMBERED_TEXTS = 16_384;
-/** No statement is charged for it. */
+/** Longer strings are not cached, because the cache is not charged to any statement. */
 const MAX_REMEMBERED_LENGTH = 128;
 
-/** ASCII text is cheap; keys of other texts that come again and again are remembered, until texts hardly repeat. */
+/** Keys of ASCII strings are cheap to compute. Keys of other strings are cached for as long as values repeat. */
 function textKey(collation: Collation): (value: Datum) => GroupKey {
   const known = new Map<string, string>();
   let misses = 0;
@@ -78,7 +78,7 @@ function decimalKey(value: Decimal): GroupKey {
   return scale === 0 ? coefficient : `${coefficient}e${scale}`;
 }
 
-/** One string for several key parts, NULL included; equal rows give equal strings and only they. */
+/** Combines key parts, including NULLs, into one string. Two rows get the same string exactly if they are equal. */
 export function compositeKey(parts: readonly (GroupKey | null)[]): string {
   let key = '';
   for (const part of parts) {

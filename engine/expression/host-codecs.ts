@@ -1,27 +1,30 @@
-/** Ciphers and compression: the host provides them, since pure code has neither. */
+/**
+ * The interface for encryption and compression. The host implements it, because this layer must not import Node's
+ * modules.
+ */
 
 export type KeyDerivation =
   | { readonly kind: 'hkdf'; readonly salt: Uint8Array; readonly info: Uint8Array }
   | { readonly kind: 'pbkdf2_hmac'; readonly salt: Uint8Array; readonly iterations: number };
 
 export interface CipherRequest {
-  /** `aes-128-ecb` and its kin, as block_encryption_mode names them. */
+  /** A value of block_encryption_mode, such as `aes-128-ecb`. */
   readonly mode: string;
   readonly key: Uint8Array;
-  /** Absent for ECB. */
+  /** The initialization vector, which ECB does not use. */
   readonly vector: Uint8Array | undefined;
 }
 
 export interface HostCodecs {
   encrypt(request: CipherRequest, bytes: Uint8Array): Uint8Array;
-  /** Undefined when the bytes were not encrypted with this key. */
+  /** Returns undefined if decryption fails. */
   decrypt(request: CipherRequest, bytes: Uint8Array): Uint8Array | undefined;
-  /** A key of `length` bytes, by HMAC with SHA-512. */
+  /** Derives a key of `length` bytes with HMAC-SHA-512. */
   deriveKey(secret: Uint8Array, length: number, derivation: KeyDerivation): Uint8Array;
-  /** zlib's format. */
+  /** Compresses in zlib format. */
   deflate(bytes: Uint8Array): Uint8Array;
-  /** Undefined for what is no such format or holds more than `maxLength` bytes. */
+  /** Returns undefined if the input is invalid or expands to more than `maxLength` bytes. */
   inflate(bytes: Uint8Array, maxLength: number): Uint8Array | undefined;
-  /** UUID_SHORT(): larger than all before, and than those of other hosts that started earlier. */
+  /** UUID_SHORT(). Each value is larger than all earlier ones, and than those of hosts that started earlier. */
   nextShortId(currentMicros: number): bigint;
 }

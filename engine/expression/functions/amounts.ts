@@ -1,11 +1,11 @@
-/** FORMAT_BYTES and FORMAT_PICO_TIME: amounts in the unit that suits them. */
+/** FORMAT_BYTES and FORMAT_PICO_TIME, which format an amount in a readable unit. */
 
 import type { FunctionDefinition } from '../definition.ts';
 import { IMMUTABLE } from '../function-traits.ts';
 import { stringType } from '../result-types.ts';
 import { scalar } from '../scalar.ts';
 
-/** A unit and how many of the smallest ones it holds. */
+/** The name of a unit and its size in the smallest unit. */
 type Unit = readonly [string, number];
 
 const BYTES: readonly Unit[] = [

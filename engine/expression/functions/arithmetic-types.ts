@@ -1,4 +1,4 @@
-/** Result types of the arithmetic operators (MySQL's Item_num_op and its kin). */
+/** Result type inference for the arithmetic operators, following MySQL's Item_num_op and related classes. */
 
 import type { FieldType } from '../../types/field-type.ts';
 import type { Expression } from '../expression.ts';
@@ -9,7 +9,10 @@ export type NumericClass = 'int' | 'real' | 'decimal';
 const DATE_SUMS = new Set(['date_add', 'date_sub', 'adddate', 'subdate']);
 const TIME_SUMS = new Set(['addtime', 'subtime']);
 
-/** '2020-02-29' + INTERVAL 1 DAY: a text that is a date all the same where a time is wanted. */
+/**
+ * Returns true for a sum like '2020-02-29' + INTERVAL 1 DAY. It has a string type, but acts as a date in a temporal
+ * context.
+ */
 export function isDateSum(expression: Expression): boolean {
   return expression.kind === 'call' && DATE_SUMS.has(expression.name) && expression.type.class === 'string';
 }
@@ -19,12 +22,12 @@ export function isTimeSum(expression: Expression): boolean {
   return expression.kind === 'call' && TIME_SUMS.has(expression.name) && expression.type.class === 'string';
 }
 
-/** A date or time all the same where a number is wanted. */
+/** Returns true for a string-typed sum that acts as a date or time in a numeric context. */
 export function isTemporalSum(expression: Expression): boolean {
   return isTimeSum(expression) || isDateSum(expression);
 }
 
-/** The class in which a value takes part in arithmetic; strings, JSON, ENUM and SET act as DOUBLE. */
+/** Returns the class that a value has in arithmetic. Strings, JSON, ENUM and SET act as DOUBLE. */
 export function numericClassOf(expression: Expression): NumericClass {
   const { type } = expression;
   switch (type.class) {
@@ -42,13 +45,13 @@ export function numericClassOf(expression: Expression): NumericClass {
   }
 }
 
-/** The class that two operands meet in. */
+/** Returns the class to which both operands are converted. */
 export function commonNumericClass(left: NumericClass, right: NumericClass): NumericClass {
   if (left === 'real' || right === 'real') return 'real';
   return left === 'decimal' || right === 'decimal' ? 'decimal' : 'int';
 }
 
-/** Digits of a numeric or temporal value seen as DECIMAL. */
+/** Returns the integer and fraction digits of a numeric or temporal type as a DECIMAL. */
 export function precisionOf(type: FieldType): { readonly integer: number; readonly scale: number } {
   switch (type.class) {
     case 'decimal':
@@ -80,7 +83,7 @@ function integerDigits(type: FieldType): number {
       return Math.ceil((type.length * 30103) / 100000) + 1;
     default: {
       const most = type.unsigned ? 20 : 19;
-      // The length has a place for the sign.
+      // The display length of a signed type includes the sign.
       return type.length > 0 ? Math.min(Math.max(type.length - (type.unsigned ? 0 : 1), 1), most) : most;
     }
   }
@@ -91,7 +94,9 @@ function capped(integer: number, scale: number, unsigned: boolean): FieldType {
   return decimalType(Math.min(integer + digits, 65), digits, unsigned);
 }
 
-/** Fixed fraction digits of a DOUBLE result; NOT_FIXED unless both operands have a fixed number of them (NULL has none). */
+/**
+ * Returns the scale of a DOUBLE result, which is NOT_FIXED unless both operands have a fixed scale. NULL has scale 0.
+ */
 function realScale(operator: ArithmeticOperator, left: FieldType, right: FieldType, increment: number): number {
   const a = fixedDigits(left);
   const b = fixedDigits(right);
@@ -117,7 +122,7 @@ function fixedDigits(type: FieldType): number {
 
 export type ArithmeticOperator = '+' | '-' | '*' | '/' | '%';
 
-/** Type of `left operator right` once both have been brought to `meeting`. */
+/** Returns the type of `left operator right` when both operands are converted to the class `meeting`. */
 export function arithmeticType(
   operator: ArithmeticOperator,
   left: FieldType,

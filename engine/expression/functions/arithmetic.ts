@@ -1,6 +1,6 @@
 /**
- * + − * / DIV % and the unary minus. Integers are exact 64-bit values and overflow with error 1690; the loops try doubles
- * first and take the bigint path only when a result leaves the safe range.
+ * The arithmetic operators: + − * / DIV % and unary minus. Integer arithmetic is exact in 64 bits, and overflow raises
+ * error 1690. The loops compute with doubles and fall back to bigint only when a result is not a safe integer.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -38,7 +38,7 @@ function intOutOfRange(call: CallExpression): never {
   throw sqlErrors.dataOutOfRange(call.type.unsigned ? 'BIGINT UNSIGNED' : 'BIGINT', printExpression(call, true));
 }
 
-/** Brings an exact result into the range of the call's integer type, or throws 1690. */
+/** Returns an exact result if it fits the call's integer type, and otherwise throws error 1690. */
 export function checkedInt(call: CallExpression, value: bigint): Int {
   const unsigned = call.type.unsigned;
   if (value > (unsigned ? UINT64_MAX : INT64_MAX) || value < (unsigned ? 0n : INT64_MIN)) return intOutOfRange(call);
@@ -50,7 +50,7 @@ export function checkedReal(call: CallExpression, value: number): number {
   return value;
 }
 
-/** Digits in front of the point that MySQL computes with; columns hold fewer. */
+/** The maximum number of integer digits in an intermediate result in MySQL. Columns hold fewer. */
 const MAX_COMPUTED_DIGITS = 81;
 
 function checkedDecimal(call: CallExpression, value: Decimal): Decimal {
@@ -91,7 +91,7 @@ function resolveArithmetic(name: ArithmeticOperator, args: readonly Expression[]
 }
 
 function hexAware(expression: Expression) {
-  // A difference of years that functions return may be below zero: only columns of that type are unsigned.
+  // Only YEAR columns are unsigned. A difference between years that functions return may be negative.
   if (expression.kind === 'call' && expression.type.name === 'year') return { ...expression.type, unsigned: false };
   if (expression.kind !== 'constant' || expression.isHexLiteral !== true) return expression.type;
   return bigintType(expression.isBitLiteral !== true);
@@ -99,7 +99,10 @@ function hexAware(expression: Expression) {
 
 type Slow = (x: Int | null, y: Int | null) => Datum;
 
-/** An operator on ints: doubles while the answer is safe and not below `lowest`, `slow` otherwise. */
+/**
+ * The loops of an integer operator. They use doubles while the result is a safe integer and at least `lowest`, and call
+ * `slow` otherwise.
+ */
 interface IntLoops {
   readonly row: (left: RowFunction, right: RowFunction, lowest: number, slow: Slow) => RowFunction;
   readonly both: (xs: readonly Datum[], ys: readonly Datum[], result: Datum[], lowest: number, slow: Slow) => void;
@@ -336,7 +339,7 @@ const modulo = define('%', (call, a, b) => {
   }
 });
 
-/** Of the whole part. */
+/** Returns the display length of the integer part. */
 function quotientLength(type: FieldType): number {
   return type.class === 'decimal' ? type.length - type.scale + (type.unsigned ? 0 : 1) : textLength(type);
 }

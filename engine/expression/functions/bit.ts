@@ -1,4 +1,4 @@
-/** | & ^ << >> ~ and BIT_COUNT on BIGINT UNSIGNED, or byte by byte on binary strings. */
+/** The bit operators | & ^ << >> ~ and BIT_COUNT. They work on BIGINT UNSIGNED, or bytewise on binary strings. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt } from '../../types/datum.ts';
@@ -15,12 +15,12 @@ function unsigned64(value: Int): bigint {
   return BigInt.asUintN(64, BigInt(value));
 }
 
-/** Binary strings, but for hex literals, are operated on as bytes. */
+/** Returns true for a binary string other than a hex literal. */
 function isByteOperand(expression: Expression): boolean {
   return expression.type.class === 'bytes' && !(expression.kind === 'constant' && expression.isHexLiteral === true);
 }
 
-/** One binary string makes a hex literal beside it one, too; beside anything else it is a number. */
+/** A hex literal is treated as a binary string if the other operand is one, and otherwise as a number. */
 export function areByteOperands(args: readonly Expression[]): boolean {
   return args.some(isByteOperand) && args.every((arg) => arg.type.class === 'bytes');
 }
@@ -71,7 +71,7 @@ function define(
   };
 }
 
-/** | & ^ */
+/** Defines one of the operators |, & and ^. */
 function binary(operator: BitOperator, operate: (x: number, y: number) => number): FunctionDefinition {
   return define(
     operator,
@@ -80,7 +80,7 @@ function binary(operator: BitOperator, operate: (x: number, y: number) => number
   );
 }
 
-/** Both have to be of one length. */
+/** Combines two binary strings bytewise. They must have the same length. */
 export function combineBytes(
   left: Uint8Array,
   right: Uint8Array,
@@ -90,7 +90,7 @@ export function combineBytes(
   return left.map((byte, i) => operate(byte, right[i]!));
 }
 
-/** << >> keep the length of a binary string. */
+/** Defines << or >>, which preserve the length of a binary string. */
 function shift(operator: BitOperator, sign: 1 | -1): FunctionDefinition {
   return define(
     operator,

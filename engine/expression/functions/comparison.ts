@@ -1,6 +1,7 @@
 /**
- * = <=> <> < <= > >=, BETWEEN and IN. `comparable` decides in which representation two operands meet (manual, "Type
- * Conversion in Expression Evaluation") and puts the casts in; the operator then compares values of one class.
+ * The comparison operators: = <=> <> < <= > >=, BETWEEN and IN. `comparable` chooses the common type of the operands
+ * (MySQL manual, "Type Conversion in Expression Evaluation") and inserts the casts, so each operator compares values of
+ * one class.
  */
 
 import type { Collation } from '../../charset/collation.ts';
@@ -48,10 +49,10 @@ export type ComparisonOperator = (typeof COMPARISONS)[number];
 
 const OF_USER_VARIABLES = 2;
 
-/** How values meet for comparison. */
+/** The common representation in which operands are compared. */
 type Meeting = 'int' | 'real' | 'decimal' | 'text' | 'datetime' | 'time' | 'year' | 'json';
 
-/** `strict`: a literal beside a date has to be one. */
+/** With `strict`, a literal that is compared with a date must be a valid date. */
 function meetingOf(left: Expression, right: Expression, strict: boolean): Meeting {
   const a = left.type.class;
   const b = right.type.class;
@@ -63,11 +64,12 @@ function meetingOf(left: Expression, right: Expression, strict: boolean): Meetin
     if (meeting !== undefined) return meeting;
   }
   if (isTextual(a) && isTextual(b)) return 'text';
-  if (isSpelled(left) ? isBeyondDouble(right, left) : isSpelled(right) && isBeyondDouble(left, right)) return 'decimal';
+  if (isNumberString(left) ? isBeyondDouble(right, left) : isNumberString(right) && isBeyondDouble(left, right))
+    return 'decimal';
   return commonNumericClass(comparisonClass(left), comparisonClass(right));
 }
 
-/** What is written as JSON beside a column of type BIGINT is read as a number, "5" as 5. */
+/** A JSON literal that is compared with a BIGINT column is read as a number, so that "5" equals 5. */
 function isNumberJson(json: Expression, beside: Expression): boolean {
   const isColumn = beside.kind === 'column' && beside.type.name === 'bigint';
   return isColumn && json.type.class === 'json' && isWritten(json);
@@ -79,8 +81,10 @@ function isWritten(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === undefined;
 }
 
-/** A number written as text; ENUM, SET and hex literals are numbers of their own. */
-function isSpelled(expression: Expression): boolean {
+/**
+ * Returns true for a string that would be parsed as a number. ENUM, SET and hex literals have their own numeric values.
+ */
+function isNumberString(expression: Expression): boolean {
   const { class: typeClass } = expression.type;
   return (
     (typeClass === 'string' || typeClass === 'bytes') &&
@@ -98,7 +102,7 @@ function isSubquery(expression: Expression): boolean {
   return expression.kind === 'parameter' && expression.origin === 'subquery';
 }
 
-/** Not what MIN or MAX made of it: that is a number. */
+/** The result of MIN or MAX over a YEAR column does not count, because it is a plain number. */
 function isYearColumn(expression: Expression): boolean {
   return expression.kind === 'column' && expression.type.name === 'year' && expression.type.zerofill;
 }
@@ -113,7 +117,7 @@ function temporalMeeting(left: Expression, right: Expression, strict: boolean): 
   }
   const [temporal, other] = isTemporal(a) ? [left, right] : [right, left];
   const meeting = temporal.type.class as 'datetime' | 'time';
-  // Only beside a column a text is read as a time.
+  // A string is read as a time only if it is compared with a column.
   if (meeting === 'time' && temporal.kind !== 'column' && isTextual(other.type.class)) return 'text';
   if (temporal.kind === 'constant' && isNumeric(other.type.class)) return undefined;
   if (other.kind === 'constant') return constantMeeting(temporal.type, meeting, other, strict);
@@ -122,8 +126,8 @@ function temporalMeeting(left: Expression, right: Expression, strict: boolean): 
 }
 
 /**
- * A literal beside a temporal value is read as one. Texts that are no date are error 1525 beside dates and compare as texts
- * beside times; numbers that are none compare as numbers.
+ * A literal that is compared with a temporal value is converted to that type. An invalid string raises error 1525
+ * against a date, and compares as a string against a time. An invalid number compares as a number.
  */
 function constantMeeting(
   type: FieldType,
@@ -146,12 +150,12 @@ function constantMeeting(
 interface Encounter {
   readonly meeting: Meeting;
   readonly collation: Collation;
-  /** A literal beside a date has to be one. */
+  /** Whether a literal that is compared with a date must be a valid date. */
   readonly strict: boolean;
   readonly date: FieldType | undefined;
 }
 
-/** Casts for one side of a comparison. */
+/** Casts one side of a comparison. */
 function meet(expression: Expression, { meeting, collation, strict, date = datetimeType(6) }: Encounter): Expression {
   const { type } = expression;
   const textual = isTextual(type.class);
@@ -161,7 +165,7 @@ function meet(expression: Expression, { meeting, collation, strict, date = datet
     case 'year':
       return isYearColumn(expression) ? expression : fixedYear(expression);
     case 'decimal':
-      return isSpelled(expression) ? exactNumber(expression) : castTo(expression, 'decimal', binaryCollation);
+      return isNumberString(expression) ? exactNumber(expression) : castTo(expression, 'decimal', binaryCollation);
     case 'datetime':
       if (type.class === 'datetime') return expression;
       if (isNumeric(type.class)) return dateNumber(expression, date);
@@ -172,14 +176,14 @@ function meet(expression: Expression, { meeting, collation, strict, date = datet
       if (isNumeric(type.class)) return timeNumber(expression);
       return textual ? fixedTime(expression) : castNode(expression, timeType(6));
     default: {
-      // b'1…1' is below zero in sums only.
+      // A bit literal with all bits set is negative only in arithmetic.
       const isBits = meeting === 'int' && expression.kind === 'constant' && expression.isBitLiteral;
       return isBits ? castNode(expression, bigintType(true)) : castTo(expression, meeting, binaryCollation);
     }
   }
 }
 
-/** Brings two expressions that are compared with each other into one representation of the same type class. */
+/** Casts the two operands of a comparison to a common type class. */
 function comparable(
   args: readonly [Expression, Expression],
   operation: string,
@@ -196,12 +200,17 @@ function isFixedValue(expression: Expression): boolean {
   return isFixed(expression) && !isMarker(expression) && !['json', 'null', 'time'].includes(typeClass);
 }
 
-/** The same for the lists of BETWEEN and IN, where a text beside a date need not be one. */
+/**
+ * Like `comparable` for the operands of BETWEEN and IN, where a string compared with a date need not be a valid date.
+ */
 function listComparable(args: readonly Expression[], operation: string, options: ResolveOptions): Expression[] {
   return bringTo(commonMeeting(args, operation), args, operation, options, false);
 }
 
-/** FLOAT(M,D) beside other numbers of fixed digits: 1.01 is 1.01, though their doubles differ. */
+/**
+ * Returns the scale at which FLOAT(M,D) is compared with other fixed-scale numbers, so that 1.01 equals 1.01 although
+ * the doubles differ.
+ */
 function commonDigits(args: readonly Expression[]): number | undefined {
   if (!args.some(({ type }) => type.name === 'float' && type.scale < NOT_FIXED)) return undefined;
   const digits = args.map((arg) => (isMarker(arg) ? 0 : isNumeric(arg.type.class) ? arg.type.scale : NOT_FIXED));
@@ -256,7 +265,7 @@ function widen(left: Meeting, right: Meeting): Meeting {
   return left === 'decimal' || right === 'decimal' ? 'decimal' : left;
 }
 
-/** What the operator answers for less, equal and greater. */
+/** The result of each operator for less, equal and greater. */
 const OUTCOMES: Readonly<Record<Exclude<ComparisonOperator, '<=>'>, readonly [0 | 1, 0 | 1, 0 | 1]>> = {
   '=': [0, 1, 0],
   '<>': [1, 0, 1],
@@ -278,7 +287,9 @@ function define(name: ComparisonOperator): FunctionDefinition {
   };
 }
 
-/** The comparison of two scalar expressions. `strict`: a literal beside a date has to be one. */
+/**
+ * Binds the comparison of two scalar expressions. With `strict`, a literal compared with a date must be a valid date.
+ */
 export function compareExpressions(
   name: ComparisonOperator,
   left: Expression,
@@ -387,7 +398,10 @@ const between: FunctionDefinition = {
   },
 };
 
-/** Tells for most long lists, without casting anything, that the value meets each item in the same way. */
+/**
+ * Checks, without inserting casts, that the value has the same comparison type with every item. This holds for most
+ * long lists.
+ */
 function meetsAllAlike(value: Expression, items: readonly Expression[]): boolean {
   const meetingWith = (item: Expression): Meeting =>
     isTemporal(value.type.class) || isTemporal(item.type.class)
@@ -420,7 +434,10 @@ const inList: FunctionDefinition = {
   compile: compileIn,
 };
 
-/** `(a, b) op (c, d)` by columns; `<` and its kin compare lexicographically. Operand counts must be equal. */
+/**
+ * Binds a row comparison `(a, b) op (c, d)`. The ordering operators compare lexicographically. Both rows must have the
+ * same length.
+ */
 export function compareRows(
   name: ComparisonOperator,
   left: readonly Expression[],

@@ -1,9 +1,12 @@
-/** The value of a literal number, with or without a minus in front: result types depend on such arguments. */
+/**
+ * Extracts the value of a numeric literal, with an optional minus sign, for functions whose result type depends on such
+ * an argument.
+ */
 
 import { Decimal } from '../../types/decimal.ts';
 import type { Expression } from '../expression.ts';
 
-/** Undefined for anything that is not a literal number; NULL counts as 0. */
+/** Returns undefined if the expression is not a numeric literal. NULL counts as 0. */
 export function constantNumber(expression: Expression): number | undefined {
   if (expression.kind === 'constant') {
     const { value } = expression;

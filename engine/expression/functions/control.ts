@@ -1,4 +1,7 @@
-/** IF, IFNULL, NULLIF, COALESCE, CASE, GREATEST, LEAST, INTERVAL: only the branch that is needed is evaluated. */
+/**
+ * The control flow functions IF, IFNULL, NULLIF, COALESCE and CASE, which evaluate only the branch they need, and
+ * GREATEST, LEAST and INTERVAL.
+ */
 
 import type { Datum } from '../../types/datum.ts';
 import { Decimal } from '../../types/decimal.ts';
@@ -38,17 +41,17 @@ function control(spec: ControlSpec): FunctionDefinition {
   };
 }
 
-/** IF and CASE pass BIT values on as bytes, the others as numbers. */
+/** IF and CASE return BIT values as bytes. The other functions return them as numbers. */
 function inDigits(type: FieldType): FieldType {
   return type.name === 'bit' ? { ...type, inDigits: true } : withoutZeros(type);
 }
 
-/** Only a column's year 0 is 0000. */
+/** Only a YEAR column displays the year 0 as 0000. */
 function withoutZeros(type: FieldType): FieldType {
   return type.name === 'year' ? { ...type, zerofill: false } : type;
 }
 
-/** A call whose value arguments are brought to one type. */
+/** Builds a call whose value arguments are cast to their common type. */
 function aggregatedCall(
   name: string,
   before: readonly Expression[],
@@ -110,13 +113,13 @@ function firstNonNull(name: string, minArgs: number, maxArgs: number): FunctionD
   });
 }
 
-/** NULLIF(a, b): a unless they are equal. Arguments of the call: the value, then the comparison. */
+/** NULLIF(a, b) returns a unless the two are equal. The bound call has two arguments: the value and the comparison. */
 const nullIf = control({
   name: 'nullif',
   minArgs: 2,
   maxArgs: 2,
   resolve: ([value, other], options) => {
-    // NULLIF(?, ''): a marker is a text beside one, also where a date is bound to it.
+    // In NULLIF(?, ''), the placeholder is compared as a string even if a date is bound to it.
     const isBoundDate = value!.kind === 'parameter' && value!.origin === 'marker' && value!.type.class === 'datetime';
     const compared = isBoundDate && other!.type.class === 'string' ? castToText(value!, other!.type.collation) : value!;
     return {
@@ -133,7 +136,7 @@ const nullIf = control({
   },
 });
 
-/** CASE WHEN: (condition, value)* and an optional last value. */
+/** The searched CASE. Its arguments are (condition, value) pairs and an optional ELSE value. */
 const caseFunction = control({
   name: 'case',
   minArgs: 2,
@@ -164,7 +167,10 @@ const caseFunction = control({
   },
 });
 
-/** CASE operand WHEN …: (operand, (value, result)*, else?). Becomes a CASE over comparisons. */
+/**
+ * The simple CASE, with an operand, (value, result) pairs and an optional ELSE value. It is rewritten to a searched
+ * CASE.
+ */
 const simpleCase: FunctionDefinition = {
   ...caseFunction,
   name: 'simple case',
@@ -177,7 +183,10 @@ const simpleCase: FunctionDefinition = {
   },
 };
 
-/** Unlike `=`, CASE compares a JSON document by its text, and with numbers by its value as DOUBLE; texts need be no dates. */
+/**
+ * Unlike `=`, CASE compares a JSON document by its text, or as a DOUBLE against a number. A string compared with a date
+ * need not be valid.
+ */
 function caseComparison(operand: Expression, value: Expression, options: ResolveOptions): Expression {
   const isNumber = isNumeric(operand.type.class) || isNumeric(value.type.class);
   const plain = (side: Expression) => {
@@ -187,7 +196,7 @@ function caseComparison(operand: Expression, value: Expression, options: Resolve
   return compareExpressions('=', plain(operand), plain(value), options, false);
 }
 
-/** What GREATEST and LEAST compare in where a date stands beside texts or numbers. */
+/** Returns the type in which GREATEST and LEAST compare a mix of dates with strings or numbers. */
 function commonDate(args: readonly Expression[]): FieldType | undefined {
   const dates = args.filter((arg) => arg.type.class === 'datetime');
   if (dates.length === 0 || args.some((arg) => arg.type.class === 'json')) return undefined;
@@ -195,8 +204,7 @@ function commonDate(args: readonly Expression[]): FieldType | undefined {
   return datetimeType(Math.max(...args.map(fractionOf)));
 }
 
-/** GREATEST and LEAST compare and answer in the aggregated type; beside a date all are dates, if they can be. */
-/** The largest JSON value is the one whose text is: 9 beside 10. */
+/** GREATEST and LEAST compare JSON values by their text, so 9 is greater than 10. */
 function compareTexts(left: Datum, right: Datum): number {
   const [a, b] = [String(left), String(right)];
   return a < b ? -1 : a > b ? 1 : 0;
@@ -224,7 +232,7 @@ function extreme(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
         let best: Datum = values[0]!;
         for (let i = 1; i < values.length; i++) {
           const order = compare(values[i]!, best) * sign;
-          // Of equal texts GREATEST answers the last one, LEAST the first.
+          // Among equal strings, GREATEST returns the last and LEAST the first.
           if (order > 0 || (order === 0 && sign > 0)) best = values[i]!;
         }
         return best;
@@ -233,7 +241,7 @@ function extreme(name: 'greatest' | 'least', sign: 1 | -1): FunctionDefinition {
   };
 }
 
-/** INTERVAL(n, n1, n2 …): how many of the ascending limits are ≤ n; −1 for NULL. */
+/** INTERVAL(n, n1, n2, …) returns how many of the ascending bounds are ≤ n, or −1 if n is NULL. */
 const intervalFunction: FunctionDefinition = {
   name: 'interval',
   minArgs: 2,

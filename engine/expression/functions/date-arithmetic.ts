@@ -1,4 +1,4 @@
-/** DATE_ADD and DATE_SUB with all units, differences, ADDTIME, PERIOD_ADD and the like. */
+/** Date and time arithmetic: DATE_ADD, DATE_SUB, TIMESTAMPDIFF, TIMEDIFF, ADDTIME, PERIOD_ADD and related functions. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_DAY, MICROS_PER_SECOND } from '../../types/date-time.ts';
@@ -42,7 +42,7 @@ function castAmount(amount: Expression, unit: string, options: ResolveOptions): 
   return castTo(amount, unit === 'second' ? 'decimal' : 'int', options.collationConnection);
 }
 
-/** Fraction digits of a sum of a temporal value and an interval. */
+/** Returns the fractional seconds precision of a temporal value plus an interval. */
 function sumScale(value: Expression, amount: Expression, unit: string): number {
   const own = value.type.class === 'datetime' || value.type.class === 'time' ? value.type.scale : 0;
   if (hasMicroseconds(unit)) return 6;
@@ -67,7 +67,7 @@ function dateText(value: Expression, type: FieldType): Expression {
   return castTo(date, 'text', type.collation);
 }
 
-/** DATE_ADD(value, INTERVAL amount unit): called with the unit as a constant behind. */
+/** Defines DATE_ADD(value, INTERVAL amount unit) or DATE_SUB. The unit is passed as a constant last argument. */
 function dateSum(name: string, sign: 1 | -1): FunctionDefinition {
   return {
     name,
@@ -140,7 +140,7 @@ function sumBody(
   }
 }
 
-/** The fraction shows only when there is one, and then with six digits. */
+/** Formats a datetime with six fraction digits, or with none if the fraction is zero. */
 function dateTimeText(value: DateTime): string {
   return value.toString(value.microsecond === 0 ? 0 : 6);
 }
@@ -149,7 +149,7 @@ function dayDifference(left: DateTime, right: DateTime): number | null {
   return left.hasZeroPart || right.hasZeroPart ? null : left.dayNumber - right.dayNumber;
 }
 
-/** Whole months between two datetimes, towards zero. */
+/** Returns the whole months between two datetimes, rounded towards zero. */
 function monthDifference(from: DateTime, to: DateTime): number {
   const isForward = from.compare(to) <= 0;
   const [start, end] = isForward ? [from, to] : [to, from];
@@ -158,7 +158,7 @@ function monthDifference(from: DateTime, to: DateTime): number {
   return isForward ? months : 0 - months;
 }
 
-/** TIMESTAMPDIFF(unit, from, to): called with the unit as a constant in front. */
+/** TIMESTAMPDIFF(unit, from, to). The unit is passed as a constant first argument. */
 const timestampDiff = scalar({
   name: 'timestampdiff',
   traits: IMMUTABLE,
@@ -185,7 +185,7 @@ const timestampDiff = scalar({
 
 const SECONDS_OF: Readonly<Record<string, number>> = { second: 1, minute: 60, hour: 3600, day: 86_400, week: 604_800 };
 
-/** TIMESTAMPADD(unit, amount, value) is DATE_ADD in another order. */
+/** TIMESTAMPADD(unit, amount, value) is DATE_ADD with its arguments reordered. */
 const timestampAdd: FunctionDefinition = {
   ...dateSum('date_add', 1),
   name: 'timestampadd',
@@ -193,7 +193,7 @@ const timestampAdd: FunctionDefinition = {
   resolve: ([unit, amount, value], options) => dateSum('date_add', 1).resolve([value!, amount!, unit!], options),
 };
 
-/** A value of TIMEDIFF and ADDTIME: a datetime or a time, by its type, texts by their look. */
+/** Reads an argument of TIMEDIFF or ADDTIME as a datetime or a time. For a string, its format decides. */
 function temporalOf(context: EvaluationContext, value: Datum): DateTime | number | null {
   if (typeof value !== 'string') return value as DateTime | number;
   if (/^\s*\d{2,4}[-/.]\d{1,2}[-/.]\d{1,2}/.test(value)) return textToDateTime(context, value);
@@ -311,7 +311,7 @@ export const dateArithmeticFunctions: readonly FunctionDefinition[] = [
     result: wholeType(),
     evaluate: (_context, period, months) => {
       if (period === 0) return 0;
-      // Before the year 0 it goes on from the largest number.
+      // A period before the year 0 wraps around as an unsigned 64-bit number.
       const total = BigInt.asUintN(64, BigInt(checkedPeriod('period_add', period)) + BigInt(months));
       if (total === 0n) return 0;
       const year = total / 12n;

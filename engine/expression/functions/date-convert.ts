@@ -1,4 +1,7 @@
-/** Between dates and other things: formats, Unix timestamps, day numbers, seconds, time zones. */
+/**
+ * Functions that convert dates and times to and from formatted strings, Unix timestamps, day numbers, seconds and other
+ * time zones.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { DateTime, MICROS_PER_SECOND } from '../../types/date-time.ts';
@@ -31,7 +34,7 @@ import { scalar } from '../scalar.ts';
 import { formatDateTime, formatTime } from '../temporal/format.ts';
 import { dateTimeOfFields, formatKind, microsOfFields, parseWithFormat } from '../temporal/str-to-date.ts';
 
-/** The most characters that each mark of a format may become. */
+/** The maximum output length of each format specifier. */
 const MARK_LENGTHS: Readonly<Record<string, number>> = {
   M: 64,
   W: 64,
@@ -150,7 +153,10 @@ function fromSeconds(context: EvaluationContext, seconds: Decimal, fsp: number):
   return localDateTime(context, micros).roundTo(fsp) ?? null;
 }
 
-/** UNIX_TIMESTAMP(): now; UNIX_TIMESTAMP(value): an integer, or a decimal with the value's fraction. */
+/**
+ * UNIX_TIMESTAMP() returns the current time. With an argument it returns an integer, or a decimal if the value has a
+ * fraction.
+ */
 const unixTimestamp: FunctionDefinition = {
   name: 'unix_timestamp',
   minArgs: 0,
@@ -180,7 +186,7 @@ const unixTimestamp: FunctionDefinition = {
     const { row } = args[0]!;
     return liftRows(traits, [args[0]!, args[1]!], (input, context) => {
       if (args[1]!.row(input, context) === null) return null;
-      // What is no date is none of the epoch.
+      // An invalid date gives 0.
       const value = (row(input, context) as DateTime | null) ?? DateTime.zero;
       context.usesTimeZone = true;
       const micros = value.hasZeroPart ? 0 : context.timeZone.toUtcMicros(value.toEpochMicros());
@@ -269,7 +275,7 @@ const timestamp = scalar({
 
 const OFFSET = /^([+-])(\d{1,2}):(\d{2})$/;
 
-/** A fixed displacement, the session's own zone, or one that the host knows by name. */
+/** Resolves a time zone given as a fixed offset, as SYSTEM, or by a name that the host knows. */
 function zoneNamed(context: EvaluationContext, name: string): TimeZone | undefined {
   const offset = OFFSET.exec(name);
   if (offset !== null) {
@@ -308,7 +314,7 @@ const FORMATS: Readonly<Record<string, readonly [string, string, string]>> = {
   internal: ['%Y%m%d', '%H%i%s', '%Y%m%d%H%i%s'],
 };
 
-/** GET_FORMAT(DATE | TIME | DATETIME, 'EUR' …): the first argument is the word as a string. */
+/** GET_FORMAT(DATE | TIME | DATETIME, 'EUR' …). The keyword is passed as a string. */
 const getFormat = scalar({
   name: 'get_format',
   traits: IMMUTABLE,

@@ -1,4 +1,4 @@
-/** The clock functions, and functions that take parts out of dates and times. */
+/** The current-time functions such as NOW, and the functions that extract parts of dates and times. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import {
@@ -26,7 +26,7 @@ import { weekFlags, weekOf, yearWeekFlags } from '../temporal/week.ts';
 
 type Int = number | bigint;
 
-/** A function of the statement's clock; its only argument is the number of fraction digits. */
+/** Defines a current-time function. Its only argument is the fractional seconds precision. */
 function clock(
   name: string,
   typeOf: (fsp: number) => FieldType,
@@ -58,7 +58,7 @@ function utcDateTime(context: EvaluationContext): DateTime {
 const now = (context: EvaluationContext, fsp: number) => statementDateTime(context).truncateTo(fsp);
 const date = () => dateType();
 
-/** A number taken from a date or datetime; NULL where `evaluate` answers null. */
+/** Defines a function that extracts a value from a date or datetime. */
 function datePart(
   name: string,
   result: ResultRule,
@@ -83,7 +83,7 @@ function timePart(name: string, length: number, evaluate: (magnitude: number) =>
   });
 }
 
-/** NULL for dates with zero parts. */
+/** Wraps `evaluate` to return NULL for dates with zero parts. */
 function realDate(evaluate: (value: DateTime, context: EvaluationContext) => Datum): typeof evaluate {
   return (value, context) => (value.hasZeroPart ? null : evaluate(value, context));
 }
@@ -134,7 +134,7 @@ const yearWeek = scalar({
   },
 });
 
-/** Digits of what EXTRACT answers, and a sign. */
+/** The display length of EXTRACT's result for each unit, including a sign. */
 const LENGTHS: Readonly<Record<string, number>> = {
   year: 5,
   quarter: 2,
@@ -158,7 +158,7 @@ const LENGTHS: Readonly<Record<string, number>> = {
   second_microsecond: 9,
 };
 
-/** EXTRACT(unit FROM value): called with the unit as a constant in front. */
+/** EXTRACT(unit FROM value). The unit is passed as a constant first argument. */
 const extract: FunctionDefinition = {
   ...scalar({
     name: 'extract',
@@ -218,7 +218,7 @@ function extractDate(unit: string, value: DateTime): number | null {
   }
 }
 
-/** What one day counts in the digits of a DAY_… unit. */
+/** Returns the multiplier of the day in the result of a DAY_… unit. */
 function clockUnit(unit: string): number {
   switch (unit) {
     case 'day_hour':

@@ -1,4 +1,4 @@
-/** AES_ENCRYPT, AES_DECRYPT, COMPRESS and its kin. */
+/** The encryption and compression functions: AES_ENCRYPT, AES_DECRYPT, COMPRESS, UNCOMPRESS and related ones. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -19,7 +19,7 @@ const MIN_ITERATIONS = 1000;
 const MAX_ITERATIONS = 65_535;
 const NOTHING = new Uint8Array(0);
 
-/** A key of any length, folded into what the cipher takes. */
+/** Folds a key of any length to the cipher's key length with XOR, as MySQL does. */
 function foldKey(key: Uint8Array, length: number): Uint8Array {
   const folded = new Uint8Array(length);
   for (let i = 0; i < key.length; i++) folded[i % length]! ^= key[i]!;
@@ -35,7 +35,10 @@ function keyDerivation(method: Uint8Array, salt: Uint8Array, last: Uint8Array | 
   return { kind, salt, iterations };
 }
 
-/** `options`: initialization vector, name of the key derivation, salt, info or iterations. */
+/**
+ * `options` holds the initialization vector, the name of the key derivation function, the salt, and the info or
+ * iteration count.
+ */
 function cipherRequest(
   context: EvaluationContext,
   name: string,
@@ -81,7 +84,10 @@ function aes(
   };
 }
 
-/** COMPRESS puts the length in front, in four bytes, and a dot behind a last blank, which columns might cut off. */
+/**
+ * COMPRESS prepends the length in four bytes. If the result ends with a space, it appends a dot, because a column might
+ * trim the space.
+ */
 function compress(context: EvaluationContext, bytes: Uint8Array): Uint8Array {
   if (bytes.length === 0) return bytes;
   const length = Buffer.alloc(4);

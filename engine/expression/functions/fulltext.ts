@@ -1,4 +1,7 @@
-/** What MATCH … AGAINST becomes: the figures of the search and the searched columns give the relevance of a row. */
+/**
+ * The internal function that MATCH … AGAINST is bound to. It computes a row's relevance from the serialized search
+ * statistics and the searched columns.
+ */
 
 import { relevanceOf, SearchedRow } from '../../fulltext/relevance.ts';
 import { castTo } from '../cast/implicit-cast.ts';

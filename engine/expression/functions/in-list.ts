@@ -1,4 +1,7 @@
-/** IN over values of one class: a set where the list is the same for all rows, else one comparison after the other. */
+/**
+ * Evaluates IN over values of one class. It uses a hash set if the list is the same for all rows, and otherwise
+ * compares item by item.
+ */
 
 import type { Datum } from '../../types/datum.ts';
 import { comparatorOf } from '../compare.ts';
@@ -7,11 +10,11 @@ import type { CallExpression } from '../expression.ts';
 import { type GroupKey, groupKeyOf } from '../group-key.ts';
 import { onceInExecution } from '../once-in-execution.ts';
 
-/** For fewer a set is not worth making, nor for fewer rows at a time. */
+/** A hash set is not worth building for so few items or rows. */
 const FEW_ITEMS = 4;
 const FEW_ROWS = 8;
 
-/** What IN answers for a value. */
+/** Returns the result of IN for a value. */
 export type Membership = (value: Datum) => Datum;
 
 export function compileIn(node: CallExpression, args: readonly CompiledNode[]): CompiledNode {

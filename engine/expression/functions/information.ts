@@ -1,4 +1,4 @@
-/** Functions about the session, and user and system variables. */
+/** The information functions, such as USER() and LAST_INSERT_ID(), and access to user variables. */
 
 import type { Collation } from '../../charset/collation.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -32,7 +32,7 @@ interface SessionSpec {
   readonly evaluate: (context: EvaluationContext) => Datum;
 }
 
-/** No arguments; the value is fixed for one execution but not across executions. */
+/** Defines a function without arguments whose value is fixed within one execution. */
 function sessionFunction(spec: SessionSpec): FunctionDefinition {
   return {
     name: spec.name,
@@ -71,7 +71,7 @@ function database(name: string): FunctionDefinition {
   return sessionFunction({ name, type: text(34, true), evaluate: (context) => context.session.database() });
 }
 
-/** LAST_INSERT_ID(): the session's. LAST_INSERT_ID(n): sets it. */
+/** LAST_INSERT_ID() returns the session's value, and LAST_INSERT_ID(n) sets it. */
 const lastInsertId: FunctionDefinition = {
   name: 'last_insert_id',
   minArgs: 0,
@@ -94,7 +94,7 @@ const lastInsertId: FunctionDefinition = {
   },
 };
 
-/** A property of the argument's type: known when bound, whatever the value. */
+/** Defines a function that returns a property of its argument's type. It is resolved to a constant during binding. */
 function typeProperty(name: string, length: number, property: (arg: Expression) => Datum): FunctionDefinition {
   return {
     name,
@@ -117,7 +117,7 @@ function collationOf({ kind, type }: Expression): Collation {
   return type.class === 'string' || type.class === 'enum' || type.class === 'set' ? type.collation : binaryCollation;
 }
 
-/** BENCHMARK(n, expression): evaluates it n times and answers 0. */
+/** BENCHMARK(n, expression) evaluates the expression n times and returns 0. */
 const benchmark: FunctionDefinition = {
   name: 'benchmark',
   minArgs: 2,
@@ -146,7 +146,7 @@ function repeat(times: number, action: () => void, context: EvaluationContext): 
   }
 }
 
-/** SLEEP(seconds): the session passes the time. */
+/** SLEEP(seconds). The session does the waiting. */
 const sleep: FunctionDefinition = {
   name: 'sleep',
   minArgs: 1,
@@ -166,7 +166,7 @@ const sleep: FunctionDefinition = {
     }),
 };
 
-/** A node whose first argument is the variable's name and whose type was known when it was bound. */
+/** Returns the variable name, which is the constant first argument of the call. */
 function nameOf(call: CallExpression): string {
   const [name] = call.args;
   return name?.kind === 'constant' ? String(name.value) : '';
@@ -176,7 +176,7 @@ function nameConstant(name: string, options: ResolveOptions): Expression {
   return { kind: 'constant', value: name, type: stringType(name.length, options.collationConnection) };
 }
 
-/** `@name`. `type` is the type of the value it has now; other values are converted. */
+/** Binds `@name`. `type` is the type of its current value, and later values are converted to it. */
 export function resolveUserVariable(name: string, type: FieldType, options: ResolveOptions): Expression {
   return {
     kind: 'call',
@@ -187,7 +187,7 @@ export function resolveUserVariable(name: string, type: FieldType, options: Reso
   };
 }
 
-/** The next value may be longer, or have more digits: MySQL counts on the longest there are. */
+/** Returns the widest type of the same class, as MySQL does, because the variable's next value may be longer. */
 function widest(type: FieldType): FieldType {
   switch (type.class) {
     case 'int':
@@ -263,7 +263,7 @@ const setUserVariable: FunctionDefinition = {
   },
 };
 
-/** ANY_VALUE outside of an aggregation: its argument. */
+/** Outside an aggregation, ANY_VALUE returns its argument. */
 const anyValue: FunctionDefinition = {
   name: 'any_value',
   minArgs: 1,
@@ -273,7 +273,7 @@ const anyValue: FunctionDefinition = {
   compile: (_call, [arg]) => arg!,
 };
 
-/** NAME_CONST(name, value): the value; the name is the column's, which the planner sees to. */
+/** NAME_CONST(name, value) returns the value. The planner uses the name as the column name. */
 const nameConst: FunctionDefinition = {
   ...anyValue,
   name: 'name_const',

@@ -1,6 +1,7 @@
 /**
- * How JSON functions see their arguments. A function declares the role of each argument; `readers` turns values into
- * documents, paths and JSON values by the argument's type. SQL NULL is `undefined` here, since `null` is JSON's.
+ * Argument handling for JSON functions. A function declares the role of each argument, and `readerOf` converts the
+ * values to documents, paths or JSON values according to their SQL types. SQL NULL is `undefined` here, because `null`
+ * is the JSON null.
  */
 
 import { defined } from '../../../base/index.ts';
@@ -20,10 +21,10 @@ import { IMMUTABLE } from '../function-traits.ts';
 import { type JsonPath, parseJsonPath } from '../json/json-path.ts';
 import { parseJsonText } from '../json/parse-json.ts';
 
-/** The collation of all texts that JSON functions answer. */
+/** The collation of all strings that JSON functions return. */
 export const jsonTextCollation = defined(findCollation('utf8mb4_bin'), 'utf8mb4_bin exists');
 
-/** 'document': JSON or text to be parsed · 'path' · 'value': any value as a JSON scalar · 'text'. */
+/** A 'document' is JSON or a string to be parsed. A 'value' is any SQL value, converted to a JSON scalar. */
 export type JsonRole = 'document' | 'path' | 'value' | 'text';
 
 export type JsonArgument = JsonNode | JsonPath | undefined;
@@ -36,7 +37,7 @@ export class JsonArguments {
     return this.values.length;
   }
 
-  /** A document or value; undefined for NULL. */
+  /** Returns a document or value, or undefined for SQL NULL. */
   node(index: number): JsonNode | undefined {
     return this.values[index] as JsonNode | undefined;
   }
@@ -62,7 +63,7 @@ export interface JsonFunctionSpec {
   readonly maxArgs?: number;
   readonly role: (index: number, count: number) => JsonRole;
   readonly result: (args: readonly Expression[]) => ResultShape;
-  /** True when any NULL argument answers NULL; else the body sees them. */
+  /** Whether any NULL argument makes the result NULL. Otherwise the body receives the NULLs. */
   readonly nullPropagates: boolean;
   readonly evaluate: (args: JsonArguments, context: EvaluationContext, call: CallExpression) => Datum;
 }
@@ -113,7 +114,7 @@ export function refuseNonText([argument]: readonly Expression[], functionName: s
 
 type Reader = (value: Datum, context: EvaluationContext) => JsonArgument;
 
-/** Refused whatever its value, NULL too. */
+/** Returns true for a type that is rejected as a document even if the value is NULL. */
 function isNoDocument({ type }: Expression): boolean {
   return !['json', 'string', 'null', 'bytes', 'enum', 'set'].includes(type.class);
 }
@@ -160,7 +161,7 @@ function pathReader(): Reader {
   return lastParsed(parseJsonPath);
 }
 
-/** The same text as in the row before needs no second parse. */
+/** Caches the last parsed string, because consecutive rows often have the same one. */
 function lastParsed<T extends JsonArgument>(parse: (text: string, context: EvaluationContext) => T): Reader {
   let text: string | undefined;
   let parsed: T;
@@ -173,7 +174,7 @@ function lastParsed<T extends JsonArgument>(parse: (text: string, context: Evalu
   };
 }
 
-/** A JSON answer; undefined is NULL. */
+/** Wraps a node as a JSON result. Undefined becomes SQL NULL. */
 export function answer(node: JsonNode | undefined): Datum {
   return node === undefined ? null : new Json(node);
 }

@@ -1,4 +1,6 @@
-/** JSON functions that look into documents: JSON_EXTRACT, ->, ->>, JSON_VALUE, JSON_CONTAINS, JSON_SEARCH and others. */
+/**
+ * The JSON functions that search and inspect documents: JSON_EXTRACT, ->, ->>, JSON_CONTAINS, JSON_SEARCH and others.
+ */
 
 import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
@@ -48,7 +50,7 @@ function textResult(length: number): ResultShape {
 const documentThenPaths = (index: number): JsonRole => (index === 0 ? 'document' : 'path');
 const twoDocumentsThenPath = (index: number): JsonRole => (index < 2 ? 'document' : 'path');
 
-/** The text of a JSON value where strings lose their quotes. */
+/** Returns the text of a JSON value, with a string unquoted. */
 export function unquotedText(node: JsonNode): string {
   if (typeof node === 'string') return node;
   if (node === null || typeof node !== 'object') return jsonText(node);
@@ -57,7 +59,7 @@ export function unquotedText(node: JsonNode): string {
   return leaf.kind === 'opaque' ? opaqueText(leaf) : temporalText(leaf);
 }
 
-/** Several paths, or one with wildcards, answer an array of all matches. */
+/** With several paths, or with wildcards, the result is an array of all matches. */
 function extract(args: JsonArguments): Datum {
   const root = args.node(0) as JsonNode;
   if (args.count === 2) {
@@ -156,7 +158,9 @@ function typeName(node: JsonNode): string {
   return node.fieldType === 16 ? 'BIT' : node.fieldType >= 249 && node.fieldType <= 254 ? 'BLOB' : 'OPAQUE';
 }
 
-/** The value at an optional path argument; undefined where nothing is there. Throws 3149 for wildcards. */
+/**
+ * Returns the value at an optional path, or undefined if there is none. Throws error 3149 for a path with wildcards.
+ */
 function atPath(root: JsonNode | undefined, path: JsonPath | undefined): JsonNode | undefined {
   if (path === undefined || root === undefined) return root;
   if (path.isMulti) throw sqlErrors.invalidJsonPathWildcard();
@@ -198,7 +202,7 @@ const jsonKeys = jsonFunction({
   evaluate: (args) => {
     const path = args.path(1);
     const node = atPath(args.node(0), path);
-    // Here [0] does not stand for the value itself.
+    // In JSON_KEYS, [0] does not auto-wrap a value that is not an array.
     if (path !== undefined && endsInWrappedCell(args.node(0) as JsonNode, path)) return null;
     return node !== undefined && isJsonObject(node) ? new Json([...node.keys()]) : null;
   },
@@ -246,7 +250,7 @@ const memberOf = jsonFunction({
   evaluate: (args) => (isMemberOf(args.node(0) as JsonNode, args.node(1) as JsonNode) ? 1 : 0),
 });
 
-/** 'one' or 'all'; throws 3154. */
+/** Parses 'one' or 'all', and throws error 3154 for anything else. */
 function wantsAll(text: string, functionName: string): boolean {
   const word = text.toLowerCase();
   if (word !== 'one' && word !== 'all') throw sqlErrors.jsonBadOneOrAllArg(functionName);
@@ -294,7 +298,10 @@ const jsonSearch = jsonFunction({
   },
 });
 
-/** The strings of a document are binary. They take on the collation of a pattern that is less coercible than a literal. */
+/**
+ * The strings of a document compare as binary, unless the pattern is less coercible than a literal and imposes its
+ * collation.
+ */
 function searchCollation(pattern: Expression): Collation {
   return coercibilityOf(pattern) < 4 ? pattern.type.collation : binaryCollation;
 }
@@ -322,7 +329,7 @@ const jsonValid = jsonFunction({
   evaluate: () => 0,
 });
 
-/** Whether a text is JSON; 1 for JSON values, 0 for all other types. */
+/** JSON_VALID parses strings. It returns 1 for JSON values and 0 for all other types. */
 const jsonValidByType: FunctionDefinition = {
   ...jsonValid,
   compile: (call, args) => {

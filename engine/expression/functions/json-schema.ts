@@ -1,4 +1,4 @@
-/** JSON_SCHEMA_VALID and JSON_SCHEMA_VALIDATION_REPORT. */
+/** The functions JSON_SCHEMA_VALID and JSON_SCHEMA_VALIDATION_REPORT. The validator is in `json/json-schema.ts`. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { isJsonObject, Json, type JsonNode, jsonObject } from '../../types/json.ts';
@@ -9,7 +9,10 @@ import { bigintType, jsonType, withNullable } from '../result-types.ts';
 import { type JsonArguments, jsonFunction } from './json-arguments.ts';
 import { limitsCache } from './regexp.ts';
 
-/** The schema of nearly all rows is the same; arguments keep the document of the same text. */
+/**
+ * Caches the compiled schema, which is usually the same for all rows. Equal argument strings yield the same parsed
+ * document.
+ */
 function failureFinder(name: string): (args: JsonArguments, context: EvaluationContext) => SchemaFailure | undefined {
   const limits = limitsCache();
   let root: JsonNode | undefined;

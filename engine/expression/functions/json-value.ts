@@ -1,4 +1,7 @@
-/** JSON_VALUE(document, path RETURNING type … ON EMPTY … ON ERROR): the one value at a path, as a value of a type. */
+/**
+ * JSON_VALUE(document, path RETURNING type … ON EMPTY … ON ERROR), which extracts one value and converts it to a SQL
+ * type.
+ */
 
 import { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -21,18 +24,18 @@ import { jsonTextCollation } from './json-arguments.ts';
 
 const NAME = 'json_value';
 const DEFAULT_LENGTH = 512;
-/** ON ERROR does not speak of a wrong path, nor of memory that is short. */
+/** ON ERROR does not catch an invalid path or running out of memory. */
 const ALWAYS_ERRORS: ReadonlySet<number> = new Set([3143, 1037]);
 const RESPONSES = { null: 0, error: 1, default: 2 } as const;
 
 export interface JsonValueOptions {
-  /** Undefined: a text of up to 512 characters. */
+  /** The default is a string of up to 512 characters. */
   readonly returning: FieldType | undefined;
   readonly onEmpty: JsonResponse;
   readonly onError: JsonResponse;
 }
 
-/** The responses travel as constants behind the two arguments. */
+/** The ON EMPTY and ON ERROR actions are passed as constant arguments after the document and the path. */
 export function resolveJsonValue(document: Expression, path: Expression, options: JsonValueOptions): Expression {
   const type = { ...(options.returning ?? stringType(DEFAULT_LENGTH, jsonTextCollation)), nullable: true };
   const args = [document, castToText(path, jsonTextCollation), options.onEmpty, options.onError].flatMap((part) =>
@@ -59,7 +62,7 @@ function responseOf(kind: Expression | undefined, value: Expression | undefined)
     : { kind: 'null' };
 }
 
-/** What the message about a value that does not fit calls the type. */
+/** Returns the name of the type for the out-of-range message. */
 function shownName({ name, class: kind, unsigned }: FieldType): string {
   if (kind === 'int' && name !== 'year') return unsigned ? 'UNSIGNED' : 'SIGNED';
   return kind === 'string' || kind === 'bytes' ? 'STRING' : name.toUpperCase();
@@ -81,7 +84,7 @@ export const jsonValue: FunctionDefinition = {
   compile: (call, args) => {
     const { type } = call;
     const onError = responseOf(call.args[4], call.args[5]);
-    // A CHAR without a length takes texts of any.
+    // CHAR without a length accepts strings of any length.
     const wanted = type.class === 'string' && type.length < 0 ? fieldTypes.longtext(type.collation) : type;
     const member: JsonMember = { name: NAME, type: wanted, onEmpty: responseOf(call.args[2], call.args[3]), onError };
     const read = jsonMemberReader(member, {

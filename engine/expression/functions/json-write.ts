@@ -1,4 +1,4 @@
-/** JSON functions that build and change documents. */
+/** The JSON functions that create and modify documents, such as JSON_OBJECT, JSON_SET and JSON_MERGE_PATCH. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -58,7 +58,7 @@ const jsonObjectFunction: FunctionDefinition = withPairs(
   0,
 );
 
-/** Arguments behind the first `leading` ones come in pairs; else 1582. */
+/** Requires the arguments after the first `leading` to come in pairs, and throws error 1582 otherwise. */
 function withPairs(definition: FunctionDefinition, leading: number): FunctionDefinition {
   return {
     ...definition,
@@ -92,7 +92,7 @@ function quoteResult(argument: Expression | undefined): ResultShape {
   return { type: stringType(length * 6 + 2, jsonTextCollation), coercibility: 4 };
 }
 
-/** Legs of a path that names at most one place; throws 3149. */
+/** Returns the legs of a path, and throws error 3149 if it can match several values. */
 function singlePlace(path: JsonPath): readonly PathLeg[] {
   if (path.isMulti) throw sqlErrors.invalidJsonPathWildcard();
   return path.legs;
@@ -100,7 +100,7 @@ function singlePlace(path: JsonPath): readonly PathLeg[] {
 
 const documentThenPairs = (index: number): JsonRole => (index === 0 ? 'document' : index % 2 === 1 ? 'path' : 'value');
 
-/** Functions of a document and (path, value) pairs: NULL when the document or a path is. */
+/** Defines a function of a document and (path, value) pairs. It returns NULL if the document or a path is NULL. */
 function pairwise(
   name: string,
   change: (root: JsonNode, legs: readonly PathLeg[], value: JsonNode) => JsonNode,
@@ -168,7 +168,9 @@ function mergeAll(args: JsonArguments): Datum {
   return new Json(merged);
 }
 
-/** A NULL makes the answer NULL, unless a later argument that is no object replaces everything before it. */
+/**
+ * A NULL argument makes the result NULL, unless a later argument that is not an object replaces everything before it.
+ */
 function patchAll(args: JsonArguments): Datum {
   let merged = args.node(0);
   for (let i = 1; i < args.count; i++) {

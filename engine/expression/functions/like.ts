@@ -1,4 +1,6 @@
-/** LIKE: % and _ matched character by character under the collation, with an escape character. */
+/**
+ * The LIKE operator. It matches % and _ character by character under the collation, and supports an escape character.
+ */
 
 import type { Collation } from '../../charset/collation.ts';
 import { binaryCollation } from '../../charset/collations.ts';
@@ -32,7 +34,7 @@ function parsePattern(pattern: string, mark: string): Element[] {
   return elements;
 }
 
-/** The matcher of a pattern. Plain prefixes, suffixes and infixes of binary collations become string searches. */
+/** Compiles a pattern. Under a binary collation, a pattern without `_` becomes plain substring searches. */
 export function likeMatcher(pattern: string, mark: string, collation: Collation): Matcher {
   const elements = parsePattern(pattern, mark);
   if (collation.isBinary) {
@@ -45,7 +47,7 @@ export function likeMatcher(pattern: string, mark: string, collation: Collation)
   return (text) => (PRINTABLE_ASCII.test(text) ? folded(text.toLowerCase()) : general(text));
 }
 
-/** For names, which are the same in either case. */
+/** Compiles a pattern that matches identifiers case-insensitively. */
 export function nameMatcher(pattern: string): Matcher {
   const matches = likeMatcher(pattern.toLowerCase(), '\\', binaryCollation);
   return (name) => matches(name.toLowerCase());
@@ -53,16 +55,21 @@ export function nameMatcher(pattern: string): Matcher {
 
 const PRINTABLE_ASCII = /^[ -~]*$/;
 
-/** `start%one%other%end`: texts that hold all pieces, one behind the other, between their start and their end. */
+/**
+ * A pattern of the form `start%one%other%end`. A string matches if it contains the pieces in order between `start` and
+ * `end`.
+ */
 export interface PiecesPattern {
   readonly start: string;
   readonly pieces: readonly string[];
   readonly end: string;
-  /** They are in lower case, and so has to be the text; only where it has nothing but printable ASCII. */
+  /**
+   * Whether the parts are lowercased. The string must then be lowercased too, which is valid only for printable ASCII.
+   */
   readonly isFolded: boolean;
 }
 
-/** Undefined for other patterns, and where characters are equal in other ways. */
+/** Returns undefined for other patterns, and for collations in which equality is not simple case folding. */
 export function piecesOfPattern(pattern: string, collation: Collation): PiecesPattern | undefined {
   const isFolded = !collation.isBinary;
   if (!PRINTABLE_ASCII.test(pattern)) return undefined;
@@ -75,7 +82,7 @@ export function piecesOfPattern(pattern: string, collation: Collation): PiecesPa
   return { start, pieces: pieces.filter((piece) => piece !== ''), end, isFolded };
 }
 
-/** What stands before, between and behind the `%`. */
+/** Splits a pattern into the literals around its `%` wildcards. */
 function literalsOf(elements: readonly Element[]): readonly string[] {
   const literals = [''];
   for (const element of elements) {
@@ -85,14 +92,14 @@ function literalsOf(elements: readonly Element[]): readonly string[] {
   return literals;
 }
 
-/** For case-insensitive collations and plain ASCII, lower case decides equality. */
+/** Under a case-insensitive collation, printable ASCII can be compared in lowercase. */
 function foldedMatcher(pattern: string, elements: readonly Element[], collation: Collation): Matcher | undefined {
   if (!PRINTABLE_ASCII.test(pattern) || !collation.name.endsWith('_ci') || collation.stored !== undefined)
     return undefined;
   return literalMatcher(elements.map((element) => (typeof element === 'string' ? element.toLowerCase() : element)));
 }
 
-/** Literals between `%`: each is looked for behind the one before. */
+/** Matches a pattern without `_` by searching for each literal after the previous one. */
 function literalMatcher(elements: readonly Element[]): Matcher | undefined {
   if (elements.includes(ANY_CHARACTER)) return undefined;
   const [first, ...others] = literalsOf(elements) as [string, ...string[]];
@@ -174,7 +181,7 @@ function compileLike(call: CallExpression, args: readonly CompiledNode[]): Compi
   );
 }
 
-/** Remembers the last pattern: parameters stay the same for all rows of an execution. */
+/** Caches the last compiled pattern, because a parameter is the same for all rows of an execution. */
 function oneEntryCache(make: (pattern: string, mark: string) => Matcher): (pattern: string, mark: string) => Matcher {
   let lastPattern: string | undefined;
   let lastEscape = '';

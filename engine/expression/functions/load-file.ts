@@ -1,6 +1,6 @@
 /**
- * LOAD_FILE(). Queries have their plan read the file, see `sql/binder/bind-stored-call.ts`; here the statement is suspended for it, which is
- * for rows that are made one by one.
+ * LOAD_FILE() for rows that are evaluated one at a time: the statement is suspended while the file is read. Queries
+ * read the file in their plan instead; see `sql/binder/bind-stored-call.ts`.
  */
 
 import { castTo } from '../cast/implicit-cast.ts';

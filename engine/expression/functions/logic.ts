@@ -1,4 +1,4 @@
-/** AND, OR, XOR, NOT and the IS tests: SQL's three-valued logic. AND and OR stop at the first operand that decides. */
+/** AND, OR, XOR, NOT and the IS tests, in SQL's three-valued logic. AND and OR short-circuit. */
 
 import type { Datum } from '../../types/datum.ts';
 import { type CompiledNode, lift1, lift2, liftRows, type NodeTraits } from '../compiled-node.ts';
@@ -32,7 +32,7 @@ function logicalCall(name: string, args: readonly Expression[]): Expression {
   return { kind: 'call', name, args: args.map(asTruthValue), type: withNullable(booleanType(), nullable) };
 }
 
-/** AND has the deciding value 0, OR has 1. */
+/** `deciding` is the operand value that determines the result: 0 for AND and 1 for OR. */
 function connective(name: 'and' | 'or', deciding: 0 | 1): FunctionDefinition {
   const other = deciding === 0 ? 1 : 0;
   return logical(name, 2, Number.POSITIVE_INFINITY, (call, args) => {
@@ -101,7 +101,7 @@ const not = logical('not', 1, 1, (call, args) => {
   );
 });
 
-/** IS [NOT] TRUE, FALSE: never NULL. */
+/** Defines IS [NOT] TRUE or IS [NOT] FALSE, which never return NULL. */
 function truthTest(name: string, wanted: Truth, negated: boolean): FunctionDefinition {
   return {
     ...logical(name, 1, 1, (call, args) => {

@@ -1,4 +1,7 @@
-/** ABS, ROUND, CEIL and the like keep the class of their argument; the transcendental functions work on doubles. */
+/**
+ * The mathematical functions. ABS, ROUND, CEIL and similar ones keep the type class of their argument, and the
+ * transcendental functions work on doubles.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
@@ -68,7 +71,7 @@ const abs = numeric({
   },
 });
 
-/** CEIL and FLOOR of decimals answer BIGINT where the integer part surely fits. */
+/** CEIL and FLOOR of a decimal return BIGINT if the integer part is certain to fit. */
 function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal) => Decimal): FunctionDefinition {
   return numeric({
     name,
@@ -99,7 +102,7 @@ function toWhole(name: string, real: (x: number) => number, decimal: (x: Decimal
   });
 }
 
-/** Rounds a double at `digits` behind the point, half to even on the scaled value as rint() does. */
+/** Rounds a double to `digits` decimal places. Like rint(), it rounds the scaled value half to even. */
 function roundDouble(value: number, digits: number, truncate: boolean): number {
   const power = 10 ** Math.abs(digits);
   if (digits >= 0) {
@@ -199,7 +202,10 @@ const sign = numeric({
     }),
 });
 
-/** A function of doubles; NULL outside its domain, error 1690 when the answer is not finite. */
+/**
+ * Defines a function of one double. It returns NULL outside its domain, and raises error 1690 if the result is not
+ * finite.
+ */
 function real1(name: string, evaluate: (x: number) => number, isDomain: (x: number) => boolean = () => true) {
   return scalar({
     name,
@@ -238,7 +244,7 @@ const log = scalar({
       : logarithm(context, base > 0 && base !== 1 && x > 0, () => Math.log(x) / Math.log(base)),
 });
 
-/** Beyond 2^53 the engine's own power of whole numbers may miss the nearest double. */
+/** Beyond 2^53, JavaScript's `**` on integers may not give the nearest double. */
 function nearestPower(x: number, y: number): number {
   const rough = x ** y;
   const isWhole = Math.abs(rough) > 2 ** 53 && Number.isFinite(rough) && Number.isInteger(x) && Number.isInteger(y);
@@ -319,7 +325,10 @@ function seedOf(value: Datum): number {
 
 const RADIX_DIGITS = '0123456789ABCDEFGHIJKLMNOPQRSTUVWXYZ';
 
-/** CONV: digits of `from` read as far as they go, written in `to`; a negative base means signed. */
+/**
+ * Implements CONV: reads the longest valid prefix in base `from` and writes it in base `to`. A negative base means
+ * signed.
+ */
 function convert(text: string, from: number, to: number): string | null {
   if (text === '') return null;
   const [source, target] = [Math.abs(from), Math.abs(to)];
@@ -334,7 +343,7 @@ function convert(text: string, from: number, to: number): string | null {
     isBeyond = value > 0xffff_ffff_ffff_ffffn;
     if (isBeyond) value = 0xffff_ffff_ffff_ffffn;
   }
-  // What 64 bits do not hold is the nearest number that they do.
+  // Values that do not fit into 64 bits are clamped.
   if (match[1] === '-') value = from > 0 && isBeyond ? 0n : -value;
   if (from < 0 && value > -INT64_MIN - 1n) value = -INT64_MIN - 1n;
   if (from < 0 && value < INT64_MIN) value = INT64_MIN;
@@ -342,7 +351,10 @@ function convert(text: string, from: number, to: number): string | null {
   return value.toString(target).toUpperCase();
 }
 
-/** BIT values are numbers, which have no base to be read in; all others are texts. */
+/**
+ * BIT values and hex literals are used as numbers, regardless of the source base. All other arguments are parsed as
+ * strings.
+ */
 function ofDigits(definition: FunctionDefinition): FunctionDefinition {
   return {
     ...definition,

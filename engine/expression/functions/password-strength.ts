@@ -1,4 +1,7 @@
-/** How strong a password is by the variables `validate_password.…`, and the function that tells it. */
+/**
+ * Rates passwords according to the `validate_password.*` variables, for account statements and
+ * VALIDATE_PASSWORD_STRENGTH().
+ */
 
 import type { Datum } from '../../types/datum.ts';
 import type { FunctionDefinition } from '../definition.ts';
@@ -9,10 +12,13 @@ import { scalar } from '../scalar.ts';
 const SHORTEST = 4;
 const POLICIES = { LOW: 50, MEDIUM: 75, STRONG: 100 } as const;
 
-/** The value of `validate_password.NAME`. */
+/** Returns the value of `validate_password.NAME`. */
 export type PasswordSetting = (name: string) => Datum;
 
-/** 0, 25 where it is too short, 50 where kinds of characters are missing, 75 with a word of the dictionary, else 100. */
+/**
+ * Returns 0 below four characters or for the user name, 25 if it is too short, 50 if it lacks a character class, 75 if
+ * it contains a dictionary word, and otherwise 100.
+ */
 function passwordStrength(password: string, user: string, setting: PasswordSetting): number {
   const characters = [...password];
   const isName = user !== '' && (password === user || characters.toReversed().join('') === user);
@@ -32,7 +38,7 @@ function passwordStrength(password: string, user: string, setting: PasswordSetti
   return hasWord ? POLICIES.MEDIUM : POLICIES.STRONG;
 }
 
-/** `user` is the one who sets it. Every password is, unless `validate_password.enable` is on. */
+/** `user` is the account that sets the password. Every password is accepted unless `validate_password.enable` is on. */
 export function isStrongEnough(password: string, user: string, setting: PasswordSetting): boolean {
   if (setting('enable') !== 1) return true;
   return passwordStrength(password, user, setting) >= POLICIES[setting('policy') as keyof typeof POLICIES];

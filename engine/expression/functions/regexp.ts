@@ -1,4 +1,4 @@
-/** REGEXP and the REGEXP_ functions over the patterns of `regex/`. */
+/** The REGEXP operator and the REGEXP_* functions. The regular expression engine is in `regex/`. */
 
 import { TextBuilder } from '../../../base/index.ts';
 import type { Collation } from '../../charset/collation.ts';
@@ -21,7 +21,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength, unitIndex } from '../text/code-points.ts';
 import { requireRoom } from '../working-memory.ts';
 
-/** Letters of the match type; of `c` and `i` the last one holds. */
+/** Parses the match_type argument. If both `c` and `i` are given, the last one wins. */
 function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
   const flags = { ignoreCase, multiline: false, dotAll: false, unixLines: false, comments: false };
   for (const letter of matchType) {
@@ -34,7 +34,7 @@ function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
   return flags;
 }
 
-/** The limits that hold for one execution, asked for once. */
+/** Returns a function that reads the time and stack limits once for each execution. */
 export function limitsCache(): (context: EvaluationContext) => Limits {
   let asked: EvaluationContext | undefined;
   let limits: Limits = { ticks: 0, stackBytes: 0 };
@@ -51,7 +51,7 @@ export function limitsCache(): (context: EvaluationContext) => Limits {
   };
 }
 
-/** The pattern and match type of a row; the last one is kept, since nearly always all rows have the same. */
+/** Compiles a pattern with its match type. The last one is cached, because it is usually the same for all rows. */
 type PatternSource = (pattern: Datum, matchType: Datum | undefined) => Regex;
 
 function patternCache(name: string, collation: Collation): PatternSource {
@@ -80,7 +80,7 @@ interface RegexpSpec {
   readonly name: string;
   readonly minArgs: number;
   readonly maxArgs: number;
-  /** Positions of arguments that are numbers. */
+  /** The positions of the numeric arguments. */
   readonly numbers: readonly number[];
   readonly type: (args: readonly Expression[]) => FieldType;
   readonly evaluate: (subject: Subject, args: readonly Datum[]) => Datum;
@@ -109,7 +109,7 @@ function regexp(spec: RegexpSpec): FunctionDefinition {
 /** Longer results of functions are BLOBs. */
 const MAX_VARBINARY = 65_535;
 
-/** Texts do not go with VARBINARY, though with BINARY and BLOB. */
+/** Character strings cannot be mixed with VARBINARY, although they can with BINARY and BLOB. */
 function refuseMixedBytes(name: string, texts: readonly Expression[]): void {
   const bytes = texts.find(({ type }) => type.name === 'varbinary' && type.length < MAX_VARBINARY);
   const characters = texts.find((text) => text.type.class === 'string');
@@ -136,7 +136,9 @@ function compileRegexp(spec: RegexpSpec, call: CallExpression, args: readonly Co
   });
 }
 
-/** The UTF-16 index of a 1-based character position, which may be behind the text by `beyond`. Throws outside of that. */
+/**
+ * Converts a 1-based character position to a UTF-16 index. Throws if it is more than `beyond` characters past the end.
+ */
 function startIndex(text: string, position: Datum | undefined, beyond: 0 | 1): number {
   if (position === undefined || (text === '' && beyond === 0)) return 0;
   const at = Number(position);
@@ -144,21 +146,21 @@ function startIndex(text: string, position: Datum | undefined, beyond: 0 | 1): n
   return unitIndex(text, at - 1);
 }
 
-/** REGEXP_SUBSTR and REGEXP_REPLACE refuse positions before the text as such. */
+/** REGEXP_SUBSTR and REGEXP_REPLACE raise a different error for a position below 1. */
 function checkPosition(name: string, position: Datum | undefined): void {
   if (position !== undefined && Number(position) < 1) throw sqlErrors.wrongParametersToNativeFct(name);
 }
 
-/** Where to look for the next match: an empty one is followed by the next character. */
-function behind(text: string, { start, end }: Found): number {
+/** Returns where to search for the next match. After an empty match, the search advances by one character. */
+function nextSearchIndex(text: string, { start, end }: Found): number {
   if (end > start) return end;
   return end + ((text.codePointAt(end) ?? 0) > 0xffff ? 2 : 1);
 }
 
-/** The `occurrence`-th match from `from` on. */
+/** Returns match number `occurrence`, searching from index `from`. */
 function nthMatch({ text, search }: Subject, from: number, occurrence: Datum | undefined): Found | undefined {
   let left = occurrence === undefined ? 1 : Math.max(1, Number(occurrence));
-  for (let found = search.find(from); found !== undefined; found = search.find(behind(text, found))) {
+  for (let found = search.find(from); found !== undefined; found = search.find(nextSearchIndex(text, found))) {
     if (--left === 0) return found;
   }
   return undefined;
@@ -219,7 +221,7 @@ export const regexpFunctions: readonly FunctionDefinition[] = [
   }),
 ];
 
-/** Characters from which on the statement is asked for room, each time they have doubled. */
+/** Above this length, the statement's memory quota is checked each time the result doubles. */
 const LONG_RESULT = 1 << 20;
 
 function replaceMatches(subject: Subject, replacement: string, from: number, occurrence: Datum | undefined): string {
@@ -241,7 +243,7 @@ function replaceMatches(subject: Subject, replacement: string, from: number, occ
   let at = 0;
   let count = 0;
   let replace: ReturnType<typeof replacementOf> | undefined;
-  for (let found = search.find(from); found !== undefined; found = search.find(behind(text, found))) {
+  for (let found = search.find(from); found !== undefined; found = search.find(nextSearchIndex(text, found))) {
     count++;
     if (wanted > 0 && count !== wanted) continue;
     replace ??= replacementOf(replacement, regex);

@@ -1,6 +1,6 @@
 /**
- * GTID_SUBSET, GTID_SUBTRACT and WAIT_FOR_EXECUTED_GTID_SET, and the functions that ask a server about itself as a replica: this one
- * is none.
+ * GTID_SUBSET, GTID_SUBTRACT and WAIT_FOR_EXECUTED_GTID_SET. SOURCE_POS_WAIT and MASTER_POS_WAIT return NULL, because
+ * Shoal is never a replica.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -18,7 +18,7 @@ function parseGtids(text: string): GtidSet {
   return gtids;
 }
 
-/** NULL whatever the arguments. */
+/** Defines a function that always returns NULL. */
 function nothing(name: string, minArgs: number, maxArgs: number): FunctionDefinition {
   return {
     name,
@@ -35,7 +35,7 @@ function nothing(name: string, minArgs: number, maxArgs: number): FunctionDefini
   };
 }
 
-/** The first argument as text, the timeout in seconds. Throws 1772 for a set that is none, 1210 for a time that is none. */
+/** Takes a GTID set and a timeout in seconds. Throws error 1772 for a malformed set and 1210 for an invalid timeout. */
 const waitForGtids: FunctionDefinition = {
   name: 'wait_for_executed_gtid_set',
   minArgs: 1,

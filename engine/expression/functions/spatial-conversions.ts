@@ -1,4 +1,4 @@
-/** ST_Transform, and CAST to the kinds of geometries. */
+/** ST_Transform, and CAST to the geometry types. */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { asKind, fromWebMercator, hasRightRings, toWebMercator } from '../../geometry/convert.ts';

@@ -1,4 +1,7 @@
-/** Geometries from and to texts and bytes: WKT, WKB, GeoJSON and geohashes, and the constructors POINT(), LINESTRING() … */
+/**
+ * Converts geometries from and to WKT, WKB, GeoJSON and geohashes, and defines the constructors such as POINT() and
+ * LINESTRING().
+ */
 
 import { defaultCollation } from '../../charset/collations.ts';
 import { spatialErrors } from '../../errors/spatial-errors.ts';
@@ -30,7 +33,7 @@ import {
 
 type Value = Parameters<typeof textOf>[0];
 
-/** Names before FromText and FromWKB, and what they read; the others read anything. */
+/** The names in ST_…FromText and ST_…FromWKB, with the geometry type that each accepts. Undefined accepts any type. */
 const KINDS: readonly (readonly [names: readonly string[], kind: ShapeKind | undefined])[] = [
   [['geom', 'geometry'], undefined],
   [['point'], 'point'],
@@ -92,7 +95,7 @@ const point = spatial(
   'real',
 );
 
-/** Geometries of `part` make one of `kind`. */
+/** Defines a constructor that builds a geometry of type `kind` from arguments of type `part`. */
 function constructorOf(name: string, kind: ShapeKind, part: ShapeKind | undefined): FunctionDefinition {
   return spatial(name, [kind === 'geomcollection' ? 0 : 1, 1_000_000], geometryType, (_name, ...values) => {
     let srid: number | undefined;
@@ -202,7 +205,7 @@ const geoHash = spatial(
   },
 );
 
-/** The shortest decimal numbers that lie in the cell. */
+/** Decodes a geohash to the coordinates with the fewest decimal digits inside its cell. */
 function placeOf(name: string, hash: string): Position {
   const ranges: [number, number][] = [
     [-180, 180],

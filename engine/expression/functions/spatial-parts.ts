@@ -1,4 +1,4 @@
-/** What a geometry says of itself: coordinates, parts, sizes. */
+/** The spatial functions of one geometry: coordinates, components, measurements and derived shapes. */
 
 import { defaultCollation } from '../../charset/collations.ts';
 import { spatialErrors } from '../../errors/spatial-errors.ts';
@@ -38,7 +38,10 @@ import {
   truthType,
 } from '../spatial/arguments.ts';
 
-/** ST_X and its kin read a coordinate, or answer the point with another one. `axis`: in the order of the reference system. */
+/**
+ * Defines ST_X or a similar function, which returns a coordinate or, with a second argument, a point with that
+ * coordinate replaced. For ST_X and ST_Y, `axis` follows the axis order of the reference system.
+ */
 function coordinate(name: string, axis: 0 | 1, isGeographic: boolean): FunctionDefinition {
   const define = (result: typeof geometryType): FunctionDefinition =>
     spatial(name, [1, 2], result, (_name, value, next) => {
@@ -80,7 +83,7 @@ const line = (name: string, body: (points: readonly Position[], index: number) =
 
 const partsOf = (shape: Shape): readonly Shape[] | undefined => ('parts' in shape ? shape.parts : undefined);
 
-/** NULL for a geometry of another kind. */
+/** The function returns NULL for a geometry type that it does not apply to. */
 const count = (
   name: string,
   body: (shape: Shape) => number | undefined,
@@ -104,7 +107,7 @@ function wholeLength(shape: Shape, isGeographic: boolean): number | undefined {
   return shape.parts.reduce((length, part) => length + (wholeLength(part, isGeographic) ?? 0), 0);
 }
 
-/** The place at `distance` along a line. */
+/** Returns the point at `distance` along a line. */
 function placeAt(points: readonly Position[], distance: number): Position {
   let left = distance;
   for (let i = 1; i < points.length; i++) {
@@ -129,7 +132,7 @@ const interpolated = (name: string, isShare: boolean): FunctionDefinition =>
     return bytesOf(geometry.srid, { kind: 'point', at: placeAt(points, distance) });
   });
 
-/** Of points times the corners of the line: more would hold everybody else up. */
+/** The limit on interpolated points times line vertices. More would block the event loop for too long. */
 const MAX_INTERPOLATED = 1_000_000;
 
 const everyShare = spatial('st_lineinterpolatepoints', [2, 2], geometryType, (name, value, amount) => {

@@ -1,4 +1,4 @@
-/** Two geometries: how they lie to each other, how far apart, and what they make together. */
+/** The spatial functions of two geometries: topological relations, MBR tests, distances and set operations. */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -43,12 +43,12 @@ function relation(name: string, kind: Relation): FunctionDefinition {
   });
 }
 
-/** Both intervals, on one axis. */
+/** Returns whether the box `a` lies inside `b` on both axes. */
 const within = (a: Box, b: Box): boolean =>
   a.minX >= b.minX && a.maxX <= b.maxX && a.minY >= b.minY && a.maxY <= b.maxY;
 const meet = (a: Box, b: Box): boolean => a.minX <= b.maxX && b.minX <= a.maxX && a.minY <= b.maxY && b.minY <= a.maxY;
 const equal = (a: Box, b: Box): boolean => within(a, b) && within(b, a);
-/** Whether the insides of two intervals have a point in common; that of a single point is the point. */
+/** Returns whether the interiors of two intervals intersect. The interior of a single point is that point. */
 const overlaps = (low1: number, high1: number, low2: number, high2: number): boolean => {
   if (low1 === high1) return low2 === high2 ? low1 === low2 : low1 > low2 && low1 < high2;
   return low2 === high2 ? low2 > low1 && low2 < high1 : Math.max(low1, low2) < Math.min(high1, high2);
@@ -110,7 +110,7 @@ const sphere = spatial('st_distance_sphere', [2, 3], numberType, (name, left, ri
   return nearest(from, to, (x, y) => sphereDistance(x, y, size));
 });
 
-/** The shortest leash for two that walk along the lines, never back. */
+/** Returns the discrete Fréchet distance between two lines. */
 function frechet(a: readonly Position[], b: readonly Position[]): number {
   let last: number[] = [];
   for (const [i, [x1, y1]] of a.entries()) {

@@ -1,4 +1,7 @@
-/** Character string functions: cutting, padding, searching, case. Positions count characters from 1. */
+/**
+ * The basic string functions: substrings, padding, searching and case conversion. Positions count characters, starting
+ * at 1.
+ */
 
 import type { Collation } from '../../charset/collation.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -30,7 +33,7 @@ import { isNumeric, isTextual } from './type-groups.ts';
 
 type Int = number | bigint;
 
-/** A string of the arguments' collation, as long as `length` says. */
+/** A result rule for a string in the arguments' collation, with the length that `length` computes. */
 export function textResult(length: (request: ResultRequest) => number) {
   return (request: ResultRequest) => stringType(length(request), request.collation);
 }
@@ -42,16 +45,16 @@ function lengthOf(expression: Expression | undefined): number {
 const sameLength = textResult(({ originals }) => lengthOf(originals[0]));
 const COUNT = bigintType(false, 11);
 const LENGTH = bigintType(false, 10);
-/** The place in a list. */
+/** The type of a position in a list. */
 const PLACE = bigintType(false, 3);
 
-/** The number an integer constant has, for result lengths. */
+/** Returns the value of an integer constant, for computing result lengths. */
 function constantOr(expression: Expression | undefined, otherwise: number): number {
   const value = expression === undefined ? undefined : constantNumber(expression);
   return value === undefined ? otherwise : Math.max(0, value);
 }
 
-/** An argument that counts characters, cut to what a string can have. */
+/** Clamps a character count to the range that a string can have. */
 function bounded(count: Int): number {
   return count > 0x7fff_ffff ? 0x7fff_ffff : count < -0x7fff_ffff ? -0x7fff_ffff : Number(count);
 }
@@ -113,7 +116,7 @@ function letterCase(name: string, map: (text: string) => string): FunctionDefini
   });
 }
 
-/** One character becomes one character, as in MySQL's tables: ß stays ß. */
+/** Maps each character to exactly one character, as MySQL's tables do, so ß stays ß. */
 function mapCase(text: string, map: (character: string) => string): string {
   const whole = map(text);
   if (whole.length === text.length) return whole;
@@ -154,7 +157,7 @@ function substringFunction(name: string): FunctionDefinition {
   });
 }
 
-/** Everything before the `count`-th delimiter; from the right when negative. */
+/** Returns the part before delimiter number `count`. A negative count takes the part from the right. */
 function substringIndex(text: string, delimiter: string, count: number): string {
   if (delimiter === '' || count === 0) return '';
   const parts = splitText(text, delimiter);
@@ -201,7 +204,7 @@ function padFunction(name: 'lpad' | 'rpad'): FunctionDefinition {
     bind: (call) => (context, text, length, pad) => {
       const wanted = bounded(length);
       if (wanted < 0) return null;
-      // MySQL makes room for the longest characters there are.
+      // MySQL assumes that every character has the maximum byte length.
       if (wanted * call.type.charset.maxBytes > context.maxAllowedPacket) return tooLongForPacket(context, name);
       const missing = wanted - codePointLength(text);
       if (missing <= 0) return takeCodePoints(text, wanted);
@@ -218,7 +221,9 @@ function repeatText(context: EvaluationContext, name: string, text: string, coun
   return text.repeat(count);
 }
 
-/** Position of `needle` in `text`, under the collation, from character `start` (1-based) on; 0 when absent. */
+/**
+ * Returns the 1-based position of `needle` in `text` under the collation, searching from `start`, or 0 if it is absent.
+ */
 function locate(text: string, needle: string, start: number, collation: Collation): number {
   if (start < 1) return 0;
   const total = codePointLength(text);
@@ -235,7 +240,7 @@ function sameCharacter(collation: Collation, left: string, right: string): boole
   return left === right || collation.equalCharacters(left, right);
 }
 
-/** Text arguments that are compared with each other, all in the collation that wins. */
+/** Casts the string arguments, which are compared with each other, to their aggregated collation. */
 function compared(definition: FunctionDefinition): FunctionDefinition {
   return {
     ...definition,
@@ -253,7 +258,7 @@ function comparisonCollation(call: CallExpression): Collation {
   return call.args[0]!.type.collation;
 }
 
-/** A search goes by the collation of the text that is searched, whatever the needle's. */
+/** A search uses the collation of the searched string, regardless of the needle's. */
 function search(name: string, textAt: 0 | 1): FunctionDefinition {
   const maxArgs = textAt === 0 ? 2 : 3;
   return {
@@ -300,7 +305,10 @@ const insert = scalar({
   },
 });
 
-/** The runtime keeps an object per match until a text is done: long ones are put together piece by piece. */
+/**
+ * `replaceAll` keeps an object for each match until it finishes, so long strings are processed in chunks of this
+ * length.
+ */
 const PIECE_LENGTH = 65_536;
 
 function replaceInPieces(text: string, from: string, to: string): string {
@@ -311,7 +319,7 @@ function replaceInPieces(text: string, from: string, to: string): string {
     piece += text.slice(at, next) + to;
     at = next + from.length;
     if (piece.length < PIECE_LENGTH) continue;
-    // Looking at a character makes the piece one string in memory, where it was a tree of its parts.
+    // Reading a character makes V8 flatten the concatenated string.
     piece.charCodeAt(0);
     pieces.push(piece);
     piece = '';
@@ -351,7 +359,10 @@ const elt = variadicWithNulls({
   },
 });
 
-/** FIELD(value, …): position of the first equal argument; all are compared as texts, as ints or decimals, else as doubles. */
+/**
+ * FIELD(value, …) returns the position of the first equal argument. They are compared as strings if none is numeric,
+ * and otherwise in their common numeric class.
+ */
 const field: FunctionDefinition = {
   name: 'field',
   minArgs: 2,
@@ -394,7 +405,10 @@ const findInList = compared(
   }),
 );
 
-/** A fixed text in a SET column has its place in the column's definition, not among the members that the row has. */
+/**
+ * For a fixed string and a SET column, the result is the member's position in the column definition, not in the row's
+ * value.
+ */
 const findInSet: FunctionDefinition = {
   ...findInList,
   resolve: (args, options) => {

@@ -1,4 +1,7 @@
-/** Strings as codes and codes as strings: HEX, BASE64, CHAR, digests, UUIDs, addresses, FORMAT, SOUNDEX, WEIGHT_STRING. */
+/**
+ * The encoding and formatting functions: HEX, Base64, CHAR, hashes, UUIDs, IP addresses, FORMAT, SOUNDEX and
+ * WEIGHT_STRING.
+ */
 
 import { TextBuilder } from '../../../base/index.ts';
 import { findCharset } from '../../charset/charset.ts';
@@ -38,7 +41,7 @@ import { isNumeric } from './type-groups.ts';
 
 type Int = number | bigint;
 
-/** ASCII text in the connection's character set. */
+/** A result rule for ASCII text in the connection's character set. */
 function ascii(length: number) {
   return ({ options }: ResultRequest) => stringType(length, options.collationConnection);
 }
@@ -51,7 +54,7 @@ function hexOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('hex');
 }
 
-/** HEX of a number is its integer in base 16, of anything else its bytes. */
+/** HEX formats a number as an integer in base 16, and any other value byte by byte. */
 const hex: FunctionDefinition = {
   name: 'hex',
   minArgs: 1,
@@ -92,7 +95,7 @@ const unhex = scalar({
   },
 });
 
-/** With a line break behind every 76 characters. */
+/** Returns the encoded length, including a line break after every 76 characters. */
 function base64Length(bytes: number): number {
   const characters = Math.ceil(bytes / 3) * 4;
   return characters + Math.floor(Math.max(characters - 1, 0) / 76);
@@ -112,7 +115,7 @@ const toBase64 = scalar({
   },
 });
 
-/** Piece by piece: `replace` holds all of its matches at once. */
+/** Works in chunks, because `replace` would hold all of its matches in memory at once. */
 function withoutSpaces(text: string): string {
   const step = 1 << 16;
   let compact = '';
@@ -144,7 +147,7 @@ const asciiFunction = scalar({
   evaluate: (_context, bytes) => bytes[0] ?? 0,
 });
 
-/** The bytes of the first character as one number. */
+/** ORD returns the bytes of the first character as one number. */
 const ord: FunctionDefinition = {
   ...asciiFunction,
   name: 'ord',
@@ -241,7 +244,7 @@ function parseUuid(text: string): string | undefined {
 /** Gregorian 100 ns ticks between 1582-10-15 and 1970-01-01. */
 const UUID_EPOCH = 122_192_928_000_000_000n;
 
-/** Version 1: the clock, and a random node with the multicast bit. */
+/** Generates a version 1 UUID from the clock and a random node id with the multicast bit set. */
 const uuid = scalar({
   name: 'uuid',
   args: [],
@@ -257,7 +260,7 @@ const uuid = scalar({
   },
 });
 
-/** With the swap flag the time parts change places so that values made in order sort in order. */
+/** The swap flag exchanges the time fields, so that UUIDs sort in the order of their creation. */
 const uuidToBin = scalar({
   name: 'uuid_to_bin',
   traits: IMMUTABLE,
@@ -405,7 +408,7 @@ const inet6OfBytes = scalar({
   },
 });
 
-/** Texts are no addresses, whatever their bytes. */
+/** A character string gives NULL, whatever its bytes are. */
 const inet6Ntoa: FunctionDefinition = {
   ...inet6OfBytes,
   resolve: (args, options) => {
@@ -428,7 +431,7 @@ function addressTest(name: string, test: (text: string) => boolean): FunctionDef
 
 const IPV4 = /^(\d{1,3})\.(\d{1,3})\.(\d{1,3})\.(\d{1,3})$/;
 
-/** FORMAT(x, d): rounded, grouped in thousands. Locales other than en_US only change the marks. */
+/** FORMAT(x, d) rounds and groups the digits. The locale changes only the separators. */
 const format: FunctionDefinition = {
   ...scalar({
     name: 'format',
@@ -447,7 +450,7 @@ const format: FunctionDefinition = {
     const places = castTo(digits, 'int', binaryCollation);
     const none: Expression = { kind: 'constant', value: 0, type: places.type };
     const positive: Expression = { kind: 'call', name: 'greatest', args: [places, none], type: places.type };
-    // Doubles are rounded as ROUND does it: 2.5 is 2.
+    // Doubles are rounded as ROUND does, so 2.5 becomes 2.
     const rounded: Expression =
       meeting === 'real'
         ? { kind: 'call', name: 'round', args: [castTo(value, 'real', binaryCollation), positive], type: doubleType() }
@@ -462,7 +465,7 @@ const format: FunctionDefinition = {
   },
 };
 
-/** NULL is one more name that no locale has. */
+/** A NULL locale is treated as an unknown locale name. */
 function localeName(locale: Expression, collation: Collation): Expression {
   const name = castTo(locale, 'text', collation);
   if (!name.type.nullable) return name;
@@ -494,7 +497,7 @@ function soundexOf(text: string): string {
   let last = soundexCode(result);
   for (const letter of letters.slice(1)) {
     const code = soundexCode(letter);
-    // Letters without a code do not part two of the same one.
+    // Letters without a code do not separate two letters with the same code.
     if (code === '0' || code === last) continue;
     result += code;
     last = code;
@@ -519,7 +522,7 @@ const soundsLike = scalar({
   evaluate: (_context, left, right) => (soundexOf(left) === soundexOf(right) ? 1 : 0),
 });
 
-/** The weights of a text of `length` characters: where spaces at the end are no difference they weigh, too. */
+/** Returns the weights of a string of `length` characters. Under PAD SPACE, the padding spaces have weights too. */
 function weightsOf(text: string, collation: Collation, length: number): string {
   const { name, charset, padSpace, isBinary } = collation;
   const trimmed = padSpace ? trimEndSpaces(text) : text;
@@ -529,7 +532,7 @@ function weightsOf(text: string, collation: Collation, length: number): string {
     return collation.sortKey(trimmed) + whole.slice(0, whole.length - space.length).repeat(spaces);
   }
   const padded = trimmed + ' '.repeat(spaces);
-  // Those of Unicode have three bytes a character.
+  // The Unicode `_bin` collations have three-byte weights.
   if (!/^utf(?:8|16|32)/.test(charset)) return binaryStringOf(findCharset(charset)?.encode(padded) ?? new Uint8Array());
   const weights = new TextBuilder();
   for (const character of padded) {
@@ -539,14 +542,14 @@ function weightsOf(text: string, collation: Collation, length: number): string {
   return weights.toString();
 }
 
-/** Eight bytes that are in the order of the numbers. */
+/** Encodes a number as eight bytes that sort in numeric order. */
 function weightOfNumber(value: bigint, isUnsigned: boolean): Uint8Array {
   const bytes = new Uint8Array(8);
   new DataView(bytes.buffer).setBigUint64(0, BigInt.asUintN(64, isUnsigned ? value : value + 2n ** 63n));
   return bytes;
 }
 
-/** Hours, minutes and seconds in their bits, and 24 bits of microseconds behind them: as MySQL packs a time. */
+/** Packs a time as MySQL does: bit fields for hours, minutes and seconds, followed by 24 bits of microseconds. */
 function packedClock(micros: number): bigint {
   const seconds = Math.floor(micros / 1_000_000);
   const clock = (Math.floor(seconds / 3600) << 12) | ((Math.floor(seconds / 60) % 60) << 6) | (seconds % 60);
@@ -573,7 +576,7 @@ const weightOfValue = scalar({
   },
 });
 
-/** WEIGHT_STRING(text), of so many characters where a second argument says so: the sort key as bytes. */
+/** WEIGHT_STRING(text) returns the sort key as bytes. An optional second argument gives the length in characters. */
 const weightOfText = scalar({
   name: 'weight_string',
   traits: IMMUTABLE,

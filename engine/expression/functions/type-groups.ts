@@ -6,7 +6,7 @@ export function isTemporal(typeClass: TypeClass): boolean {
   return typeClass === 'datetime' || typeClass === 'time';
 }
 
-/** Compared and concatenated as strings; ENUM and SET by their member texts. */
+/** Returns true for the classes that are compared and concatenated as strings. ENUM and SET use their member names. */
 export function isTextual(typeClass: TypeClass): boolean {
   return typeClass === 'string' || typeClass === 'bytes' || typeClass === 'enum' || typeClass === 'set';
 }

@@ -19,7 +19,7 @@ interface LockFunction {
   readonly evaluate: (session: SessionFunctions, name: string, timeoutSeconds: number) => number | null;
 }
 
-/** Names are compared without regard to case. Throws 3057. */
+/** Normalizes a lock name, which is case-insensitive. Throws error 3057 for an invalid name. */
 function lockName(value: Datum): string {
   const name = value === null ? '' : String(value);
   if (name === '' || name.length > MAX_NAME_CHARACTERS) {

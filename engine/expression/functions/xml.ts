@@ -1,4 +1,4 @@
-/** EXTRACTVALUE and UPDATEXML. */
+/** The XML functions EXTRACTVALUE and UPDATEXML. The parser and XPath are in `xml/`. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Datum } from '../../types/datum.ts';
@@ -15,7 +15,7 @@ import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { parseXml, XmlError, type XmlNode } from '../xml/document.ts';
 import { compileXPath, textOf, type XPathValue } from '../xml/xpath.ts';
 
-/** The document, or undefined with warning 1525. */
+/** Parses a document. If it is malformed, reports warning 1525 and returns undefined. */
 function documentOf(context: EvaluationContext, text: string): XmlNode | undefined {
   try {
     return parseXml(text);
