@@ -111,8 +111,8 @@ addCtlCommands(
   async (question) => {
     const flags = ctl.opts<CommonFlags>();
     await orExplain(async () => {
-      const { askDriver } = await import('./ctl/pd-request.ts');
-      await askDriver(configOf('ctl', flags), question, flags.json === true);
+      const { askPd } = await import('./ctl/pd-request.ts');
+      await askPd(configOf('ctl', flags), question, flags.json === true);
     });
   },
   async (storeIds, isAgreed) => {

@@ -19,7 +19,7 @@ interface Place {
 }
 
 /** Rejects with ConfigError if PD is unreachable, or with PdError. */
-export async function askDriver(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
+export async function askPd(config: Config, question: CtlQuestion, isJson: boolean): Promise<void> {
   const endpoints = pdEndpoints(config);
   const security = await readSecurity(realEnv.disk, config);
   const answer =

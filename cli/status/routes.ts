@@ -2,7 +2,7 @@
 
 import { getRequestListener } from '@hono/node-server';
 import { Hono } from 'hono';
-import type { Answering, StatusSource } from './status-server.ts';
+import type { RequestHandler, StatusSource } from './status-server.ts';
 
 /**
  * The timeout of the health check: longer than any delay in a healthy process, and shorter than a load balancer's
@@ -40,6 +40,6 @@ async function routes(source: StatusSource): Promise<Hono> {
   return app;
 }
 
-export async function answering(source: StatusSource): Promise<Answering> {
+export async function requestHandler(source: StatusSource): Promise<RequestHandler> {
   return getRequestListener((await routes(source)).fetch);
 }

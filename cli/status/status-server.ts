@@ -20,7 +20,7 @@ export interface StatusSource {
 }
 
 /** Handles a request, and resolves when the response has been sent. */
-export type Answering = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
+export type RequestHandler = (request: IncomingMessage, response: ServerResponse) => Promise<void>;
 
 export interface StatusServer {
   readonly address: Address;
@@ -34,9 +34,9 @@ export interface StatusServer {
 
 /** Rejects if the port is in use. */
 export function startStatusServer({ host, port }: Address, source: StatusSource): Promise<StatusServer> {
-  let loaded: Promise<Answering> | undefined;
-  const load = (): Promise<Answering> => {
-    loaded ??= import('./routes.ts').then(({ answering }) => answering(source));
+  let loaded: Promise<RequestHandler> | undefined;
+  const load = (): Promise<RequestHandler> => {
+    loaded ??= import('./routes.ts').then(({ requestHandler }) => requestHandler(source));
     return loaded;
   };
   const server = createServer((request, response) => {
