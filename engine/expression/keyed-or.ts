@@ -1,6 +1,7 @@
 /**
- * A long OR whose sides all compare the same columns with fixed values, as `(a, b) IN ((1, 2), …)` and the batches of ORMs do. The
- * values of a row lead to the few sides that can be true for it; all others are false, and are not looked at.
+ * Hash-based evaluation of a long OR whose disjuncts ("sides") all compare the same columns with fixed values, as `(a,
+ * b) IN ((1, 2), …)` and batched ORM queries do. A row's values are looked up to find the few disjuncts that can be
+ * true, and the others are skipped.
  */
 
 import type { Datum } from '../types/datum.ts';
@@ -11,31 +12,31 @@ import { compositeKey, groupKeyOf } from './group-key.ts';
 import { onceInExecution } from './once-in-execution.ts';
 import { truthOf } from './truth.ts';
 
-/** Fewer are compared as fast one after the other. */
+/** Fewer disjuncts are just as fast to evaluate in sequence. */
 const MANY_SIDES = 32;
 const KEYED_CLASSES: ReadonlySet<string> = new Set(['int', 'real', 'decimal', 'string', 'bytes', 'datetime']);
 
-/** `column = value`; `subject` is the same for the same column. */
+/** A condition `column = value`. `subject` identifies the column. */
 interface Equality {
   readonly subject: number;
   readonly column: Expression;
   readonly value: Expression;
 }
 
-/** Numbers of sides. One with a NULL among its values has no key, and may be unknown for any row. */
+/** The indexes of the disjuncts by key. A disjunct with a NULL value has no key, and may be unknown for any row. */
 interface SidesByKey {
   readonly byKey: ReadonlyMap<string, readonly number[]>;
   readonly withNull: readonly number[];
 }
 
-/** Undefined for any other OR. */
+/** Returns undefined if the OR does not have this form. */
 export function compileKeyedOr(or: CallExpression, compile: Compile): CompiledNode | undefined {
   const written = operandsOf('or', or);
   if (written.length < MANY_SIDES) return undefined;
   const { shared, isAll } = sharedEqualities(written);
   if (shared.length === 0) return undefined;
   const columns = shared.map(({ column }) => compile(column));
-  // Sides that say nothing else are compiled when a row leads to them.
+  // Disjuncts that consist only of these equalities are compiled lazily.
   const sides: CompiledNode[] = isAll ? new Array(written.length) : written.map(compile);
   if (sides.some((side) => side.sequential)) return undefined;
   const keyers = columns.map(({ type }) => groupKeyOf(type));
@@ -79,7 +80,10 @@ function candidates({ byKey, withNull }: SidesByKey, key: string): readonly numb
   return [...(byKey.get(key) ?? []), ...withNull];
 }
 
-/** The equalities of the first side whose column has one in every side. `isAll` where the sides consist of nothing else. */
+/**
+ * Returns the equalities of the first disjunct on columns that every disjunct constrains. `isAll` is true if the
+ * disjuncts contain nothing else.
+ */
 function sharedEqualities(sides: readonly Expression[]): {
   readonly shared: readonly Equality[];
   readonly isAll: boolean;
@@ -115,7 +119,10 @@ function equalitiesOf(side: Expression): readonly Equality[] {
   return found;
 }
 
-/** The position of a column; its complement for an integer that is read as a double, which some drivers make of every number. */
+/**
+ * Returns the index of the compared column, or its complement for an integer column cast to DOUBLE. Some client
+ * libraries send every number as a double.
+ */
 function subjectOf(compared: Expression): number | undefined {
   if (compared.kind !== 'call') return compared.kind === 'column' ? compared.index : undefined;
   const [column] = compared.args;

@@ -1,15 +1,15 @@
-/** Which expressions may take so long for one row that a whole batch is too much to compute without a pause. */
+/** Detects expressions that may be so slow for each row that a whole batch cannot be evaluated without yielding. */
 
 import type { FieldType } from '../types/field-type.ts';
 import type { CallExpression, Expression } from './expression.ts';
 import { functionTraits } from './registry.ts';
 
-/** Of all calls in an expression that is slow by its width. */
+/** An expression counts as slow if its calls have more operands than this in total. */
 const MANY_OPERANDS = 1000;
-/** Characters of a value that is slow to go through. */
+/** The length in characters from which a value is slow to process. */
 const LONG_VALUE = 16_383;
 
-/** What is the same for all rows is computed once, and does not count. */
+/** Constant subexpressions are computed only once, so they do not count. */
 export function mayTakeLong(expression: Expression): boolean {
   let operands = 0;
   let isSlow = false;
@@ -18,7 +18,7 @@ export function mayTakeLong(expression: Expression): boolean {
     let reads = false;
     for (const arg of part.args) reads = readsRow(arg) || reads;
     if (!reads) return false;
-    // The list of IN is a set.
+    // An IN list is a single hash lookup.
     operands += part.name === 'in' ? 1 : part.args.length;
     isSlow ||=
       operands > MANY_OPERANDS ||
@@ -31,12 +31,12 @@ export function mayTakeLong(expression: Expression): boolean {
   return isSlow;
 }
 
-/** REPEAT and its like: a batch of short values would become one of long values. */
+/** Returns true for functions like REPEAT, which turn a batch of short values into one of long values. */
 function makesLong(call: CallExpression): boolean {
   return call.type.class !== 'json' && isLong(call) && !call.args.some(({ type }) => isLongType(type));
 }
 
-/** Not so the values of a column, of which a batch holds only so many bytes. */
+/** Column values do not count, because the size of a batch is limited in bytes. */
 function isLong(expression: Expression): boolean {
   if (expression.kind === 'column') return false;
   if (expression.kind === 'call' && expression.name === 'cast') return expression.args.some(isLong);

@@ -1,4 +1,4 @@
-/** IN with a long list that is the same for all rows: a set, made once in an execution. */
+/** Compiles IN with a long list that is the same for all rows into a hash set, which is built once per execution. */
 
 import { type CompiledNode, liftRows } from './compiled-node.ts';
 import type { EvaluationContext } from './evaluation-context.ts';
@@ -9,7 +9,7 @@ import { onceInExecution } from './once-in-execution.ts';
 
 const MANY_ITEMS = 64;
 
-/** Undefined for any other IN. */
+/** Returns undefined if the list is short or depends on the row. */
 export function compileLongIn(node: CallExpression, compile: Compile): CompiledNode | undefined {
   const items = node.args.slice(1);
   if (items.length < MANY_ITEMS || !items.every(isSameForAllRows)) return undefined;

@@ -1,9 +1,12 @@
-/** What is made of expressions that are the same for all rows, such as a set of their values, is made once. */
+/**
+ * Caches a value that is derived from row-independent expressions, such as the hash set of an IN list, for one
+ * execution.
+ */
 
 import type { EvaluationContext } from './evaluation-context.ts';
 import type { Expression } from './expression.ts';
 
-/** And again whenever a parameter of `fixed` has changed, as those do that stand for the row of an outer query. */
+/** The value is recomputed whenever a parameter in `fixed` changes, as the parameters of a correlated subquery do. */
 export function onceInExecution<T>(
   fixed: readonly Expression[],
   make: (context: EvaluationContext) => T,
@@ -21,7 +24,7 @@ export function onceInExecution<T>(
   };
 }
 
-/** What the client has given for markers stays as it is. */
+/** Collects the parameters that can change during an execution. The client's placeholders cannot. */
 function addChanging(expressions: readonly Expression[], slots: number[]): void {
   for (const expression of expressions) {
     if (expression.kind === 'call') addChanging(expression.args, slots);

@@ -1,4 +1,4 @@
-/** Expressions as MySQL prints them in messages: "BIGINT value is out of range in '(`t`.`a` + 1)'". */
+/** Prints expressions as MySQL does in messages, such as "BIGINT value is out of range in '(`t`.`a` + 1)'". */
 
 import type { Datum } from '../types/datum.ts';
 import { Decimal } from '../types/decimal.ts';
@@ -31,7 +31,7 @@ const INFIX = new Set([
   'regexp',
 ]);
 
-/** With `isWhole` columns as errors name them, with their tables. */
+/** With `isWhole`, columns are fully qualified, as in error messages. */
 export function printExpression(expression: Expression, isWhole = false): string {
   switch (expression.kind) {
     case 'column':

@@ -1,4 +1,4 @@
-/** All functions and operators by name. */
+/** The registry of all built-in scalar functions and operators, by name. */
 
 import { castFunction, jsonTruthFunction, toDecimalFunction, toJsonFunction } from './cast/cast.ts';
 import { explicitCastFunctions } from './cast/explicit-cast.ts';
@@ -87,7 +87,7 @@ const ALIASES: Readonly<Record<string, string>> = {
   rlike: 'regexp',
 };
 
-/** `name` in lower case. */
+/** `name` must be in lowercase. */
 export function findFunction(name: string): FunctionDefinition | undefined {
   return functions.get(ALIASES[name] ?? name);
 }

@@ -1,6 +1,6 @@
 /**
- * Binding a function by name: arity, argument conversion, result type. The planner calls this for every operator and
- * function of a statement; `registry.ts` lists the names.
+ * Binds a function call by name: checks the argument count, inserts casts and infers the result type. The planner calls
+ * this for every operator and function in a statement. `registry.ts` lists the names.
  */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
@@ -11,11 +11,12 @@ import { findFunction } from './registry.ts';
 import { refuseGeometries } from './spatial/no-numbers.ts';
 
 /**
- * The bound call of `name` (lower case, operators by their sign: '+', '<=>', 'and', 'is null' …).
+ * Binds a call of `name`, which is lowercase. Operators are named by their symbol, such as '+', '<=>', 'and' or 'is
+ * null'.
  *
- * The answer need not be a call of that name: BETWEEN becomes two comparisons, an identity cast its argument.
- * Throws SqlError 1305 for an unknown function (1046 when there is no database to look for a stored one in), 1582 for a
- * wrong number of arguments, 1267 for an illegal mix of collations, and what the function itself refuses.
+ * The result need not be a call of that name: BETWEEN becomes two comparisons, and a no-op cast becomes its argument.
+ * Throws error 1305 for an unknown function (1046 if there is no default database to search), 1582 for a wrong argument
+ * count, 1267 for an illegal mix of collations, and any error of the function itself.
  */
 export function resolveFunction(name: string, args: readonly Expression[], options: ResolveOptions): Expression {
   const definition = findFunction(name);

@@ -1,4 +1,4 @@
-/** Field types of expression results. */
+/** Constructors for the result types of expressions, and the display lengths of types. */
 
 import { defined } from '../../base/index.ts';
 import { findCharset } from '../charset/charset.ts';
@@ -15,12 +15,12 @@ export function charsetOf(collation: Collation): Charset {
   return defined(findCharset(collation.charset), `collation ${collation.name} has a character set`);
 }
 
-/** The `_bin` collation of the same character set. */
+/** Returns the `_bin` collation of the same character set. */
 export function binaryCollationOf(collation: Collation): Collation {
   return findCollation(`${collation.charset}_bin`) ?? collation;
 }
 
-/** Scale of DOUBLE and FLOAT without declared digits. */
+/** The scale of a DOUBLE or FLOAT without declared digits. */
 export const NOT_FIXED = 31;
 
 function make(name: TypeName, typeClass: TypeClass, length: number, scale: number, unsigned: boolean): FieldType {
@@ -51,12 +51,12 @@ export function bigintType(unsigned = false, length = 20): FieldType {
   return make('bigint', 'int', length, 0, unsigned);
 }
 
-/** What functions answer that know nothing of their value's size: a sign has its place, too. */
+/** The result type of functions that return an integer of unknown size. Its length includes a sign. */
 export function wholeType(unsigned = false): FieldType {
   return bigintType(unsigned, 21);
 }
 
-/** BIGINT(1): what comparisons answer. */
+/** BIGINT(1), the result type of comparisons. */
 export function booleanType(): FieldType {
   return BOOLEAN;
 }
@@ -65,7 +65,7 @@ export function doubleType(scale = NOT_FIXED): FieldType {
   return scale === NOT_FIXED ? DOUBLE : make('double', 'real', 23, scale, false);
 }
 
-/** What arithmetic makes of FLOAT. */
+/** Widens FLOAT to DOUBLE, as arithmetic does. */
 export function asDouble(type: FieldType): FieldType {
   return type.name === 'float' ? doubleType(type.scale) : type;
 }
@@ -102,7 +102,7 @@ const MAX_VARCHAR_BYTES = 65_535;
 const MAX_MEDIUM_BYTES = 16_777_215;
 export const UNKNOWN_LENGTH = 4_294_967_295;
 
-/** A string of up to `length` characters of the collation's character set; bytes for the binary one. */
+/** Returns the type of a string of up to `length` characters, or of a binary string for the binary collation. */
 export function stringType(length: number, collation: Collation): FieldType {
   const charset = charsetOf(collation);
   const bytes = length * charset.maxBytes;
@@ -126,12 +126,12 @@ export function bytesType(length: number): FieldType {
   return stringType(length, binaryCollation);
 }
 
-/** Bytes that a value of the type needs as text. */
+/** Returns the maximum length of a value as a string, in bytes. */
 export function byteLength(type: FieldType): number {
   return textLength(type) * (type.class === 'string' ? type.charset.maxBytes : 1);
 }
 
-/** Characters that a value of the type needs as text. */
+/** Returns the maximum length of a value as a string, in characters. */
 export function textLength(type: FieldType): number {
   switch (type.class) {
     case 'int':

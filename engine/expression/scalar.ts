@@ -1,4 +1,7 @@
-/** Builders of function definitions from their bodies; `definition.ts` tells the rules. */
+/**
+ * `scalar` and `variadic` build a function definition from its argument kinds and its body. `definition.ts` describes
+ * the rules.
+ */
 
 import type { Datum } from '../types/datum.ts';
 import { castTo } from './cast/implicit-cast.ts';
@@ -22,11 +25,11 @@ import { binaryStringOf, bytesOfBinaryString } from './text/binary-string.ts';
 export interface ScalarSpec<K extends readonly ArgumentKind[]> {
   readonly name: string;
   readonly args: K;
-  /** How many of the last `args` may be left out. */
+  /** The number of trailing `args` that are optional. */
   readonly optional?: number;
   readonly result: ResultRule;
   readonly traits: FunctionTraits;
-  /** The function changes its first argument, whose collation the other texts take on. */
+  /** Whether the other string arguments take the collation of the first, which the function modifies. */
   readonly followsFirst?: boolean;
   readonly evaluate: ScalarBody<K>;
 }
@@ -38,7 +41,7 @@ export interface BoundScalarSpec<K extends readonly ArgumentKind[]> extends Omit
 
 type AnyBody = (context: EvaluationContext, ...values: never[]) => Datum;
 
-/** A function with a fixed list of arguments: NULL in, NULL out. */
+/** Defines a function with a fixed list of arguments. It returns NULL if any argument is NULL. */
 export function scalar<const K extends readonly ArgumentKind[]>(
   spec: ScalarSpec<K> | BoundScalarSpec<K>,
 ): FunctionDefinition {
@@ -61,20 +64,20 @@ export interface VariadicSpec<K extends ArgumentKind> {
   readonly name: string;
   readonly minArgs: number;
   readonly maxArgs?: number;
-  /** The kind of all arguments, or by position. */
+  /** The kind of all arguments, or a function of their position. */
   readonly kind: K | ((index: number, count: number) => K);
   readonly result: ResultRule;
   readonly traits: FunctionTraits;
 }
 
-/** Any number of arguments, NULL if one of them is. */
+/** Defines a function with any number of arguments. It returns NULL if any argument is NULL. */
 export function variadic<K extends ArgumentKind>(
   spec: VariadicSpec<K> & { readonly evaluate: (context: EvaluationContext, values: KindValue[K][]) => Datum },
 ): FunctionDefinition {
   return many(spec, 'propagate', () => spec.evaluate as ManyBody);
 }
 
-/** Any number of arguments; the body sees the NULLs. */
+/** Defines a function with any number of arguments, whose body receives the NULLs. */
 export function variadicWithNulls<K extends ArgumentKind>(
   spec: VariadicSpec<K> &
     (
@@ -170,7 +173,7 @@ function shapeOfAnswer(answer: ResultShape['type'] | ResultShape): ResultShape {
   return 'class' in answer ? { type: answer } : answer;
 }
 
-/** Chooses the lift by the number of arguments given; byte strings go in and come out as binary strings. */
+/** Chooses the `lift` function for the argument count. The body sees byte arrays as binary strings. */
 function liftBody(
   call: CallExpression,
   args: readonly CompiledNode[],

@@ -1,4 +1,4 @@
-/** SQL truth of a value: 1, 0, or null for unknown. Strings count as the number they start with. */
+/** The SQL truth value of an expression: 1, 0, or null for unknown. A string counts as its numeric prefix. */
 
 import type { Datum } from '../types/datum.ts';
 import type { Decimal } from '../types/decimal.ts';
@@ -9,7 +9,7 @@ import { binaryCollation, booleanType, withNullable } from './result-types.ts';
 
 export type Truth = 0 | 1 | null;
 
-/** Makes a condition of any expression: one whose class `truthOf` knows. */
+/** Casts any expression to a type class that `truthOf` supports. */
 export function asTruthValue(expression: Expression): Expression {
   switch (expression.type.class) {
     case 'int':
@@ -30,7 +30,7 @@ export function asTruthValue(expression: Expression): Expression {
   }
 }
 
-/** The truth of values of a numeric type. */
+/** Returns the truth function for values of a numeric type. */
 export function truthOf(type: FieldType): (value: Datum) => Truth {
   if (type.class === 'decimal') {
     return (value) => (value === null ? null : (value as Decimal).coefficient === 0 ? 0 : 1);

@@ -1,6 +1,6 @@
 /**
- * The one type that several expressions are brought to: branches of CASE, IF and COALESCE, members of UNION (manual,
- * "Flow Control Functions"; MySQL's field_type_merge).
+ * Type aggregation: finds the common type of the branches of CASE, IF and COALESCE, or of the columns of a UNION (MySQL
+ * manual, "Flow Control Functions"; MySQL's field_type_merge).
  */
 
 import type { FieldType, TypeName } from '../types/field-type.ts';
@@ -28,7 +28,10 @@ export interface AggregatedType {
   readonly coercibility?: Coercibility | undefined;
 }
 
-/** The type that holds every one of `expressions`. Throws 1267 and its kin when their collations do not mix. */
+/**
+ * Returns the type that can hold all of `expressions`. Throws error 1267, 1270 or 1271 for an illegal mix of
+ * collations.
+ */
 export function aggregateTypes(
   expressions: readonly Expression[],
   operation: string,
@@ -65,8 +68,8 @@ function aggregateNumbers(types: readonly FieldType[]): FieldType {
   const [first, ...rest] = types as [FieldType, ...FieldType[]];
   if (types.some((type) => type.class === 'real')) {
     const float = types.find((type) => type.name === 'float');
-    const isBehindBigint = types.slice(0, float && types.indexOf(float)).some(({ name }) => name === 'bigint');
-    return float !== undefined && !isBehindBigint && types.every(fitsFloat)
+    const followsBigint = types.slice(0, float && types.indexOf(float)).some(({ name }) => name === 'bigint');
+    return float !== undefined && !followsBigint && types.every(fitsFloat)
       ? { ...float, scale: realScale(types) }
       : doubleType(realScale(types));
   }
@@ -74,7 +77,7 @@ function aggregateNumbers(types: readonly FieldType[]): FieldType {
   return widestDecimal(types);
 }
 
-/** MySQL's own choice: INT beside FLOAT makes DOUBLE, BIGINT only where it comes first. */
+/** As in MySQL, INT combined with FLOAT gives DOUBLE. BIGINT does so only if it comes before the FLOAT. */
 function fitsFloat({ name, class: typeClass }: FieldType): boolean {
   return name === 'float' || (typeClass === 'int' && name !== 'int' && name !== 'bit');
 }
@@ -90,7 +93,7 @@ function besideOthers(type: FieldType): FieldType {
 function widerInt(left: FieldType, right: FieldType): FieldType {
   if (left.class !== 'int') return widestDecimal([left, right]);
   if (left.name === 'bit' && right.name === 'bit') return left.length >= right.length ? left : right;
-  // YEAR holds none of the numbers of other types.
+  // YEAR cannot hold the values of other integer types.
   if ((left.name === 'year') !== (right.name === 'year')) return widerInt(besideOthers(left), besideOthers(right));
   const length = Math.max(left.length, right.length);
   if (left.unsigned === right.unsigned) {
@@ -126,7 +129,10 @@ function aggregateTemporals(types: readonly FieldType[]): FieldType {
   return datetimeType(scale);
 }
 
-/** IF and CASE answer decimals with the digits of the branch taken; what is stored or sent on has all of them. */
+/**
+ * IF and CASE return a decimal with the scale of the chosen branch. This pads it to the common scale, for storing or
+ * sending it.
+ */
 export function withAllDigits(expression: Expression): Expression {
   const hasBranches = expression.kind === 'call' && (expression.name === 'if' || expression.name === 'case');
   return hasBranches && expression.type.class === 'decimal' ? resolveCast(expression, expression.type) : expression;

@@ -1,6 +1,7 @@
 /**
- * Functions that make a tree or a list of an argument, many times as large as it is. Before they get a long one the statement is
- * asked whether it has that much room: it fails with 1037, where the process would have ended.
+ * Memory checks for functions that expand an argument into a much larger tree or list. Before such a function receives
+ * a long value, the statement's quota is checked, so that the statement fails with error 1037 instead of exhausting the
+ * heap.
  */
 
 import { ownText } from '../../base/index.ts';
@@ -10,14 +11,14 @@ import { type CompiledNode, lift1 } from './compiled-node.ts';
 import type { MemoryTracker } from './evaluation-context.ts';
 import type { CallExpression } from './expression.ts';
 
-/** Characters or bytes of an argument that no function makes too much of. */
+/** Arguments up to this length, in characters or bytes, are never checked. */
 const SHORT_VALUE = 16_383;
 
 interface Need {
   readonly functions: RegExp;
-  /** Any, where it is absent. */
+  /** The position of the argument. If it is absent, the rule applies to all arguments. */
   readonly argument?: number;
-  /** For each character, or for each of those that are `mark`. */
+  /** The bytes needed for each character, or for each occurrence of `mark`. */
   readonly bytes: number;
   readonly mark?: string;
 }
@@ -32,18 +33,21 @@ const NEEDS: readonly Need[] = [
   { functions: /^st_.*from(?:text|txt|geojson)$/, bytes: 250, mark: ',' },
 ];
 
-/** Throws 1037. Nothing is kept: what is made is mostly gone with its row. */
+/**
+ * Throws error 1037 if the quota has no room for `bytes`. Nothing stays charged, because the structure usually lives
+ * for only one row.
+ */
 export function requireRoom(memory: MemoryTracker, bytes: number): void {
   memory.consume(bytes);
   memory.release(bytes);
 }
 
-/** Whether values of the type may be long enough to matter. */
+/** Returns whether values of the type can be long enough to need a check. */
 export function needsRoom({ class: kind, length }: FieldType): boolean {
   return (kind === 'string' || kind === 'bytes') && (length < 0 || length > SHORT_VALUE);
 }
 
-/** The same values, for the argument of a function at a position. */
+/** Wraps the argument of function `name` at `position` with a memory check, if it needs one. */
 export function withRoomFor(name: string, position: number, argument: CompiledNode): CompiledNode {
   if (!needsRoom(argument.type)) return argument;
   const need = NEEDS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
@@ -56,7 +60,10 @@ export function withRoomFor(name: string, position: number, argument: CompiledNo
 
 const CUTTING = /^(?:left|right|mid|substr|regexp_substr|cast to length)/;
 
-/** The same values. Sorts and groups count what they keep by its length, so a part of a long text must not hold all of it. */
+/**
+ * Copies the result of a substring function. A V8 substring keeps its whole parent alive, but sorts and aggregations
+ * account for it only by its own length.
+ */
 export function withOwnText({ name, args: [text] }: CallExpression, result: CompiledNode): CompiledNode {
   if (result.type.class !== 'string' || text === undefined || !needsRoom(text.type) || !CUTTING.test(name))
     return result;

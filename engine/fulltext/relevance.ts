@@ -1,6 +1,6 @@
 /**
- * Whether a row matches a search and how well: InnoDB's order of steps, since its answers depend on it. Words without an operator and those that
- * shift the rank come first, then what must be there, then what must not.
+ * Full-text matching and TF-IDF relevance ranking for one row. Terms are evaluated in InnoDB's order, because the
+ * result depends on it: optional and rank-modifying terms first, then required terms, then excluded terms.
  */
 
 import { LruCache } from '../../base/index.ts';
@@ -8,24 +8,27 @@ import { defaultCollation, findCollation } from '../charset/collations.ts';
 import type { SearchNode } from './search-query.ts';
 import { type Words, wordsOf } from './words.ts';
 
-/** All that MATCH needs to know beside the row; plain values, made once for each execution. */
+/**
+ * The parsed query and the index statistics that MATCH needs, as plain values. They are computed once for each
+ * execution.
+ */
 export interface SearchFigures {
   readonly collation: string;
   readonly parser: Words['parser'];
   readonly nodes: readonly SearchNode[];
   readonly documents: number;
-  /** Rows that have a word, by its key; those of a prefix under `prefixName`. */
+  /** The number of rows that contain each word, by word key. A prefix is listed under `prefixName`. */
   readonly counts: Readonly<Record<string, number>>;
 }
 
-/** What distinguishes the figures of `word*` from those of `word`. */
+/** Returns the name under which the statistics of `word*` are kept apart from those of `word`. */
 export function prefixName(key: string): string {
   return `${key}\0*`;
 }
 
-/** The texts of a row, looked at once for each search. */
+/** The searched columns of one row, tokenized once for each search. */
 export class SearchedRow {
-  /** Of each text its words in order. */
+  /** The word keys of each column, in order. */
   readonly #texts: readonly (readonly string[])[];
   readonly #counts = new Map<string, number>();
 
@@ -39,12 +42,12 @@ export class SearchedRow {
     return key;
   }
 
-  /** How often the row has each word that an index has. */
+  /** The frequency in this row of each indexed word. */
   get counts(): ReadonlyMap<string, number> {
     return this.#counts;
   }
 
-  /** Of a prefix: the first of the words that begin with it. */
+  /** Returns the frequency of a word. For a prefix, it is that of the smallest word that begins with it. */
   count(key: string, isPrefix: boolean): number {
     if (!isPrefix) return this.#counts.get(key) ?? 0;
     let first: string | undefined;
@@ -66,7 +69,7 @@ function isWithin(text: readonly string[], keys: readonly string[]): boolean {
   return false;
 }
 
-/** All of them among so many neighbouring words. */
+/** Returns whether all keys occur within a window of `distance` words. */
 function areNear(text: readonly string[], keys: ReadonlySet<string>, distance: number): boolean {
   const last = new Map<string, number>();
   for (const [at, word] of text.entries()) {
@@ -80,7 +83,7 @@ function areNear(text: readonly string[], keys: ReadonlySet<string>, distance: n
 interface Found {
   isFound: boolean;
   shift: number;
-  /** How often the row has each word that counts, by the name of its figures, in the order in which they were met. */
+  /** The frequency of each word that contributes to the rank, by its name in the statistics, in evaluation order. */
   readonly words: Map<string, number>;
 }
 
@@ -91,7 +94,7 @@ export class Relevance {
     this.#figures = figures;
   }
 
-  /** 0 where the row does not match. */
+  /** Returns the relevance, or 0 if the row does not match. */
   of(row: SearchedRow): number {
     const found = findAll(this.#figures.nodes, row);
     if (!found.isFound) return 0;
@@ -162,7 +165,7 @@ function find(node: SearchNode, row: SearchedRow): Found {
 const MAX_KEPT = 8;
 const kept = new LruCache<string, { readonly relevance: Relevance; readonly words: Words }>(MAX_KEPT);
 
-/** The figures as a parameter holds them; read again only when they are others. */
+/** Decodes the statistics from their parameter string. Recent ones are cached. */
 export function relevanceOf(text: string): { readonly relevance: Relevance; readonly words: Words } {
   let found = kept.get(text);
   if (found === undefined) {

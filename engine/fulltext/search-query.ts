@@ -1,25 +1,29 @@
 /**
- * The text in AGAINST. Both modes know words and "phrases"; boolean mode also operators before them, `word*`, groups in parentheses and
- * `"phrase" @distance`. A word that the index leaves out stays in the query: nothing has it, so `+the` finds no row.
+ * Parses the search string of AGAINST. Both modes support words and "phrases". Boolean mode adds operators, `word*`,
+ * groups in parentheses and `"phrase" @distance`. A word that the index omits stays in the query and matches nothing,
+ * so `+the` finds no rows.
  */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { NGRAM_LENGTH, type Words } from './words.ts';
 
-/** `+` required, `-` excluded, `>` and `<` more and less relevant, `~` less relevant where others are found. */
+/**
+ * `+` requires a term and `-` excludes it. `>` and `<` raise and lower its relevance. `~` lowers the relevance of rows
+ * that other terms find.
+ */
 export type SearchOperator = '' | '+' | '-' | '>' | '<' | '~';
 
-/** A tree of plain values: it travels in a parameter. */
+/** The query tree consists of plain values, because it is serialized into a parameter. */
 export type SearchNode =
   | { readonly kind: 'word'; readonly operator: SearchOperator; readonly key: string; readonly isPrefix: boolean }
   | {
       readonly kind: 'phrase';
       readonly operator: SearchOperator;
-      /** From the first word on that the index has. */
+      /** The words of the phrase, starting at the first indexed one. */
       readonly keys: readonly string[];
-      /** Those that the index has. */
+      /** The indexed words of the phrase. */
       readonly indexed: readonly string[];
-      /** Words between the first and the last one, these included; undefined: one after the other. */
+      /** The size of the window for a proximity search, in words. Undefined for an exact phrase. */
       readonly distance: number | undefined;
     }
   | { readonly kind: 'group'; readonly operator: SearchOperator; readonly nodes: readonly SearchNode[] };

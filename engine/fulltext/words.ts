@@ -1,17 +1,20 @@
-/** Texts to words, as InnoDB's full-text parser and the ngram parser cut them, and the key under which a collation counts words as equal. */
+/**
+ * The full-text tokenizers: InnoDB's built-in parser and the ngram parser. Also computes the key under which a
+ * collation treats words as equal.
+ */
 
 import type { Collation } from '../charset/collation.ts';
 import { storedCollation } from '../charset/collations.ts';
 
-/** Which parser an index is made with; undefined is the built-in one. */
+/** The parser of an index. Undefined means the built-in one. */
 export type WordParser = 'ngram' | undefined;
 
-/** innodb_ft_min_token_size, innodb_ft_max_token_size and ngram_token_size: characters. */
+/** innodb_ft_min_token_size, innodb_ft_max_token_size and ngram_token_size, in characters. */
 const MIN_LENGTH = 3;
 const MAX_LENGTH = 84;
 export const NGRAM_LENGTH = 2;
 
-/** What information_schema.INNODB_FT_DEFAULT_STOPWORD lists. */
+/** The default stopwords, as information_schema.INNODB_FT_DEFAULT_STOPWORD lists them. */
 export const STOPWORDS: readonly string[] =
   'a about an are as at be by com de en for from how i in is it la of on or that the this to was what when where who will with und the www'.split(
     ' ',
@@ -21,11 +24,11 @@ const stopwords: ReadonlySet<string> = new Set(STOPWORDS);
 const WORD = /[\p{L}\p{M}\p{N}_]+/gu;
 const KEYS_KEPT = 20_000;
 
-/** Words of one collation and parser. */
+/** The tokenizer for one collation and parser. */
 export class Words {
   readonly parser: WordParser;
   readonly #collation: Collation;
-  /** Under `_bin` collations alone words differ by case. */
+  /** Words are case-sensitive only under `_bin` collations. */
   readonly #keepsCase: boolean;
   readonly #characters = new Map<string, string>();
   readonly #keys = new Map<string, string>();
@@ -36,7 +39,7 @@ export class Words {
     this.#keepsCase = collation.name.endsWith('_bin');
   }
 
-  /** All words in order, also those that no index has. */
+  /** Returns all words in order, including those that are not indexed. */
   split(text: string): readonly string[] {
     return this.parser === 'ngram' ? ngrams(text) : (text.match(WORD) ?? []);
   }
@@ -49,7 +52,7 @@ export class Words {
     return length >= MIN_LENGTH && length <= MAX_LENGTH && !stopwords.has(lower);
   }
 
-  /** Equal for equal words. The key of the beginning of a word is the beginning of its key. */
+  /** Returns a key that is the same for equal words. The key of a word's prefix is a prefix of the word's key. */
   key(word: string): string {
     let key = this.#keys.get(word);
     if (key !== undefined) return key;
@@ -77,7 +80,7 @@ function lengthOf(word: string): number {
   return length;
 }
 
-/** Every run of so many characters without a space in it. */
+/** Returns every sequence of NGRAM_LENGTH characters that contains no white space. */
 function ngrams(text: string): readonly string[] {
   const found: string[] = [];
   for (const part of text.split(/\s+/)) {
@@ -90,7 +93,7 @@ function ngrams(text: string): readonly string[] {
 
 const known = new Map<string, Words>();
 
-/** One for all: what it has learned of words serves the next text. */
+/** Returns a shared tokenizer, so that its key caches are reused. */
 export function wordsOf(collation: Collation, parser: WordParser): Words {
   const name = `${collation.name} ${parser ?? ''}`;
   let words = known.get(name);

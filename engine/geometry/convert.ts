@@ -1,9 +1,9 @@
-/** A shape as one of another kind, or in another reference system. */
+/** Converts a shape to another geometry type, and between WGS 84 and Web Mercator. */
 
 import { signedArea } from './measure.ts';
 import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
 
-/** The simplest collection that holds them. */
+/** Returns the most specific collection type that can hold the parts. */
 export function collected(parts: readonly Shape[]): Shape {
   const kinds = ['multipoint', 'multilinestring', 'multipolygon'] as const;
   const kind = kinds.find((multiple) => parts.every((part) => part.kind === PART_KINDS[multiple]));
@@ -12,7 +12,10 @@ export function collected(parts: readonly Shape[]): Shape {
 
 const line = (points: readonly Position[]): Shape => ({ kind: 'linestring', points });
 
-/** What CAST makes of it; undefined where it has no such form. Rings stay in their direction: see `hasRightRings`. */
+/**
+ * Converts a shape as CAST does, or returns undefined if that is impossible. Ring orientation is not changed; see
+ * `hasRightRings`.
+ */
 export function asKind(shape: Shape, kind: ShapeKind): Shape | undefined {
   const made = shape.kind === kind ? shape : converted(shape, kind);
   return made?.kind === kind && isWhole(made) ? made : undefined;
@@ -46,7 +49,7 @@ function converted(shape: Shape, kind: ShapeKind): Shape | undefined {
   }
 }
 
-/** Outer rings go against the clock, inner ones with it. */
+/** Returns whether outer rings are counterclockwise and inner rings clockwise. */
 export function hasRightRings(shape: Shape): boolean {
   if ('parts' in shape) return shape.parts.every(hasRightRings);
   return shape.kind !== 'polygon' || shape.rings.every((ring, at) => signedArea(ring) > 0 === (at === 0));
@@ -55,7 +58,7 @@ export function hasRightRings(shape: Shape): boolean {
 const RADIUS = 6_378_137;
 const DEGREE = Math.PI / 180;
 
-/** From WGS 84 to the Mercator of web maps. */
+/** Projects from WGS 84 to Web Mercator. */
 export function toWebMercator([longitude, latitude]: Position): Position {
   return [RADIUS * (longitude * DEGREE), RADIUS * Math.log(Math.tan(Math.PI / 4 + (latitude * DEGREE) / 2))];
 }

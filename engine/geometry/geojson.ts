@@ -1,4 +1,4 @@
-/** GeoJSON (RFC 7946): longitude first, whatever the reference system says. */
+/** Reads and writes GeoJSON (RFC 7946). The longitude always comes first, regardless of the reference system. */
 
 import type { JsonNode } from '../types/json.ts';
 import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
@@ -14,7 +14,7 @@ const NAMES: Readonly<Record<ShapeKind, string>> = {
 };
 const KINDS = new Map(Object.entries(NAMES).map(([kind, name]) => [name.toLowerCase(), kind as ShapeKind]));
 
-/** Members in MySQL's order; numbers keep `digits` behind the point. */
+/** Writes the members in MySQL's order, with coordinates rounded to `digits` decimal places. */
 export function geoJson(shape: Shape, digits: number): Map<string, JsonNode> {
   const type: [string, JsonNode] = ['type', NAMES[shape.kind]];
   if (shape.kind === 'geomcollection')
@@ -44,7 +44,10 @@ function coordinates(shape: Shape, digits: number): JsonNode {
 
 const MAX_DEPTH = 256;
 
-/** Undefined for a document that is no geometry. Features answer their geometry, collections of them those of all. */
+/**
+ * Returns undefined if the document is not a geometry. A Feature yields its geometry, and a FeatureCollection a
+ * collection of them.
+ */
 export function readGeoJson(node: JsonNode | undefined, depth = 0): Shape | undefined {
   if (!(node instanceof Map) || depth > MAX_DEPTH) return undefined;
   const type = String(node.get('type')).toLowerCase();

@@ -1,4 +1,4 @@
-/** Lengths, areas and centres on the plane, distances and areas on the globe. */
+/** Lengths, areas and centroids in the plane, and distances and areas on the sphere and the WGS 84 ellipsoid. */
 
 import geodesic from 'geographiclib-geodesic';
 import { dimensionOf, type Position, positionsOf, type Shape } from './shape.ts';
@@ -13,7 +13,7 @@ export function lengthOf(points: readonly Position[], between = distance): numbe
   return length;
 }
 
-/** Above zero for a ring that goes against the clock. */
+/** The area is positive for a counterclockwise ring. */
 export function signedArea(ring: readonly Position[]): number {
   let area = 0;
   for (let i = 1; i < ring.length; i++) {
@@ -29,7 +29,9 @@ export function areaOf(shape: Shape, inside = signedArea): number {
   return 'parts' in shape ? shape.parts.reduce((area, part) => area + areaOf(part, inside), 0) : 0;
 }
 
-/** Of the parts with the most dimensions, each weighing what it measures; undefined for nothing. */
+/**
+ * Returns the centroid of the parts of the highest dimension, weighted by their size, or undefined for an empty shape.
+ */
 export function centroidOf(shape: Shape): Position | undefined {
   const dimension = dimensionOf(shape);
   if (dimension === 2) return areaCentroid(shape);
@@ -63,7 +65,7 @@ function weights(shape: Shape): readonly (readonly [Position, number])[] {
   return [];
 }
 
-/** Over triangles that share the first corner, so that places far from the origin lose no digits. */
+/** Sums triangles that share the first vertex, so that coordinates far from the origin lose no precision. */
 function areaCentroid(shape: Shape): Position | undefined {
   const [originX, originY] = positionsOf(shape)[0] as Position;
   let [sumX, sumY, sum] = [0, 0, 0];
@@ -90,7 +92,7 @@ function areaCentroid(shape: Shape): Position | undefined {
 }
 
 const radians = (degrees: number): number => (degrees * Math.PI) / 180;
-/** ST_Distance_Sphere's defaults, in metres: on the plane, and the mean radius of WGS 84. */
+/** The default radii of ST_Distance_Sphere in meters: one for SRID 0, and the mean radius of WGS 84. */
 export const EARTH_RADIUS = 6_370_986;
 export const MEAN_RADIUS = 6_371_008.771415059;
 
@@ -105,7 +107,7 @@ export function sphereDistance([x1, y1]: Position, [x2, y2]: Position, radius: n
 const AXIS = 6_378_137;
 const FLATTENING = 1 / 298.257223563;
 
-/** Andoyer's formula on the ellipsoid of WGS 84: of first order in the flattening. */
+/** Andoyer's formula on the WGS 84 ellipsoid, which is accurate to first order in the flattening. */
 export function ellipsoidDistance([x1, y1]: Position, [x2, y2]: Position): number {
   if (x1 === x2 && y1 === y2) return 0;
   const [latitude1, latitude2] = [radians(y1), radians(y2)];
@@ -121,7 +123,7 @@ export function ellipsoidDistance([x1, y1]: Position, [x2, y2]: Position): numbe
   return AXIS * (angle - (FLATTENING / 4) * (h * lesser + g * greater));
 }
 
-/** Square metres on the ellipsoid of WGS 84, with the sign of `signedArea`. */
+/** Returns the area in square meters on the WGS 84 ellipsoid, with the sign of `signedArea`. */
 export function ellipsoidArea(ring: readonly Position[]): number {
   const polygon = geodesic.Geodesic.WGS84.Polygon(false);
   for (const [longitude, latitude] of ring.slice(1)) polygon.AddPoint(latitude, longitude);

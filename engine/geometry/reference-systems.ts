@@ -1,4 +1,7 @@
-/** Spatial reference systems by SRID: whether coordinates are degrees on an ellipsoid, and in which order texts have them. */
+/**
+ * The supported spatial reference systems by SRID. Each says whether its coordinates are geographic, and in which order
+ * WKT lists the axes.
+ */
 
 export interface ReferenceSystem {
   readonly srid: number;
@@ -6,7 +9,7 @@ export interface ReferenceSystem {
   readonly isGeographic: boolean;
   /** The latitude comes first. */
   readonly isSwapped: boolean;
-  /** Well-known text. */
+  /** The definition in well-known text. */
   readonly definition: string;
 }
 
@@ -15,7 +18,7 @@ const WGS_84 =
   'AUTHORITY["EPSG","6326"]],PRIMEM["Greenwich",0,AUTHORITY["EPSG","8901"]],' +
   'UNIT["degree",0.017453292519943278,AUTHORITY["EPSG","9122"]],AXIS["Lat",NORTH],AXIS["Lon",EAST],AUTHORITY["EPSG","4326"]]';
 
-/** EPSG's parameters of a projection by their names and numbers. */
+/** Formats a projection parameter with its EPSG name and number. */
 const parameter = (name: string, id: number): string => `PARAMETER["${name}",0,AUTHORITY["EPSG","${id}"]]`;
 
 const WEB_MERCATOR = [

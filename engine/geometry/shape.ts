@@ -1,4 +1,7 @@
-/** Geometries as plain values. In geographic reference systems x is the longitude and y the latitude, in whatever order texts have them. */
+/**
+ * The in-memory representation of geometries. In a geographic reference system, x is always the longitude and y the
+ * latitude, whatever the axis order in WKT.
+ */
 
 export type Position = readonly [x: number, y: number];
 
@@ -18,7 +21,7 @@ export interface Geometry {
   readonly shape: Shape;
 }
 
-/** In the order of their numbers in WKB, from 1 on. */
+/** Ordered by WKB type code, starting at 1. */
 export const SHAPE_KINDS: readonly ShapeKind[] = [
   'point',
   'linestring',
@@ -29,14 +32,17 @@ export const SHAPE_KINDS: readonly ShapeKind[] = [
   'geomcollection',
 ];
 
-/** What the parts of a collection are; undefined: anything. */
+/** The type of the parts of each collection type. A geometry collection has no entry, because it accepts any type. */
 export const PART_KINDS: Readonly<Partial<Record<ShapeKind, ShapeKind>>> = {
   multipoint: 'point',
   multilinestring: 'linestring',
   multipolygon: 'polygon',
 };
 
-/** A shape that is in no order but the right size: rings are closed and have four points, lines have two, only collections are empty. */
+/**
+ * Returns whether a shape is well formed, though not necessarily valid. Rings are closed and have at least four points,
+ * lines at least two, and only geometry collections may be empty.
+ */
 export function isWhole(shape: Shape): boolean {
   switch (shape.kind) {
     case 'point':
@@ -86,7 +92,7 @@ export function swapped([x, y]: Position): Position {
   return [y, x];
 }
 
-/** 0 for points, 1 for lines, 2 for areas; −1 for nothing at all. */
+/** Returns 0 for points, 1 for lines, 2 for areas and −1 for an empty collection. */
 export function dimensionOf(shape: Shape): number {
   switch (shape.kind) {
     case 'point':
@@ -110,7 +116,7 @@ export interface Box {
   readonly maxY: number;
 }
 
-/** Undefined for an empty collection. */
+/** Returns the bounding box, or undefined for an empty collection. */
 export function boxOf(shape: Shape): Box | undefined {
   let box: { minX: number; minY: number; maxX: number; maxY: number } | undefined;
   for (const [x, y] of positionsOf(shape)) {
@@ -123,7 +129,7 @@ export function boxOf(shape: Shape): Box | undefined {
   return box;
 }
 
-/** A polygon, or what is left of one where the box has no area. */
+/** Returns the box as a polygon, or as a line or a point if it has no area. */
 export function shapeOfBox({ minX, minY, maxX, maxY }: Box): Shape {
   if (minX === maxX && minY === maxY) return { kind: 'point', at: [minX, minY] };
   if (minX === maxX || minY === maxY) {

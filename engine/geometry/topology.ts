@@ -1,4 +1,7 @@
-/** What takes a computational geometer: relations, overlays, buffers and hulls, by JSTS, the port of the JTS Topology Suite. */
+/**
+ * Topological operations (relations, overlays, buffers and hulls), implemented with JSTS, the JavaScript port of the
+ * JTS Topology Suite.
+ */
 
 import ConvexHull from 'jsts/org/locationtech/jts/algorithm/ConvexHull.js';
 import DiscreteHausdorffDistance from 'jsts/org/locationtech/jts/algorithm/distance/DiscreteHausdorffDistance.js';
@@ -14,7 +17,7 @@ import IsValidOp from 'jsts/org/locationtech/jts/operation/valid/IsValidOp.js';
 import DouglasPeuckerSimplifier from 'jsts/org/locationtech/jts/simplify/DouglasPeuckerSimplifier.js';
 import { type Position, positionsOf, SHAPE_KINDS, type Shape } from './shape.ts';
 
-/** As much of its geometries as is read here. */
+/** The part of a JSTS geometry that this file uses. */
 interface Foreign {
   getGeometryType(): string;
   getNumGeometries(): number;
@@ -63,7 +66,7 @@ function area(ring: readonly Position[]): number {
   }, 0);
 }
 
-/** MySQL answers shells counterclockwise, holes clockwise. */
+/** MySQL returns shells counterclockwise and holes clockwise. */
 function turned(ring: Position[], isShell: boolean): readonly Position[] {
   return area(ring) > 0 === isShell ? ring : ring.reverse();
 }
@@ -94,7 +97,10 @@ export type Relation =
   | 'touches'
   | 'within';
 
-/** Relations of collections are not defined by the standard; they are taken for the union of their parts. */
+/**
+ * The standard does not define relations for geometry collections, so a collection is treated as the union of its
+ * parts.
+ */
 export function isRelated(relation: Relation, left: Shape, right: Shape): boolean {
   const [a, b] = [merged(left), merged(right)];
   switch (relation) {
@@ -129,7 +135,7 @@ export function overlay(operation: Overlay, left: Shape, right: Shape): Shape {
   return fromNewCorner(found, (at) => !given.has(String(at)));
 }
 
-/** MySQL's rings begin where the two outlines cross. */
+/** Rotates each ring to begin where the two outlines cross, as in MySQL. */
 function fromNewCorner(shape: Shape, isNew: (at: Position) => boolean): Shape {
   if (shape.kind === 'polygon') return { kind: 'polygon', rings: shape.rings.map((ring) => begunAt(ring, isNew)) };
   if (!('parts' in shape)) return shape;

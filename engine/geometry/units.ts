@@ -1,4 +1,4 @@
-/** Units of length with their metres, from the EPSG dataset (IOGP), as MySQL names them. */
+/** The units of length and their size in meters, from the EPSG dataset (IOGP), under MySQL's names. */
 
 export const LENGTH_UNITS: ReadonlyMap<string, number> = new Map([
   ['British chain (Benoit 1895 A)', 20.1167824],

@@ -1,4 +1,7 @@
-/** Well-known binary, and MySQL's form of a stored geometry: the SRID in four bytes, then WKB in little-endian order. */
+/**
+ * Reads and writes well-known binary (WKB) and MySQL's storage format for geometries, which is a four-byte SRID
+ * followed by little-endian WKB.
+ */
 
 import { type Geometry, isWhole, PART_KINDS, type Position, SHAPE_KINDS, type Shape } from './shape.ts';
 
@@ -6,7 +9,7 @@ const MAX_DEPTH = 256;
 const POSITION_BYTES = 16;
 const SRID_BYTES = 4;
 
-/** Undefined for bytes that are no geometry; `ends`: nothing may follow it. */
+/** Returns undefined unless the bytes are exactly one well-formed geometry. */
 export function readWkb(bytes: Uint8Array): Shape | undefined {
   const reader = new WkbReader(bytes);
   const shape = reader.shape(0);
@@ -87,7 +90,7 @@ class WkbReader {
     }
   }
 
-  /** Undefined where there cannot be so many things of at least `bytes`. */
+  /** Reads a count. Returns undefined if the remaining input cannot hold that many items of at least `bytes` each. */
   #count(isLittle: boolean, bytes: number): number | undefined {
     if (!this.#left(4)) return undefined;
     const count = this.#view.getUint32(this.#at, isLittle);

@@ -1,4 +1,4 @@
-/** Well-known text, as MySQL reads and writes it. Coordinates stay in the order of the text. */
+/** Reads and writes well-known text (WKT) as MySQL does. Coordinates keep the order that they have in the text. */
 
 import { doubleText } from '../types/number-text.ts';
 import { isWhole, PART_KINDS, type Position, type Shape, type ShapeKind } from './shape.ts';
@@ -16,7 +16,7 @@ const NAMES: Readonly<Record<string, ShapeKind>> = {
   GEOMETRYCOLLECTION: 'geomcollection',
 };
 
-/** Undefined for a text that is no geometry. */
+/** Returns undefined if the text is not a well-formed geometry. */
 export function readWkt(text: string): Shape | undefined {
   const reader = new WktReader(text);
   const shape = reader.shape(0);

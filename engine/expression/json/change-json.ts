@@ -1,4 +1,7 @@
-/** Changed copies of JSON values: what JSON_SET, JSON_REMOVE, JSON_MERGE_… and their kin answer. Nothing is changed in place. */
+/**
+ * Implements the modifications behind JSON_SET, JSON_REMOVE, JSON_MERGE_PATCH and similar functions. JSON values are
+ * immutable, so each function returns a changed copy.
+ */
 
 import { isJsonArray, isJsonObject, type JsonNode, jsonObject } from '../../types/json.ts';
 import { type PathLeg, resolveIndex, selectOne } from './json-path.ts';
@@ -73,7 +76,7 @@ export function removeJson(root: JsonNode, path: readonly PathLeg[]): JsonNode {
   });
 }
 
-/** Drops final legs like [0] that stand for a value which is no array. */
+/** Drops trailing legs such as [0] that only auto-wrap a value that is not an array. */
 function withoutWrappedCells(root: JsonNode, path: readonly PathLeg[]): readonly PathLeg[] {
   let { length } = path;
   for (; length > 0; length--) {
@@ -84,12 +87,12 @@ function withoutWrappedCells(root: JsonNode, path: readonly PathLeg[]): readonly
   return path.slice(0, length);
 }
 
-/** The value becomes the last cell; anything but an array is wrapped first. */
+/** Appends the value to the array at the path. Any other value is first wrapped in an array. */
 export function appendJson(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
   return changeJson(root, legs, (found) => (isJsonArray(found) ? [...found, value] : [found, value]));
 }
 
-/** Moves the cells from the path's last leg on aside. */
+/** Inserts the value at the index in the path's last leg, shifting later elements. */
 export function insertCell(root: JsonNode, legs: readonly PathLeg[], value: JsonNode): JsonNode {
   const last = legs.at(-1);
   return changeJson(root, legs.slice(0, -1), (parent) => {
@@ -99,7 +102,7 @@ export function insertCell(root: JsonNode, legs: readonly PathLeg[], value: Json
   });
 }
 
-/** JSON_MERGE_PRESERVE: objects by key, everything else as arrays one behind the other. */
+/** JSON_MERGE_PRESERVE: merges objects by key, and concatenates everything else as arrays. */
 export function mergePreserving(left: JsonNode, right: JsonNode): JsonNode {
   if (isJsonObject(left) && isJsonObject(right)) {
     const members = new Map(left);
@@ -112,7 +115,7 @@ export function mergePreserving(left: JsonNode, right: JsonNode): JsonNode {
   return [...(isJsonArray(left) ? left : [left]), ...(isJsonArray(right) ? right : [right])];
 }
 
-/** JSON_MERGE_PATCH (RFC 7396): members replace, null removes. */
+/** JSON_MERGE_PATCH (RFC 7396): members on the right replace those on the left, and null removes a member. */
 export function mergePatch(left: JsonNode, right: JsonNode): JsonNode {
   if (!isJsonObject(right)) return right;
   const members = new Map(isJsonObject(left) ? left : []);

@@ -42,7 +42,7 @@ function rankOf(node: JsonNode): number {
   return kind === 'timestamp' ? RANK.datetime : RANK[kind];
 }
 
-/** ORDER BY looks at how many elements arrays and objects have, not at the elements. */
+/** ORDER BY compares arrays and objects by their number of elements only. */
 export function compareJsonForSorting(left: JsonNode, right: JsonNode): number {
   const rank = rankOf(left);
   if (rank !== rankOf(right)) return compareJson(left, right);
@@ -99,7 +99,7 @@ function compareArrays(left: readonly JsonNode[], right: readonly JsonNode[]): n
   return left.length - right.length;
 }
 
-/** Equality is MySQL's; the order of unequal objects is any fixed one. */
+/** Equality follows MySQL. The order of unequal objects is arbitrary but consistent. */
 function compareObjects(left: JsonObject, right: JsonObject): number {
   if (left.size !== right.size) return left.size - right.size;
   const others = [...right];

@@ -1,4 +1,4 @@
-/** A string that is equal for JSON values that compare equal. */
+/** Hash keys for JSON values, for grouping and joins. Values that compare equal get the same key. */
 
 import { Decimal } from '../../types/decimal.ts';
 import { isJsonArray, isJsonObject, type JsonNode } from '../../types/json.ts';

@@ -1,6 +1,6 @@
 /**
- * JSON paths: `$`, `.key`, `."any key"`, `.*`, `[n]`, `[last-n]`, `[n to m]`, `[*]` and `**`. Outside of arrays `[0]`
- * and `[last]` mean the value itself.
+ * Parses and evaluates JSON paths: `$`, `.key`, `."any key"`, `.*`, `[n]`, `[last-n]`, `[n to m]`, `[*]` and `**`.
+ * Applied to a value that is not an array, `[0]` and `[last]` select the value itself.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -8,7 +8,7 @@ import { isJsonArray, isJsonObject, type JsonNode } from '../../types/json.ts';
 import { quoteJson } from '../../types/json-text.ts';
 import { tryParseJson } from './parse-json.ts';
 
-/** An array position: from the front, or `last` minus something. */
+/** An array index, counted from the start or back from `last`. */
 export interface CellIndex {
   readonly fromEnd: boolean;
   readonly offset: number;
@@ -24,7 +24,7 @@ export type PathLeg =
 
 export interface JsonPath {
   readonly legs: readonly PathLeg[];
-  /** May match several values. */
+  /** Whether the path can match several values. */
   readonly isMulti: boolean;
 }
 
@@ -34,7 +34,7 @@ const IDENTIFIER = /[\p{L}\p{Nl}$_][\p{L}\p{Nl}\p{Mn}\p{Mc}\p{Nd}\p{Pc}$\u200c\u
 const INDEX = /(?:(last)(?:[ \t\n\r]*-[ \t\n\r]*(\d+))?|(\d+))/y;
 const RANGE_WORD = /[ \t\n\r]+to[ \t\n\r]+/y;
 
-/** Throws SqlError 3143 with the position of the fault. */
+/** Throws error 3143 with the position of the syntax error. */
 export function parseJsonPath(text: string): JsonPath {
   return new PathParser(text).parse();
 }
@@ -106,7 +106,7 @@ class PathParser {
     return { kind: 'member', key: match[0] };
   }
 
-  /** MySQL points behind the word that it could not take for a key. */
+  /** MySQL reports the position after a word that is not a valid key. */
   #endOfWord(): number {
     let at = this.#at;
     while (at < this.#text.length && !'.[* '.includes(this.#text[at] as string)) at++;
@@ -163,12 +163,12 @@ class PathParser {
   }
 }
 
-/** The position in an array of `length`; may lie outside of it. */
+/** Returns the absolute index in an array of `length`. It may be out of bounds. */
 export function resolveIndex(index: CellIndex, length: number): number {
   return index.fromEnd ? length - 1 - index.offset : index.offset;
 }
 
-/** All values that the path matches, in document order, each once. */
+/** Returns all values that the path matches, in document order and without duplicates. */
 export function selectJson(root: JsonNode, path: JsonPath): JsonNode[] {
   if (!path.isMulti) {
     const found = selectOne(root, path.legs, path.legs.length);
@@ -177,14 +177,14 @@ export function selectJson(root: JsonNode, path: JsonPath): JsonNode[] {
   return [...locateJson(root, path).values()];
 }
 
-/** The same with the location of each value as a path without its `$`. */
+/** Like `selectJson`, but maps the location of each match (a path without its `$`) to its value. */
 export function locateJson(root: JsonNode, path: JsonPath): ReadonlyMap<string, JsonNode> {
   const found = new Map<string, JsonNode>();
   new Selection(path.legs, found).visit(root, 0, '');
   return found;
 }
 
-/** The value at the first `count` legs of a path without wildcards. */
+/** Returns the value at the first `count` legs of a path without wildcards. */
 export function selectOne(root: JsonNode, legs: readonly PathLeg[], count: number): JsonNode | undefined {
   let node = root;
   for (let i = 0; i < count; i++) {
@@ -203,11 +203,16 @@ export function selectOne(root: JsonNode, legs: readonly PathLeg[], count: numbe
   return node;
 }
 
-/** Walks a path with wildcards; locations keep values that are reached twice from being answered twice. */
+/**
+ * Evaluates a path with wildcards. Matches are keyed by location, so a value that is reached twice is returned once.
+ */
 class Selection {
   readonly #legs: readonly PathLeg[];
   readonly #found: Map<string, JsonNode>;
-  /** Where each `**` has been, if there are several: the ways to one place multiply with each. */
+  /**
+   * The locations that each `**` has visited, if the path has several. Without this the number of visits would grow
+   * exponentially.
+   */
   readonly #passed: Set<string> | undefined;
 
   constructor(legs: readonly PathLeg[], found: Map<string, JsonNode>) {
@@ -268,7 +273,7 @@ class Selection {
   }
 }
 
-/** The text of a location one member further: `.key`, quoted where the key is no identifier. */
+/** Appends `.key` to a location, quoting the key unless it is an identifier. */
 export function memberLocation(location: string, key: string): string {
   IDENTIFIER.lastIndex = 0;
   const plain = IDENTIFIER.exec(key)?.[0] === key;

@@ -1,6 +1,7 @@
 /**
- * JSON Schema, draft 4, as MySQL checks it: the first requirement that a document fails, in the order in which its values come,
- * each behind those inside it. Patterns are MySQL's regular expressions; one that is none requires nothing.
+ * A JSON Schema (draft 4) validator that behaves like MySQL's. It reports the first failed requirement, visiting values
+ * in document order and children before their parent. Patterns are MySQL regular expressions, and an invalid pattern is
+ * ignored.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -13,12 +14,12 @@ import { compareJson } from './compare-json.ts';
 
 export interface SchemaFailure {
   readonly keyword: string;
-  /** Pointers, as #/properties/a. */
+  /** JSON pointers, such as #/properties/a. */
   readonly schema: string;
   readonly document: string;
 }
 
-/** A schema, and where it lies. */
+/** A subschema and its JSON pointer. */
 interface Place {
   readonly schema: JsonObject;
   readonly at: string;
@@ -26,13 +27,13 @@ interface Place {
 
 const ANYTHING: Place = { schema: new Map(), at: '#' };
 const FLAGS = { ignoreCase: false, multiline: false, dotAll: false, unixLines: false, comments: false };
-/** How many of the schemas have to hold. */
+/** How many of the subschemas must be satisfied for each keyword. */
 const COMBINATIONS: readonly (readonly [string, (valid: number, all: number) => boolean])[] = [
   ['allOf', (valid, all) => valid === all],
   ['anyOf', (valid) => valid > 0],
   ['oneOf', (valid) => valid === 1],
 ];
-/** A schema may refer to itself without end. */
+/** Bounds a chain of `$ref`, which may be cyclic. */
 const MAX_REFERENCES = 100;
 
 function escaped(key: string): string {
@@ -78,17 +79,20 @@ function isMultiple(node: JsonNode, factor: JsonNode): boolean {
 export class JsonSchema {
   readonly #root: JsonObject;
   readonly #patterns = new Map<string, Regex | undefined>();
-  /** What references said of each place of the document; they may lead in circles, and each to many others. */
+  /**
+   * Memoized results of `$ref` targets for each document location. References may be cyclic, and may fan out
+   * exponentially.
+   */
   readonly #referred = new Map<string, SchemaFailure | undefined>();
   #limits: () => Limits = () => ({ ticks: 0, stackBytes: 0 });
 
-  /** Throws 1235 for references to other documents. */
+  /** Throws error 1235 for a reference to another document. */
   constructor(root: JsonObject) {
     this.#root = root;
     refuseRemoteReferences(root);
   }
 
-  /** Undefined where the document is valid. */
+  /** Returns the first failure, or undefined if the document is valid. */
   failure(document: JsonNode, limits: () => Limits): SchemaFailure | undefined {
     this.#limits = limits;
     this.#referred.clear();
@@ -148,7 +152,7 @@ export class JsonSchema {
     return ANYTHING;
   }
 
-  /** What one value by itself has to be. */
+  /** Checks the keywords for numbers and strings, and returns the one that fails. */
   #ownFailure(node: JsonNode, schema: JsonObject): string | undefined {
     const number = numberOf(node);
     if (number !== undefined) {
@@ -234,7 +238,7 @@ export class JsonSchema {
     return undefined;
   }
 
-  /** A member is held against the schema of its name and those of all patterns that its name matches. */
+  /** Checks a member against the schema for its name and against those of all patterns that its name matches. */
   #checkMember(key: string, value: JsonNode, document: string, { schema, at }: Place): SchemaFailure | undefined {
     const byPattern = this.#patternSchemas(key, schema);
     const own = ownSchema(key, { schema, at });
@@ -261,7 +265,7 @@ export class JsonSchema {
   }
 }
 
-/** Names that are required, or that others depend on, are known, too. */
+/** Returns the schema of a declared property. Names listed in `required` or `dependencies` count as declared too. */
 function ownSchema(key: string, { schema, at }: Place): Place | undefined {
   const [properties, required, dependencies] = ['properties', 'required', 'dependencies'].map((name) =>
     schema.get(name),

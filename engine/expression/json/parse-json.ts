@@ -1,11 +1,11 @@
-/** JSON text to values, with MySQL's error 3141 and the position of the fault. */
+/** The JSON parser. It reports syntax errors as MySQL's error 3141, with their position. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type JsonNode, jsonObject, MAX_JSON_DEPTH } from '../../types/json.ts';
 import type { MemoryTracker } from '../evaluation-context.ts';
 import { requireRoom } from '../working-memory.ts';
 
-/** What a parser found wrong, and where (a character offset). */
+/** A syntax error and its character offset. */
 class JsonSyntaxError extends Error {
   readonly position: number;
   constructor(reason: string, position: number) {
@@ -15,8 +15,8 @@ class JsonSyntaxError extends Error {
 }
 
 /**
- * Throws SqlError 3141 naming argument `argument` of `functionName`, 3157 for too deep a document, and what `memory` does where
- * it has no room for the tree, which may take seventy times as much as its text.
+ * Throws error 3141, naming `argument` and `functionName`, or error 3157 if the document is nested too deeply. `memory`
+ * throws if the tree would exceed the quota; a tree can be seventy times as large as its text.
  */
 export function parseJsonText(text: string, argument: number, functionName: string, memory?: MemoryTracker): JsonNode {
   try {
@@ -27,7 +27,7 @@ export function parseJsonText(text: string, argument: number, functionName: stri
   }
 }
 
-/** The document, or undefined when `text` is not JSON. */
+/** Returns undefined if `text` is not valid JSON. */
 export function tryParseJson(text: string, memory?: MemoryTracker): JsonNode | undefined {
   try {
     return new Parser(text, memory).document();
@@ -37,7 +37,7 @@ export function tryParseJson(text: string, memory?: MemoryTracker): JsonNode | u
   }
 }
 
-/** What values take as nodes, and after how many more bytes room is asked for. */
+/** The estimated heap sizes of nodes, and the interval in bytes between checks of the memory quota. */
 const VALUE_BYTES = 40;
 const CONTAINER_BYTES = 200;
 const STEP_BYTES = 1 << 20;

@@ -1,4 +1,4 @@
-/** JSON_PRETTY. */
+/** Formats a JSON value with indentation, for JSON_PRETTY. */
 
 import { isJsonArray, isJsonObject, type JsonNode } from '../../types/json.ts';
 import { jsonText, quoteJson } from '../../types/json-text.ts';

@@ -1,14 +1,14 @@
-/** Containment and search in JSON values. */
+/** Containment tests and string search in JSON values, for JSON_CONTAINS, JSON_OVERLAPS, MEMBER OF and JSON_SEARCH. */
 
 import { partitionPoint } from '../../../base/index.ts';
 import { isJsonArray, isJsonObject, type JsonNode, type JsonObject } from '../../types/json.ts';
 import { compareJson } from './compare-json.ts';
 import { memberLocation } from './json-path.ts';
 
-/** To look for more of them, an array is put in order first. */
+/** To look up more elements than this, the array is sorted first. */
 const FEW_CELLS = 32;
 
-/** Whether one of the cells equals a value. */
+/** Returns a function that tests by binary search whether a value is one of the elements. */
 function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
   const sorted = cells.toSorted(compareJson);
   return (value) => {
@@ -17,7 +17,7 @@ function finderIn(cells: readonly JsonNode[]): (value: JsonNode) => boolean {
   };
 }
 
-/** JSON_CONTAINS: every part of the candidate is found in the target. */
+/** JSON_CONTAINS: returns whether every part of the candidate is in the target. */
 export function containsJson(target: JsonNode, candidate: JsonNode): boolean {
   if (isJsonArray(target)) {
     const wanted = isJsonArray(candidate) ? candidate : [candidate];
@@ -38,7 +38,7 @@ function containsMembers(target: JsonObject, candidate: JsonObject): boolean {
   return true;
 }
 
-/** JSON_OVERLAPS: a common cell, a common member, or equal values. */
+/** JSON_OVERLAPS: returns whether the values share an element or a member, or are equal scalars. */
 export function overlapsJson(left: JsonNode, right: JsonNode): boolean {
   if (isJsonArray(left) || isJsonArray(right)) {
     const others = isJsonArray(right) ? right : [right];
@@ -56,12 +56,12 @@ export function overlapsJson(left: JsonNode, right: JsonNode): boolean {
   return compareJson(left, right) === 0;
 }
 
-/** MEMBER OF: an equal cell, or an equal value where there is no array. */
+/** MEMBER OF: returns whether the array has an equal element. Any other target is compared directly. */
 export function isMemberOf(value: JsonNode, target: JsonNode): boolean {
   return (isJsonArray(target) ? target : [target]).some((cell) => compareJson(cell, value) === 0);
 }
 
-/** Adds the locations of all strings below `node` that `matches`; stops when `add` answers false. */
+/** Calls `add` with the location of each matching string in `node`, until `add` returns false. */
 export function searchStrings(
   node: JsonNode,
   location: string,

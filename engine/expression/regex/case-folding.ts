@@ -1,12 +1,12 @@
 /**
- * Unicode's case folding, out of the case mappings that JavaScript has. Texts fold fully (ß is ss, ﬁ is fi), sets of
- * characters simply, one character by one, as ICU does it.
+ * Unicode case folding, derived from JavaScript's case mappings. As in ICU, strings use full folding (ß becomes ss, ﬁ
+ * becomes fi), and character sets use simple one-to-one folding.
  */
 
-/** U+0131: dotless i is nobody's lower case but in Turkish. */
+/** U+0131, the dotless i, is a lowercase form of I only in Turkish. */
 const DOTLESS_I = 'ı';
 
-/** Full folding of one character: one to three characters. */
+/** Returns the full folding of one character, which has one to three characters. */
 export function foldCharacter(character: string): string {
   const code = character.charCodeAt(0);
   if (code < 128) return code >= 65 && code <= 90 ? String.fromCharCode(code + 32) : character;
@@ -30,10 +30,10 @@ function simpleFold(codePoint: number): number {
   return [...lower].length === 1 ? (lower.codePointAt(0) as number) : (base.codePointAt(0) as number);
 }
 
-/** No character has a case behind this one. */
+/** The highest code point that has a case. */
 const LAST_CASED = 0x1e943;
 
-/** Letters beyond ASCII that fold to one of it: the Kelvin sign and the long s. */
+/** The non-ASCII letters that fold to ASCII: the Kelvin sign and the long s. */
 const BEYOND_ASCII: ReadonlyMap<number, number> = new Map([
   [0x6b, 0x212a],
   [0x73, 0x17f],
@@ -41,9 +41,9 @@ const BEYOND_ASCII: ReadonlyMap<number, number> = new Map([
 
 let variants: ReadonlyMap<number, readonly number[]> | undefined;
 
-/** The characters that only case tells apart, the given one among them; undefined for one without case. */
+/** Returns all characters that differ from this one only by case, including itself, or undefined if it has no case. */
 export function caseVariants(codePoint: number): readonly number[] | undefined {
-  // Most patterns need no more, and looking through all of Unicode takes tens of milliseconds.
+  // Most patterns need only ASCII, and scanning all of Unicode takes tens of milliseconds.
   if (codePoint < 128) return asciiVariants(codePoint);
   variants ??= findVariants();
   return variants.get(codePoint);

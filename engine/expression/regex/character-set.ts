@@ -1,4 +1,7 @@
-/** Sets of characters: `[a-z]`, `\w`, `\p{L}`. Membership is computed once per character and kept. */
+/**
+ * The character classes of regular expressions, such as `[a-z]`, `\w` and `\p{L}`. Membership is computed once for each
+ * character and cached.
+ */
 
 import { caseVariants } from './case-folding.ts';
 
@@ -31,7 +34,7 @@ export class CharacterSet {
   }
 }
 
-/** The set together with what only case tells apart from its members. */
+/** Extends a set with the case variants of its members. */
 export function ignoringCase(holds: Membership): Membership {
   return (codePoint) => holds(codePoint) || caseVariants(codePoint)?.some(holds) === true;
 }
@@ -60,7 +63,7 @@ export const space = matching(/\p{White_Space}/u);
 export const horizontalSpace = matching(/[\t\p{Zs}]/u);
 export const verticalSpace = matching(/[\n\v\f\r\x85\u2028\u2029]/u);
 
-/** POSIX's names as ICU reads them. */
+/** The POSIX class names, as ICU defines them. */
 const POSIX: Readonly<Record<string, RegExp>> = {
   alpha: /\p{Alphabetic}/u,
   lower: /\p{Lowercase}/u,
@@ -80,7 +83,10 @@ const POSIX: Readonly<Record<string, RegExp>> = {
   ascii: /[\0-\x7f]/u,
 };
 
-/** A property by its name, in any case and with any separators: `L`, `upper`, `script=greek`. Undefined for unknown ones. */
+/**
+ * Looks up a Unicode property, ignoring case and separators: `L`, `upper`, `script=greek`. Returns undefined for an
+ * unknown one.
+ */
 export function property(name: string): Membership | undefined {
   const posix = POSIX[name.toLowerCase()];
   if (posix !== undefined) return matching(posix);
@@ -92,7 +98,7 @@ export function property(name: string): Membership | undefined {
     try {
       return matching(new RegExp(`\\p{${form}}`, 'u'));
     } catch {
-      // Not a name that Unicode has; the next form may be one.
+      // This spelling is not a Unicode property, so try the next.
     }
   }
   return undefined;

@@ -1,4 +1,7 @@
-/** `\x`, `\n`, `\u0041`: escapes that stand for one character, as ICU's u_unescape reads them. */
+/**
+ * Parses the escapes for a single character in a regular expression, such as `\x41` and `\u0041`, following ICU's
+ * u_unescape.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 
@@ -15,7 +18,7 @@ const SIMPLE: Readonly<Record<string, string>> = {
 
 export interface Escaped {
   readonly codePoint: number;
-  /** Index behind the escape. */
+  /** The index after the escape. */
   readonly end: number;
 }
 
@@ -25,7 +28,7 @@ const NUMBERS: Readonly<Record<string, RegExp>> = {
   x: /(?:\{([0-9a-fA-F]{1,8})\}|([0-9a-fA-F]{1,2}))/y,
 };
 
-/** `at` is the index behind the backslash. */
+/** `at` is the index after the backslash. */
 export function readEscape(pattern: string, at: number): Escaped {
   const codePoint = pattern.codePointAt(at);
   if (codePoint === undefined) throw sqlErrors.regexpBadEscapeSequence();

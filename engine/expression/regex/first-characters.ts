@@ -1,4 +1,7 @@
-/** Which characters a match can begin with: most starts of a search fail on them. */
+/**
+ * Computes the set of characters that a match of a regular expression can begin with, so that a search can skip most
+ * start positions.
+ */
 
 import { caseVariants } from './case-folding.ts';
 import { isLineEnd } from './matchers.ts';
@@ -7,11 +10,11 @@ import type { Pattern } from './syntax.ts';
 export const ASCII = 128;
 
 export interface FirstCharacters {
-  /** 1 for each ASCII character. */
+  /** Holds 1 for each ASCII character that can begin a match. */
   readonly ascii: Uint8Array;
-  /** Characters beyond ASCII may begin a match; which ones is not known. */
+  /** Whether some non-ASCII character may begin a match. */
   readonly others: boolean;
-  /** The pattern can match nothing at all: what follows it counts, too. */
+  /** Whether the pattern can match the empty string, in which case the following pattern counts too. */
   readonly nullable: boolean;
 }
 
@@ -70,7 +73,7 @@ export function firstCharacters(pattern: Pattern): FirstCharacters {
   }
 }
 
-/** Of parts that follow each other. */
+/** Returns the first characters of a sequence. */
 export function firstOfAll(parts: readonly Pattern[]): FirstCharacters {
   let first = NOTHING;
   for (const part of parts) {

@@ -1,7 +1,9 @@
 /**
- * Runs programs by backtracking, as ICU does, on a stack of its own and within a budget: what would take for ever is error
- * 3699, what would need too much memory 3698. A frame of the stack is four numbers: a branch not taken yet, a loop that may
- * give back characters or take more, or a register's earlier value.
+ * The backtracking virtual machine for regular expressions. As in ICU, it has an explicit stack and a budget: exceeding
+ * the time limit raises error 3699, and exceeding the stack limit error 3698.
+ *
+ * A stack frame is four numbers. It records an untried branch, a loop that can give back or consume more characters, or
+ * the previous value of a register.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -11,17 +13,20 @@ import { isLineEnd, type Matcher } from './matchers.ts';
 import * as op from './program.ts';
 import { isWordBoundary } from './word-boundary.ts';
 
-/** Branches that make one unit of regexp_time_limit. */
+/** The number of branches in one unit of regexp_time_limit. */
 const BRANCHES_PER_TICK = 10_000;
-/** Some milliseconds: a search that has taken so many is a long one, and pauses. From then on it does so much more often. */
+/**
+ * After this many branches, a few milliseconds, a search counts as long and pauses. It then pauses at shorter
+ * intervals.
+ */
 const LONG_BRANCHES = 2 * BRANCHES_PER_TICK;
 const BRANCHES_PER_PAUSE = 2000;
-/** Characters looked at by loops that count as one branch. */
+/** The number of characters scanned by loops that count as one branch. */
 const STEPS_PER_BRANCH = 256;
 const FRAME = 4;
 const FRAME_BYTES = 8;
 
-/** What a machine keeps of its stack between texts. */
+/** The number of stack frames that stay allocated between searches. */
 const KEPT_FRAMES = 1024;
 
 const RESTORE = -1;
@@ -29,15 +34,17 @@ const GIVE_BACK = -2;
 const TAKE_MORE = -3;
 
 export const NO_MATCH = -1;
-/** The match is not decided yet: `goOn` takes it further. */
+/** The match is not decided yet. Call `goOn` to resume it. */
 export const PAUSED = -2;
 
 export interface Limits {
-  /** regexp_time_limit; 0 for none. */
+  /** regexp_time_limit, or 0 for no limit. */
   readonly ticks: number;
-  /** regexp_stack_limit in bytes; 0 for none. */
+  /** regexp_stack_limit in bytes, or 0 for no limit. */
   readonly stackBytes: number;
-  /** Called once in a search that turns out to be long. It may throw, and take the search to its end by steps. */
+  /**
+   * Called once when a search turns out to be long. It may throw, and may run the search to completion through `step`.
+   */
   readonly beforeLong?: (step: LongCallStep) => void;
 }
 
@@ -45,10 +52,10 @@ export class Machine {
   readonly #program: op.Program;
   readonly #registers: Int32Array;
   #mostBranches = 0;
-  /** The number of branches at which the limits are looked at next. */
+  /** The branch count at which the limits are checked next. */
   #lookAt = 0;
   #mustPause = false;
-  /** Where a match that has paused goes on in the program. */
+  /** The program counter at which a paused match resumes. */
   #resumePc = 0;
   #mostFrames = 0;
   #stack = new Int32Array(64 * FRAME);
@@ -61,7 +68,7 @@ export class Machine {
     this.#registers = new Int32Array(program.registers);
   }
 
-  /** A new budget, for all matches in one text. */
+  /** Starts a new budget, which covers all matches in one string. */
   begin({ ticks, stackBytes }: Limits): void {
     this.#mostBranches = ticks === 0 ? Number.POSITIVE_INFINITY : ticks * BRANCHES_PER_TICK;
     this.#lookAt = Math.min(this.#mostBranches, LONG_BRANCHES);
@@ -72,19 +79,21 @@ export class Machine {
     if (this.#stack.length > KEPT_FRAMES * FRAME) this.#stack = new Int32Array(KEPT_FRAMES * FRAME);
   }
 
-  /** Matches at exactly `start`. Answers where the match ends, NO_MATCH or PAUSED. */
+  /** Matches at exactly `start`. Returns the end of the match, NO_MATCH or PAUSED. */
   match(text: string, start: number, searchStart: number): number {
     this.#height = 0;
     this.#registers.fill(-1);
     return this.#run(text, searchStart, 0, start);
   }
 
-  /** Answers as `match` does. */
+  /** Resumes a paused match. Returns the same as `match`. */
   goOn(text: string, searchStart: number): number {
     return this.#run(text, searchStart, this.#resumePc, this.#resumeAt);
   }
 
-  /** Of the last match: pairs of indexes for all of it and for each group, −1 for groups that took no part. */
+  /**
+   * Returns the start and end indexes of the last match and of each group, with −1 for groups that did not participate.
+   */
   groups(start: number, end: number): Int32Array {
     const found = this.#registers.slice(0, 2 * (this.#program.groups + 1));
     found[0] = start;
@@ -169,12 +178,12 @@ export class Machine {
           pc = this.#enter(pc, at);
           break;
         case op.REPEAT:
-          // All rounds after one that matched nothing would match nothing, too.
+          // After an empty iteration, all further ones would be empty too.
           pc = registers[a] === at ? pc + 3 : b;
           break;
         case op.MARK:
           this.#set(a, this.#height);
-          // The register's own earlier value lies below the mark.
+          // Place the mark above the frame that saves the register's previous value.
           registers[a] = this.#height;
           pc += 2;
           break;
@@ -202,7 +211,7 @@ export class Machine {
           ok = at === registers[a];
           pc += 2;
           break;
-        default: // LONGER
+        default: // op.LONGER
           this.#set(a, (registers[a] as number) + 1);
           pc = b;
       }
@@ -242,7 +251,7 @@ export class Machine {
     return at;
   }
 
-  /** LOOP: into the body, or out of it. */
+  /** Executes LOOP, which either enters the body or exits the loop. */
   #enter(pc: number, at: number): number {
     const { code } = this.#program;
     const counter = code[pc + 1] as number;
@@ -285,7 +294,10 @@ export class Machine {
     this.#height++;
   }
 
-  /** `tag`: where to go on (with the position behind it), GIVE_BACK or TAKE_MORE. */
+  /**
+   * `tag` is GIVE_BACK, TAKE_MORE, or the program counter to resume at, in which case `a` is the position in the
+   * string.
+   */
   #branch(tag: number, a: number, b: number, c: number): void {
     if (++this.#branches > this.#lookAt) this.#goOnIfAllowed();
     this.#push(tag, a, b, c);
@@ -309,7 +321,7 @@ export class Machine {
     this.#registers[register] = value;
   }
 
-  /** Takes up the last branch; −1 when there is none. */
+  /** Resumes the most recent branch and returns its program counter, or −1 if there is none. */
   #backtrack(text: string): number {
     while (this.#height > 0) {
       const at = --this.#height * FRAME;
@@ -345,13 +357,13 @@ export class Machine {
 
   #resumeAt = 0;
 
-  /** A lazy loop takes one more round after all. */
+  /** Runs one more iteration of a lazy loop. */
   #again(loop: number, at: number, count: number): number {
     const { code } = this.#program;
     return this.#round(code[loop + 1] as number, code[loop + 2] as number, count, at, loop + 7);
   }
 
-  /** Where a loop ends that gives back characters, until what follows it may begin there. */
+  /** Backs a greedy loop up to a position where the following instruction could match, and returns that position. */
   #giveBack(text: string, loop: number, least: number, from: number): number {
     const { code, texts } = this.#program;
     const next = code[loop + 4];
@@ -369,7 +381,7 @@ export class Machine {
     return at;
   }
 
-  /** The position one character before `at` inside a loop. */
+  /** Returns the position one character before `at` inside a loop. */
   #oneLess(text: string, loop: number, at: number): number {
     const matcher = this.#program.matchers[this.#program.code[loop + 1] as number] as Matcher;
     const last = text.charCodeAt(at - 1);
@@ -377,7 +389,7 @@ export class Machine {
     return matcher.pairsLineEnds && last === 10 && text.charCodeAt(at - 2) === 13 ? at - 2 : at - 1;
   }
 
-  /** Drops the branches above a mark; what registers held before stays known to the branches below. */
+  /** Drops the branches above a mark, but keeps the saved register values, which the branches below still need. */
   #forget(mark: number): void {
     const stack = this.#stack;
     let kept = mark;
@@ -389,7 +401,7 @@ export class Machine {
     this.#height = kept;
   }
 
-  /** Drops everything above a mark and gives the registers their values of then. */
+  /** Drops all frames above a mark and restores the registers. */
   #unwind(mark: number): void {
     const stack = this.#stack;
     while (this.#height > mark) {
@@ -403,7 +415,7 @@ function lowerCase(code: number): number {
   return code >= 65 && code <= 90 ? code + 32 : code;
 }
 
-/** Full case folding on both sides; a character of the text is matched whole or not at all. */
+/** Matches with full case folding on both sides. A character of the string must be matched completely. */
 function matchFolded(text: string, start: number, wanted: string): number {
   let at = start;
   let done = 0;

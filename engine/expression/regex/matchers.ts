@@ -1,9 +1,9 @@
-/** What matches one character, or one of those pairs that count as one. */
+/** The single-character matchers of the regular expression engine: sets, `.`, `\R` and `\X`. */
 
 import type { LineEnds } from './syntax.ts';
 
 export interface Matcher {
-  /** The index behind the character at `at`, or −1. */
+  /** Returns the index after the character at `at` if it matches, and otherwise −1. */
   step(text: string, at: number): number;
   /** True when `\r\n` counts as one character: a loop never stops between the two. */
   readonly pairsLineEnds: boolean;
@@ -31,7 +31,7 @@ export function setMatcher(set: { has(codePoint: number): boolean }): Matcher {
   };
 }
 
-/** `.` stops at line ends, unless everything is meant. */
+/** `.` does not match line terminators unless `everything` is set. */
 export function dotMatcher(everything: boolean, lineEnds: LineEnds): Matcher {
   const pairsLineEnds = everything && lineEnds === 'all';
   return {
@@ -56,7 +56,7 @@ export const newlineMatcher: Matcher = {
 };
 
 const graphemes = new Intl.Segmenter('en', { granularity: 'grapheme' });
-/** Longer clusters are cut: segmenting starts over at every character. */
+/** Longer grapheme clusters are cut off, because segmentation restarts at every character. */
 const MAX_CLUSTER = 64;
 
 export const clusterMatcher: Matcher = {

@@ -1,20 +1,21 @@
 /**
- * Simple patterns over ASCII texts as JavaScript's regular expressions, which are compiled to machine code. Only where the
- * meaning is the same, and where backtracking stays within bounds: the program's own budget does not hold there.
+ * Translates simple patterns to native JavaScript regular expressions for ASCII input, because V8 compiles those to
+ * machine code. It does so only if the semantics are identical and worst-case backtracking is bounded, since
+ * regexp_time_limit cannot be enforced there.
  */
 
 import { ASCII, firstCharacters, firstOfAll } from './first-characters.ts';
 import { isLineEnd } from './matchers.ts';
 import { isAnchored, type LineEnds, type Pattern, type Position } from './syntax.ts';
 
-/** Steps that a search may take in the worst case; beyond it the machine with its budget is used. */
+/** The maximum worst-case steps of a native search. Beyond it, the backtracking machine is used. */
 const MAX_STEPS = 20_000_000;
-/** That follow each other: translating them takes the square of their number. */
+/** The maximum length of a sequence, because translation takes quadratic time. */
 const MAX_PARTS = 2048;
 
 export interface NativePattern {
   readonly expression: RegExp;
-  /** No text longer than this may be searched. */
+  /** The length of the longest string that may be searched natively. */
   readonly maxLength: number;
 }
 
@@ -22,20 +23,21 @@ export function nativePattern(pattern: Pattern): NativePattern | undefined {
   const translation = new Translation();
   const source = translation.translate(pattern, []);
   if (source === undefined) return undefined;
-  // Each start can run through the text once for itself and once for every loop that may give characters back.
+  // The worst case has one factor of the string length for the start positions, one for the scan, and one for each loop
+  // that can backtrack.
   const runs = (isAnchored(pattern) ? 1 : 2) + translation.loops;
   const maxLength = Math.floor((MAX_STEPS / translation.variants) ** (1 / runs));
   return { expression: new RegExp(source, 'g'), maxLength };
 }
 
 class Translation {
-  /** Loops without an end that may have to give back what they took. */
+  /** The number of unbounded loops that may backtrack. */
   loops = 0;
-  /** Ways to choose among branches and short loops. */
+  /** The number of combinations of alternatives and bounded loops. */
   variants = 1;
   #isInLoop = false;
 
-  /** Undefined for what has no equal. `rest` follows the pattern. */
+  /** Returns undefined if JavaScript has no equivalent. `rest` is the part of the pattern that follows. */
   translate(pattern: Pattern, rest: readonly Pattern[]): string | undefined {
     switch (pattern.kind) {
       case 'empty':
@@ -45,7 +47,7 @@ class Translation {
       case 'set':
         return classSource((code) => pattern.set.has(code));
       case 'any':
-        // \r\n would have to count as one character.
+        // CR LF would have to count as one character.
         if (pattern.everything && pattern.lineEnds === 'all') return undefined;
         return classSource((code) => pattern.everything || !isLineEnd(code, pattern.lineEnds));
       case 'position':
@@ -62,7 +64,7 @@ class Translation {
         return branches.includes(undefined) ? undefined : `(?:${branches.join('|')})`;
       }
       case 'capture': {
-        // Inside a loop JavaScript forgets the group of the round before.
+        // In a loop, JavaScript resets the groups of the previous iteration, which ICU does not.
         const body = this.#isInLoop ? undefined : this.translate(pattern.body, rest);
         return body === undefined ? undefined : `(${body})`;
       }
@@ -100,7 +102,7 @@ class Translation {
   }
 }
 
-/** JavaScript's own ^ and $ stand for the ends of the text. */
+/** Without the `m` flag, JavaScript's ^ and $ match only at the ends of the string. */
 function positionSource(at: Position, lineEnds: LineEnds): string | undefined {
   const ends = lineEnds === 'unix' ? '\\n' : '\\n\\v\\f\\r';
   const outsidePair = lineEnds === 'unix' ? '' : '(?<!\\r(?=\\n))';
@@ -124,7 +126,10 @@ function positionSource(at: Position, lineEnds: LineEnds): string | undefined {
   }
 }
 
-/** What follows the loop cannot begin with what the loop takes: there is only one way to leave it. */
+/**
+ * Returns true if the pattern after a loop cannot begin with a character of its body, so that the loop never
+ * backtracks.
+ */
 function excludes(body: Pattern, rest: readonly Pattern[]): boolean {
   const next = firstOfAll(rest);
   const own = firstCharacters(body);
@@ -139,7 +144,7 @@ function characterSource(character: string, ignoreCase: boolean): string {
   return classSource((other) => other === code || String.fromCharCode(other).toLowerCase() === character);
 }
 
-/** A class of ASCII characters, written with escapes only. */
+/** Returns a character class for ASCII, written entirely with escapes. */
 function classSource(test: (code: number) => boolean): string {
   let source = '';
   for (let code = 0; code < ASCII; code++) {

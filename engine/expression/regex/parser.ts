@@ -1,6 +1,6 @@
 /**
- * ICU's regular expressions (unicode-org.github.io/icu/userguide/strings/regexp.html) to trees. Throws MySQL's errors 3685
- * to 3700.
+ * Parses ICU regular expressions (unicode-org.github.io/icu/userguide/strings/regexp.html) into a syntax tree. Throws
+ * MySQL's errors 3685 to 3700.
  */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -28,7 +28,7 @@ export function parsePattern(source: string, flags: Flags): ParsedPattern {
   return new PatternParser(new PatternReader(source, flags)).parse();
 }
 
-/** A part that a quantifier may follow, or not. */
+/** A term, and whether a quantifier may follow it. */
 interface Term {
   readonly pattern: Pattern;
   readonly repeatable: boolean;
@@ -75,7 +75,7 @@ class PatternParser {
         : { kind: 'sequence', parts: merged };
   }
 
-  /** Neighbouring characters become one text; a single one without case differences stays a set. */
+  /** Merges adjacent literals into one. A single case-insensitive character becomes a set. */
   #mergeTexts(parts: readonly Pattern[]): Pattern[] {
     const merged: Pattern[] = [];
     for (const part of parts) {
@@ -175,12 +175,12 @@ class PatternParser {
       reader.skipToClose();
       return { pattern: EMPTY, repeatable: false };
     }
-    // Perl's conditions and code.
+    // Perl's conditionals and embedded code are not supported.
     if (reader.peek() === '(' || reader.peek() === '{') throw sqlErrors.regexpUnimplemented();
     return this.#flagGroup(flags);
   }
 
-  /** Reads the closing parenthesis; flags set inside end with it. */
+  /** Reads the closing parenthesis and restores the flags from before the group. */
   #closed(flags: Flags, pattern: Pattern, repeatable: boolean): Term {
     if (!this.#reader.take(')')) throw sqlErrors.regexpMismatchedParen();
     this.#reader.flags = flags;
@@ -201,7 +201,7 @@ class PatternParser {
     return this.#capture();
   }
 
-  /** A name and the `>` behind it. */
+  /** Reads a group name and the `>` after it. */
   #groupName(): string {
     const name = /([A-Za-z][A-Za-z0-9]*)>/y;
     name.lastIndex = this.#reader.at;
@@ -217,7 +217,7 @@ class PatternParser {
     return { kind: 'look', behind, negated, body };
   }
 
-  /** `(?i-s)` holds to the end of the group around it, `(?i-s:…)` for its own. */
+  /** `(?i-s)` applies until the end of the enclosing group, and `(?i-s:…)` only to its own. */
   #flagGroup(outer: Flags): Term {
     const reader = this.#reader;
     const start = reader.at;
@@ -256,7 +256,7 @@ class PatternParser {
     return this.#literal(String.fromCodePoint(escaped.codePoint));
   }
 
-  /** A quantifier behind \Q…\E holds for the last character. */
+  /** A quantifier after \Q…\E applies to the last character. */
   #quoted(): Term {
     const reader = this.#reader;
     const end = reader.source.indexOf('\\E', reader.at);
@@ -269,7 +269,7 @@ class PatternParser {
     return { pattern: { kind: 'sequence', parts: this.#mergeTexts(parts) }, repeatable: false };
   }
 
-  /** As many digits as make the number of a group that has been opened. */
+  /** Reads a backreference, taking more digits while the number is below the count of groups opened so far. */
   #reference(): Term {
     const reader = this.#reader;
     let index = 0;
@@ -302,7 +302,7 @@ function withLetters(flags: Flags, letters: string, value: boolean): Flags {
   return changed;
 }
 
-/** One character whose case does not matter is the set of its variants: beside it ß is no s. */
+/** Replaces a single case-insensitive character with the set of its case variants, so that s does not match ß. */
 function singleCharacter(pattern: Pattern): Pattern {
   if (pattern.kind !== 'text' || !pattern.ignoreCase) return pattern;
   const codePoint = pattern.text.codePointAt(0) as number;

@@ -1,4 +1,7 @@
-/** What the parsers of patterns and of sets share: a position in the pattern, flags, errors with a place. */
+/**
+ * The reader shared by the pattern parser and the bracket expression parser. It tracks the position and the flags, and
+ * creates syntax errors.
+ */
 
 import type { SqlError } from '../../errors/sql-error.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
@@ -22,7 +25,7 @@ export interface Flags {
   readonly comments: boolean;
 }
 
-/** Groups and sets inside each other. */
+/** The maximum nesting depth of groups and sets. */
 const MAX_DEPTH = 250;
 
 const CLASSES: Readonly<Record<string, Membership>> = {
@@ -48,7 +51,7 @@ export class PatternReader {
     return this.at >= this.source.length;
   }
 
-  /** The character at the position; empty at the end. */
+  /** Returns the current character, or '' at the end. */
   peek(): string {
     const codePoint = this.source.codePointAt(this.at);
     return codePoint === undefined ? '' : String.fromCodePoint(codePoint);
@@ -60,14 +63,14 @@ export class PatternReader {
     return character;
   }
 
-  /** Steps over `text` if it comes next. */
+  /** Consumes `text` if it comes next. */
   take(text: string): boolean {
     if (!this.source.startsWith(text, this.at)) return false;
     this.at += text.length;
     return true;
   }
 
-  /** In comments mode white space and what follows a # count for nothing. */
+  /** In comments mode, skips white space and comments that begin with #. */
   skipComments(): void {
     if (!this.flags.comments) return;
     const ignored = /(?:\s+|#[^\n\r]*)+/y;
@@ -75,14 +78,14 @@ export class PatternReader {
     if (ignored.test(this.source)) this.at = ignored.lastIndex;
   }
 
-  /** Behind the next parenthesis that closes, as that of a comment. */
+  /** Skips past the next closing parenthesis, which ends a comment group. */
   skipToClose(): void {
     const end = this.source.indexOf(')', this.at);
     if (end < 0) throw sqlErrors.regexpMismatchedParen();
     this.at = end + 1;
   }
 
-  /** Error 3688 at the position, or so many characters from it. */
+  /** Creates error 3688 at the current position plus `offset`. */
   syntaxError(offset = 0): SqlError {
     const before = this.source.slice(0, this.at).split('\n');
     return sqlErrors.regexpRuleSyntax(before.length, (before.at(-1) as string).length + 1 + offset);
@@ -95,7 +98,10 @@ export class PatternReader {
     return parsed;
   }
 
-  /** \d \S \p{L} behind the backslash; undefined, and nothing read, for all other escapes. */
+  /**
+   * Reads a class such as \d, \S or \p{L} after its backslash. For any other escape, consumes nothing and returns
+   * undefined.
+   */
   characterClass(): Membership | undefined {
     const letter = this.peek();
     if (letter === 'p' || letter === 'P') return this.#property(letter === 'P');
@@ -105,7 +111,7 @@ export class PatternReader {
     return this.cased(found, letter !== letter.toLowerCase());
   }
 
-  /** A set as the flags want it. What is negated is the set without regard to case. */
+  /** Applies the case-insensitive flag to a set, and then the negation. */
   cased(found: Membership, negated = false): Membership {
     const holds = this.flags.ignoreCase ? ignoringCase(found) : found;
     return negated ? complement(holds) : holds;

@@ -1,4 +1,7 @@
-/** Trees to programs for the machine: numbers in a row, each instruction with its operands behind it. */
+/**
+ * Compiles the syntax tree of a regular expression to bytecode for `machine.ts`. A program is a flat array of numbers,
+ * with each opcode followed by its operands. The comment on an opcode lists its operands.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { clusterMatcher, dotMatcher, type Matcher, newlineMatcher, setMatcher } from './matchers.ts';
@@ -12,49 +15,49 @@ import {
 } from './syntax.ts';
 
 export const MATCH = 0;
-/** text */
+/** (text): matches a literal. */
 export const TEXT = 1;
-/** text */
+/** (text): matches a literal with case folding. */
 export const FOLDED = 2;
-/** matcher */
+/** (matcher): matches one character. */
 export const ONE = 3;
-/** other branch */
+/** (target): continues, and saves the target as a branch to backtrack to. */
 export const SPLIT = 4;
-/** target */
+/** (target): jumps. */
 export const JUMP = 5;
-/** register: the position */
+/** (register): stores the current position. */
 export const SAVE = 6;
-/** position, 1 for unix line ends */
+/** (anchor, 1 for Unix line ends): tests an anchor from POSITIONS. */
 export const POSITION = 7;
-/** group, 1 for ignored case */
+/** (group, 1 to ignore case): matches a backreference. */
 export const REFERENCE = 8;
-/** matcher, min, max: as many as there are, then fewer */
+/** (matcher, min, max): matches as many characters as possible, and fewer on backtracking. */
 export const GREEDY = 9;
-/** matcher, min, max: as few as will do */
+/** (matcher, min, max): matches as few characters as possible. */
 export const LAZY = 10;
-/** matcher, min, max: as many as there are */
+/** (matcher, min, max): matches as many characters as possible, without backtracking. */
 export const POSSESSIVE = 11;
-/** register, value */
+/** (register, value): sets a register. */
 export const SET = 12;
-/** counter, start register, min, max, 1 for lazy, exit: enters the body that follows, or leaves */
+/** (counter, start register, min, max, 1 for lazy, exit): enters the following loop body, or exits. */
 export const LOOP = 13;
-/** start register, loop: behind the body */
+/** (start register, loop): ends a loop body. */
 export const REPEAT = 14;
-/** height register: branches taken from here on can be forgotten */
+/** (height register): records the stack height for a later cut. */
 export const MARK = 15;
-/** height register: forgets them */
+/** (height register): drops the branches saved since the mark. */
 export const CUT = 16;
-/** height register, position register: forgets them and goes back */
+/** (height register, position register): drops those branches and restores the position. */
 export const CUT_BACK = 17;
-/** height register: forgets them and fails */
+/** (height register): drops those branches and fails. */
 export const CUT_FAIL = 18;
-/** start register, length register, most: goes back by the length */
+/** (start register, length register, max): moves back by the length, for a lookbehind. */
 export const BACK = 19;
-/** start register */
+/** (start register): tests that a lookbehind has ended at its starting point. */
 export const ARRIVED = 20;
-/** length register, loop: one longer */
+/** (length register, loop): retries a lookbehind with the next greater length. */
 export const LONGER = 21;
-/** start register, group: it matched from there to the position */
+/** (start register, group): records that the group matched from there to the current position. */
 export const GROUP = 22;
 
 export const POSITIONS: readonly Position[] = [
@@ -68,7 +71,7 @@ export const POSITIONS: readonly Position[] = [
   'search start',
 ];
 
-/** Counts without an end. */
+/** The `max` of an unbounded quantifier. */
 export const ENDLESS = 0x7fff_ffff;
 
 const MAX_CODE = 1_000_000;
@@ -78,7 +81,7 @@ export interface Program {
   readonly texts: readonly string[];
   readonly matchers: readonly Matcher[];
   readonly groups: number;
-  /** Two for each group and the whole match, then counters and the like. */
+  /** The number of registers: two for the whole match and for each group, then loop counters and marks. */
   readonly registers: number;
 }
 
@@ -218,7 +221,7 @@ class Compiler {
     this.#code[loop + 6] = this.#here;
   }
 
-  /** `*` and `+` over what always moves on: neither the rounds nor their starts need registers. */
+  /** Emits `*` or `+` for a body that always consumes input, which needs no counter or start register. */
   #uncounted(body: Pattern, isNeededOnce: boolean): void {
     const loop = this.#here;
     if (isNeededOnce) this.emit(body);
@@ -257,7 +260,7 @@ class Compiler {
     this.#code[split + 1] = this.#here;
   }
 
-  /** Tries the body from every start that lets it end here. */
+  /** Emits a lookbehind, which tries the body from every start position that could end here. */
   #behind(body: Pattern, position: number): void {
     const { min, max } = widthOf(body);
     const length = this.#registers++;
@@ -276,7 +279,7 @@ function isUnix(lineEnds: LineEnds): 0 | 1 {
   return lineEnds === 'unix' ? 1 : 0;
 }
 
-/** Patterns that match one character: loops over them are instructions of their own. */
+/** Returns the matcher of a single-character pattern. Loops over such patterns have their own opcodes. */
 function matcherOf(pattern: Pattern): Matcher | undefined {
   switch (pattern.kind) {
     case 'set':

@@ -1,4 +1,7 @@
-/** MySQL's regular expressions: ICU's syntax and meaning, searched in UTF-16 texts. */
+/**
+ * The entry point of the regular expression engine, which implements ICU's syntax and semantics, as MySQL uses them, on
+ * UTF-16 strings.
+ */
 
 import { type FirstCharacters, firstCharacters } from './first-characters.ts';
 import { type Limits, Machine, NO_MATCH, PAUSED } from './machine.ts';
@@ -11,23 +14,25 @@ import { isAnchored } from './syntax.ts';
 export interface Found {
   readonly start: number;
   readonly end: number;
-  /** The text of each group, the whole match first; empty for groups that took no part. */
+  /** The text of each group, starting with the whole match. It is empty for groups that did not participate. */
   readonly groups: readonly string[];
 }
 
-/** Searches one text from left to right, all its matches within one budget. A regex serves one search at a time. */
+/**
+ * Searches one string from left to right, with one budget for all its matches. A regex supports one search at a time.
+ */
 export interface Search {
-  /** The next match at `from` or behind it. */
+  /** Returns the next match at or after `from`. */
   find(from: number): Found | undefined;
 }
 
 interface MachineSearch {
   readonly machine: Machine;
   readonly text: string;
-  /** Where the match under way was looked for, and where it would begin. */
+  /** The index where the current search began, and the start of the candidate match. */
   from: number;
   start: number;
-  /** Until it is told. */
+  /** Cleared once it has been called. */
   beforeLong: Limits['beforeLong'];
 }
 
@@ -42,7 +47,7 @@ export class Regex {
   readonly #native: NativePattern | undefined;
   #machine: Machine | undefined;
 
-  /** Throws MySQL's error for a pattern that is none. */
+  /** Throws MySQL's error for an invalid pattern. */
   constructor(source: string, flags: Flags) {
     const parsed = parsePattern(source, flags);
     this.groups = parsed.groups;
@@ -53,7 +58,7 @@ export class Regex {
     this.#native = nativePattern(parsed.pattern);
   }
 
-  /** `limits` is asked only where a budget is needed. */
+  /** `limits` is called only if the backtracking machine is needed. */
   search(text: string, limits: () => Limits): Search {
     const native = this.#native;
     if (native !== undefined && text.length <= native.maxLength && !NON_ASCII.test(text)) {
@@ -69,15 +74,15 @@ export class Regex {
   #find(search: MachineSearch, from: number): Found | undefined {
     search.from = from;
     let end = this.#matchFrom(search, from);
-    if (end === PAUSED) this.#tellLong(search);
+    if (end === PAUSED) this.#reportLong(search);
     while (end === PAUSED) end = this.#goOn(search);
     if (end === NO_MATCH) return undefined;
     const { machine, text, start } = search;
     return { start, end, groups: groupTexts(text, machine.groups(start, end)) };
   }
 
-  /** Other searches may come between its steps: it keeps the machine. */
-  #tellLong(search: MachineSearch): void {
+  /** Reports a long search. Other searches may run between its steps, so it takes ownership of the machine. */
+  #reportLong(search: MachineSearch): void {
     const { beforeLong } = search;
     if (beforeLong === undefined) return;
     search.beforeLong = undefined;
@@ -85,7 +90,7 @@ export class Regex {
     beforeLong(() => this.#goOn(search) !== PAUSED);
   }
 
-  /** Answers as the machine does, for the first place from `first` on where it does not fail. */
+  /** Returns the machine's result for the first start position from `first` on that does not fail. */
   #matchFrom(search: MachineSearch, first: number): number {
     const { machine, text, from } = search;
     const last = this.#isAnchored ? 0 : text.length;

@@ -1,10 +1,13 @@
-/** The texts that matches are replaced with: `$1`, `${name}`, `\$`. */
+/** Parses the replacement string of REGEXP_REPLACE, with `$1`, `${name}` and escapes such as `\$`. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { readEscape } from './escapes.ts';
 import type { Regex } from './regex.ts';
 
-/** Read once; answers the pieces for each match. Throws 3686 for groups that the pattern does not have, 3887 for names. */
+/**
+ * Returns a function that yields the parts of the replacement for a match. Throws error 3686 for an unknown group
+ * number and 3887 for an unknown name.
+ */
 export function replacementOf(
   source: string,
   regex: Pick<Regex, 'groups' | 'names'>,

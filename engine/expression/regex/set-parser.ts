@@ -1,11 +1,11 @@
-/** Bracket expressions: `[a-z]`, `[^\d_]`, `[[:alpha:]&&[^aeiou]]`. */
+/** Parses the bracket expressions of regular expressions, such as `[a-z]`, `[^\d_]` and `[[:alpha:]&&[^aeiou]]`. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { CharacterSet, complement, type Membership, property, range, union } from './character-set.ts';
 import { readEscape } from './escapes.ts';
 import type { PatternReader } from './pattern-reader.ts';
 
-/** Behind the opening bracket. */
+/** The reader must be just after the opening bracket. */
 export function parseSet(reader: PatternReader): CharacterSet {
   return new CharacterSet(new SetParser(reader).parse());
 }
@@ -13,7 +13,7 @@ export function parseSet(reader: PatternReader): CharacterSet {
 class SetParser {
   readonly #reader: PatternReader;
   readonly #items: Membership[] = [];
-  /** What stands before the last operator. */
+  /** The left operand of the last set operator. */
   #left: Membership | undefined;
   #operator: '&&' | '--' | undefined;
 
@@ -38,7 +38,7 @@ class SetParser {
     return negated ? complement(whole) : whole;
   }
 
-  /** `[:alpha:]`, behind its opening bracket. */
+  /** Parses a class like `[:alpha:]` after its opening bracket. */
   #posixClass(): Membership | undefined {
     const reader = this.#reader;
     const end = reader.source.indexOf(':]', reader.at + 1);
@@ -77,7 +77,7 @@ class SetParser {
     if (first !== undefined) this.#range(first);
   }
 
-  /** A literal character, escaped or not; undefined when a class was there, which is added. */
+  /** Reads a literal or escaped character. If it finds a class instead, adds that and returns undefined. */
   #character(): number | undefined {
     const reader = this.#reader;
     if (!reader.take('\\')) return reader.next().codePointAt(0);

@@ -1,10 +1,10 @@
-/** The tree of a regular expression. */
+/** The syntax tree of a regular expression, and static analyses of it. */
 
 import type { CharacterSet } from './character-set.ts';
 
 export type RepeatMode = 'greedy' | 'lazy' | 'possessive';
 
-/** Line ends as `.`, `^` and `$` see them; `unix`: only \n. */
+/** Which line terminators `.`, `^` and `$` recognize. With 'unix', only LF. */
 export type LineEnds = 'all' | 'unix';
 
 export type Position =
@@ -19,10 +19,10 @@ export type Position =
 
 export type Pattern =
   | { readonly kind: 'empty' }
-  /** Folded when case is ignored. */
+  /** A literal, which is case-folded if case is ignored. */
   | { readonly kind: 'text'; readonly text: string; readonly ignoreCase: boolean }
   | { readonly kind: 'set'; readonly set: CharacterSet }
-  /** `.`; with `everything` line ends, too, \r\n as one. */
+  /** `.`. With `everything` it also matches line terminators, and CR LF as one character. */
   | { readonly kind: 'any'; readonly everything: boolean; readonly lineEnds: LineEnds }
   /** \R */
   | { readonly kind: 'newline' }
@@ -45,14 +45,14 @@ export type Pattern =
 
 export interface ParsedPattern {
   readonly pattern: Pattern;
-  /** Captures, the whole match not counted. */
+  /** The number of capture groups, excluding the whole match. */
   readonly groups: number;
   readonly names: ReadonlyMap<string, number>;
 }
 
 export const EMPTY: Pattern = { kind: 'empty' };
 
-/** The fewest and most UTF-16 units that a pattern matches. */
+/** Returns the minimum and maximum number of UTF-16 units that a pattern matches. */
 export function widthOf(pattern: Pattern): { readonly min: number; readonly max: number } {
   switch (pattern.kind) {
     case 'empty':
@@ -88,7 +88,7 @@ export function widthOf(pattern: Pattern): { readonly min: number; readonly max:
   }
 }
 
-/** Groups that refer to themselves: inside they are what they matched the last time. */
+/** Returns the groups that contain a backreference to themselves. Such a reference sees the group's previous match. */
 export function groupsAroundReferences(pattern: Pattern): ReadonlySet<number> {
   const found = new Set<number>();
   const walk = (part: Pattern, open: readonly number[]): void => {
@@ -102,7 +102,7 @@ export function groupsAroundReferences(pattern: Pattern): ReadonlySet<number> {
   return found;
 }
 
-/** Matches only at the start of the text. */
+/** Returns whether the pattern can match only at the start of the string. */
 export function isAnchored(pattern: Pattern): boolean {
   switch (pattern.kind) {
     case 'position':

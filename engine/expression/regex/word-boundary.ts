@@ -1,4 +1,7 @@
-/** \b: between a word character and another one; combining marks belong to what they stand on. */
+/**
+ * Implements `\b`, the boundary between a word character and a non-word character. Combining marks belong to their base
+ * character.
+ */
 
 import { CharacterSet, word } from './character-set.ts';
 

@@ -1,4 +1,7 @@
-/** What the spatial functions share: geometries out of their arguments and back, SRIDs, options, and how a function is declared. */
+/**
+ * Helpers for the spatial functions: decoding and encoding geometry arguments, SRIDs, options, and `spatial`, which
+ * defines a function.
+ */
 
 import { spatialErrors } from '../../errors/spatial-errors.ts';
 import { SqlError } from '../../errors/sql-error.ts';
@@ -23,7 +26,10 @@ export const truthType: FieldType = { ...booleanType(), nullable: true };
 
 type Value = Exclude<Datum, null>;
 
-/** Of geometries with so many points the library takes a tenth of a second, and more than twice as long for twice as many. */
+/**
+ * The point counts from which a function counts as a long call. JSTS then takes about 100 ms, and its cost grows faster
+ * than linearly.
+ */
 const MANY_POINTS: readonly (readonly [RegExp, number])[] = [
   [/^st_(?:buffer|union|intersection|(?:sym)?difference)$/, 256],
   [/^st_(?:contains|within|intersects|disjoint|equals|touches|crosses|overlaps|\w*distance\w*)$/, 2048],
@@ -37,7 +43,10 @@ function bytesOfGeometries(values: readonly Value[]): number {
   return bytes;
 }
 
-/** NULL where an argument is NULL. The body gets the function's name for its messages. */
+/**
+ * Defines a spatial function, which returns NULL if any argument is NULL. The body receives the function's name for
+ * error messages.
+ */
 export function spatial(
   name: string,
   [minArgs, maxArgs]: readonly [number, number],
@@ -51,19 +60,19 @@ export function spatial(
     try {
       return body(name, ...values);
     } catch (error) {
-      // Shapes that cross themselves may be more than the geometry library can take.
+      // JSTS may throw on self-intersecting shapes.
       throw error instanceof SqlError ? error : spatialErrors.invalidData(name);
     }
   };
   return variadic({ traits: IMMUTABLE, name, minArgs, maxArgs, kind, result, evaluate });
 }
 
-/** Where the byte order stands, behind the SRID. */
+/** The offset of the byte order flag, after the SRID. */
 const ORDER_AT = 4;
-/** Of a collection of nothing. */
+/** The size of an empty geometry collection. */
 const LEAST_BYTES = 13;
 
-/** Throws 3037 for bytes that are none, and for anything else. */
+/** Decodes a geometry argument. Throws error 3037 for any value that is not one. */
 export function geometryOf(name: string, value: Value | undefined): Geometry {
   const geometry = value instanceof Uint8Array ? readGeometry(value) : undefined;
   if (value instanceof Uint8Array && value.length >= LEAST_BYTES && value[ORDER_AT] === 0)
@@ -78,20 +87,20 @@ export function systemOf(srid: number): ReferenceSystem {
   return system;
 }
 
-/** A known one: coordinates of others mean nothing. */
+/** Decodes a geometry, and throws if its reference system is unknown. */
 export function knownGeometry(name: string, value: Value | undefined): Geometry & { readonly system: ReferenceSystem } {
   const geometry = geometryOf(name, value);
   return { ...geometry, system: systemOf(geometry.srid) };
 }
 
-/** Two geometries on one plane. Throws 3033 where their SRIDs differ, 3618 on the globe. */
+/** Decodes two geometries. Throws error 3033 if their SRIDs differ. */
 export function pair(name: string, left: Value | undefined, right: Value | undefined): readonly [Shape, Shape] {
   const [a, b] = [geometryOf(name, left), geometryOf(name, right)];
   if (a.srid !== b.srid) throw spatialErrors.differentSrids(name, a.srid, b.srid);
   return [a.shape, b.shape];
 }
 
-/** Throws 3618 for what is computed on the plane only. */
+/** Decodes a geometry for a function that supports only Cartesian systems. Throws error 3618 for a geographic one. */
 export function onPlane(name: string, value: Value | undefined): Geometry {
   const geometry = knownGeometry(name, value);
   if (geometry.system.isGeographic) throw spatialErrors.notForGeographic(name, kindName(geometry.shape));
@@ -120,7 +129,7 @@ export function textOf(value: Value): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('latin1') : String(value);
 }
 
-/** The metres of the unit that a length is asked for in; 1 where none is named. Throws 3882 and 3902. */
+/** Returns the length of a unit in meters, or 1 if none is given. Throws error 3882 or 3902. */
 export function metresOf(name: string, { srid }: Geometry, unit: Value | undefined): number {
   if (unit === undefined) return 1;
   const text = textOf(unit);
@@ -137,7 +146,10 @@ export function sridOf(name: string, value: Value | undefined): number {
   return Math.round(srid);
 }
 
-/** Whether the latitude comes first, by the reference system or the option `axis-order`. Throws 3558 to 3560. */
+/**
+ * Returns whether the latitude comes first, according to the reference system and the `axis-order` option. Throws
+ * errors 3558 to 3560.
+ */
 export function isSwapped(name: string, system: ReferenceSystem, options: Value | undefined): boolean {
   let order = 'srid-defined';
   const text = options === undefined ? '' : textOf(options);
@@ -157,7 +169,10 @@ export function ordered(shape: Shape, isSwappedOrder: boolean): Shape {
   return isSwappedOrder ? mapPositions(shape, swapped) : shape;
 }
 
-/** Throws for degrees that are not on the globe; `ofParameter`: the geometry was one before. */
+/**
+ * Throws for a longitude or latitude out of range. `ofParameter` selects the message for a geometry that was passed as
+ * an argument.
+ */
 export function checkDegrees(name: string, shape: Shape, system: ReferenceSystem, ofParameter = false): void {
   if (!system.isGeographic) return;
   for (const [longitude, latitude] of positionsOf(shape)) {

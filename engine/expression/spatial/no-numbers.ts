@@ -1,4 +1,4 @@
-/** Geometries are neither numbers nor in any order: what needs one of these refuses them. */
+/** Rejects geometry arguments for functions that need a number or an ordering, as MySQL does. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import type { Expression } from '../expression.ts';
@@ -10,7 +10,7 @@ const REFUSING: ReadonlySet<string> = new Set(
 );
 const SHOWN: Readonly<Record<string, string>> = { 'unary -': '-', div: 'DIV', mod: '%', power: 'pow', ceil: 'ceiling' };
 
-/** Throws 1210. */
+/** Throws error 1210. */
 export function refuseGeometries(name: string, args: readonly Expression[]): void {
   if (!args.some(({ type }) => type.geometry !== undefined)) return;
   if (REFUSING.has(name) || name === 'unary -') throw sqlErrors.wrongArguments(SHOWN[name] ?? name);

@@ -1,4 +1,4 @@
-/** DATE_FORMAT and TIME_FORMAT. */
+/** Formats dates and times with the specifiers of DATE_FORMAT and TIME_FORMAT. */
 
 import { DateTime, fractionText, MICROS_PER_DAY, MICROS_PER_HOUR } from '../../types/date-time.ts';
 import type { EvaluationContext } from '../evaluation-context.ts';
@@ -24,7 +24,7 @@ function meridiem(hour: number): string {
   return hour % 24 >= 12 ? 'PM' : 'AM';
 }
 
-/** The text of one conversion character; undefined where the value lacks what it names (NULL). */
+/** Returns the text for one format specifier, or undefined (NULL) if the value lacks that part. */
 function convert(code: string, value: DateTime, hours: number, context?: Locale): string | undefined {
   switch (code) {
     case 'a':
@@ -114,14 +114,14 @@ function formatWith(format: string, part: (code: string) => string | undefined):
   return result;
 }
 
-/** NULL where the format asks for a name that a zero date does not have. */
+/** Returns NULL if the format needs a day or month name that a zero date does not have. */
 export function formatDateTime(value: DateTime, format: string, locale: Locale): string | null {
   return formatWith(format, (code) => convert(code, value, value.hour, locale));
 }
 
 const TIME_CODES = 'fHhIiklprSsT';
 
-/** Hours may exceed 23. Date conversions answer zeros or NULL. */
+/** Hours may exceed 23. Date specifiers give zeros or NULL. */
 export function formatTime(micros: number, format: string): string | null {
   const magnitude = Math.abs(micros);
   const hours = Math.floor(magnitude / MICROS_PER_HOUR);

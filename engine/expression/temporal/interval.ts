@@ -1,4 +1,4 @@
-/** INTERVAL values: an amount in one of MySQL's units, taken apart into months, days and microseconds. */
+/** INTERVAL values: an amount in one of MySQL's units, decomposed into months, days and microseconds. */
 
 import {
   type DateTime,
@@ -24,7 +24,7 @@ const MICROS_OF: Readonly<Record<string, number>> = {
   hour: MICROS_PER_HOUR,
 };
 
-/** Fields of the composite units, from the largest on, in microseconds (or months for year_month). */
+/** The size of each field of a composite unit, largest first, in microseconds (in months for year_month). */
 const COMPOSITE: Readonly<Record<string, readonly number[]>> = {
   year_month: [12, 1],
   day_hour: [MICROS_PER_DAY, MICROS_PER_HOUR],
@@ -43,7 +43,7 @@ export function isCompositeUnit(unit: string): boolean {
   return unit in COMPOSITE;
 }
 
-/** Units that leave the time of day alone. */
+/** Returns true for units that do not change the time of day. */
 export function isDateUnit(unit: string): boolean {
   return unit in MONTHS_OF || unit in DAYS_OF || unit === 'year_month';
 }
@@ -52,20 +52,20 @@ export function hasMicroseconds(unit: string): boolean {
   return unit.endsWith('microsecond');
 }
 
-/** `amount` whole units. */
+/** Returns an interval of `amount` whole units. */
 export function simpleInterval(unit: string, amount: number): Interval {
   if (unit in MONTHS_OF) return { months: amount * MONTHS_OF[unit]!, days: 0, micros: 0 };
   if (unit in DAYS_OF) return { months: 0, days: amount * DAYS_OF[unit]!, micros: 0 };
   return { months: 0, days: 0, micros: amount * (MICROS_OF[unit] ?? 0) };
 }
 
-/** Seconds with a fraction, cut at microseconds. */
+/** Returns an interval of fractional seconds, truncated to microseconds. */
 export function secondsInterval(amount: Decimal): Interval {
   const micros = amount.mul(Decimal.fromInt(MICROS_PER_SECOND)).truncate(0).toNumber();
   return { months: 0, days: 0, micros };
 }
 
-/** A text like '1 2:03:04.5'; undefined with more parts than the unit has. Missing parts are the leading ones. */
+/** Parses a string like '1 2:03:04.5'. Missing fields are the leading ones. Returns undefined if there are too many. */
 export function compositeInterval(unit: string, text: string): Interval | undefined {
   const factors = COMPOSITE[unit]!;
   const numbers = text.match(/\d+/g) ?? [];
@@ -84,7 +84,7 @@ export function compositeInterval(unit: string, text: string): Interval | undefi
   return { months: 0, days, micros: total - days * MICROS_PER_DAY };
 }
 
-/** `value` plus `sign` times the interval; undefined outside the calendar. */
+/** Adds `sign` times the interval to `value`. Returns undefined if the result is out of range. */
 export function addInterval(value: DateTime, interval: Interval, sign: 1 | -1): DateTime | undefined {
   if (interval.months !== 0) return value.plusMonths(sign * interval.months);
   const total = interval.days * sign;

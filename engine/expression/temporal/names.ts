@@ -1,4 +1,4 @@
-/** Names of months and days: in English for whoever reads them, in any locale of MySQL's for whoever writes them. */
+/** The names of months and days: in English for parsing, and in each of MySQL's locales for formatting. */
 
 import { timeNames } from './data/time-names.ts';
 
@@ -17,10 +17,10 @@ export const MONTHS = [
   'December',
 ] as const;
 
-/** Monday first. */
+/** The week starts with Monday. */
 export const DAYS = ['Monday', 'Tuesday', 'Wednesday', 'Thursday', 'Friday', 'Saturday', 'Sunday'] as const;
 
-/** Monday first. */
+/** The days start with Monday. */
 export interface TimeNames {
   readonly months: readonly string[];
   readonly shortMonths: readonly string[];
@@ -30,7 +30,7 @@ export interface TimeNames {
 
 const known = new Map<string, TimeNames>();
 
-/** `locale`: a value of lc_time_names. */
+/** `locale` is a value of lc_time_names. */
 export function timeNamesIn(locale = 'en_US'): TimeNames {
   let names = known.get(locale);
   if (names === undefined) {

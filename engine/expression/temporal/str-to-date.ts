@@ -1,9 +1,9 @@
-/** STR_TO_DATE: reads a text by a DATE_FORMAT format. */
+/** The parser for STR_TO_DATE, which reads a string according to a DATE_FORMAT format. */
 
 import { DateTime, daysInMonth, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_SECOND } from '../../types/date-time.ts';
 import { DAYS, MONTHS } from './names.ts';
 
-/** What a format reads, which decides the result type. */
+/** Returns which parts a format reads, which determines the result type. */
 export function formatKind(format: string): { readonly kind: 'date' | 'time' | 'datetime'; readonly fsp: number } {
   const codes = [...format.matchAll(/%(.)/gs)].map((match) => match[1]!);
   const hasTime = codes.some((code) => 'fHhIiklprSsT'.includes(code));
@@ -20,7 +20,7 @@ interface Fields {
   minute: number;
   second: number;
   microsecond: number;
-  /** 0 AM, 12 PM, −1 not given. */
+  /** 0 for AM, 12 for PM, and −1 if it is not given. */
   meridiem: number;
   dayOfYear: number;
   weekday: number;
@@ -66,7 +66,7 @@ const NUMBERS: Readonly<Record<string, readonly [keyof Fields, number, number]>>
   x: ['weekYear', 4, 9999],
 };
 
-/** The value and whether text was left over; undefined when the text does not follow the format. */
+/** Returns the parsed fields and the unparsed rest, or undefined if the string does not match the format. */
 export function parseWithFormat(
   text: string,
   format: string,
@@ -104,7 +104,7 @@ export function parseWithFormat(
   return { fields, rest: text.slice(at).trim() };
 }
 
-/** The position behind the field. */
+/** Reads one field and returns the position after it. */
 function readField(code: string, text: string, at: number, fields: Fields): number | undefined {
   const number = NUMBERS[code];
   if (number !== undefined) {
@@ -195,8 +195,10 @@ function skipClass(code: string, text: string, at: number): number {
   return end;
 }
 
-/** The value of the fields read, as a datetime; undefined where they contradict the calendar. */
-/** `mayBeInvalid`: days up to 31 in every month. */
+/**
+ * Combines the parsed fields into a datetime, or returns undefined for an invalid date. With `mayBeInvalid`, every
+ * month has 31 days.
+ */
 export function dateTimeOfFields(fields: Fields, mayBeInvalid: boolean): DateTime | undefined {
   const micros = microsOfFields(fields);
   if (micros === undefined || micros >= MICROS_PER_DAY) return undefined;
@@ -216,7 +218,7 @@ export function microsOfFields(fields: Fields): number | undefined {
   return hour * MICROS_PER_HOUR + (fields.minute * 60 + fields.second) * MICROS_PER_SECOND + fields.microsecond;
 }
 
-/** %X %V %W and its kin: a weekday of a numbered week. */
+/** Resolves a date given as a year, a week number and a weekday, as in %X %V %W. */
 function dateOfWeek(fields: Fields): DateTime | undefined {
   const sundayFirst = /[UVX]/.test(fields.weekCode);
   const year = fields.weekYear >= 0 ? fields.weekYear : fields.year;

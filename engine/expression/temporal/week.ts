@@ -1,4 +1,4 @@
-/** Week numbers by MySQL's eight modes (manual, WEEK()). */
+/** Computes week numbers in the eight modes of MySQL's WEEK(). */
 
 import type { DateTime } from '../../types/date-time.ts';
 import { dayNumberOf, isLeapYear } from '../../types/date-time.ts';
@@ -7,13 +7,13 @@ const MONDAY_FIRST = 1;
 const WEEK_YEAR = 2;
 const FIRST_WEEKDAY = 4;
 
-/** The bits of mode 0–7 as the calculation wants them. */
+/** Converts a mode from 0 to 7 into the flags that `weekOf` takes. */
 export function weekFlags(mode: number): number {
   const flags = mode & 7;
   return flags & MONDAY_FIRST ? flags : flags ^ FIRST_WEEKDAY;
 }
 
-/** The flags with weeks of the year before and after counted in those years (YEARWEEK, %V, %v). */
+/** Returns the flags for YEARWEEK, %V and %v, where a week at the year boundary can belong to the adjacent year. */
 export function yearWeekFlags(mode: number): number {
   return weekFlags(mode) | WEEK_YEAR;
 }

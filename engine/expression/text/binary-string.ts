@@ -1,4 +1,7 @@
-/** Byte strings as JS strings of one character per byte, so that one body serves character and byte strings. */
+/**
+ * Converts between byte arrays and binary strings (one character per byte), so that one function body serves both
+ * character and binary strings.
+ */
 
 export function binaryStringOf(bytes: Uint8Array): string {
   return Buffer.from(bytes.buffer, bytes.byteOffset, bytes.byteLength).toString('latin1');

@@ -1,6 +1,6 @@
 /**
- * Characters in MySQL's sense are code points; JS strings count UTF-16 units. Texts without surrogates, nearly all, take
- * the fast way.
+ * String operations that count code points, as MySQL does, instead of JavaScript's UTF-16 units. Strings without
+ * surrogates take a fast path.
  */
 
 const SURROGATE = /[\ud800-\udfff]/;
@@ -20,7 +20,7 @@ export function codePointLength(text: string): number {
   return length;
 }
 
-/** Index of the UTF-16 unit where code point `count` starts; the text's length when it has fewer. */
+/** Returns the UTF-16 index at which code point `count` starts, or the string's length if it has fewer. */
 export function unitIndex(text: string, count: number): number {
   if (!SURROGATE.test(text)) return Math.min(count, text.length);
   let index = 0;
@@ -28,19 +28,19 @@ export function unitIndex(text: string, count: number): number {
   return index;
 }
 
-/** The first `count` characters. */
+/** Returns the first `count` characters. */
 export function takeCodePoints(text: string, count: number): string {
   return text.slice(0, unitIndex(text, count));
 }
 
-/** `count` characters from character `start` (0-based) on. */
+/** Returns `count` characters from the 0-based character index `start`. */
 export function sliceCodePoints(text: string, start: number, count: number): string {
   if (!SURROGATE.test(text)) return text.slice(start, start + count);
   const from = unitIndex(text, start);
   return text.slice(from, from + unitIndex(text.slice(from), count));
 }
 
-/** Texts up to here are taken apart; longer ones are turned around in bytes, which takes no more than a copy. */
+/** Shorter strings are spread into an array. Longer ones are reversed as bytes, which needs only one copy. */
 const MAX_SPREAD_LENGTH = 1024;
 
 export function reverseCodePoints(text: string): string {
@@ -48,7 +48,7 @@ export function reverseCodePoints(text: string): string {
   const bytes = Buffer.from(text, 'utf16le').swap16().reverse();
   if (!hasSurrogates(text)) return bytes.toString('utf16le');
   for (let at = 0; at + 3 < bytes.length; at += 2) {
-    // The halves of a pair have changed places: low, then high.
+    // Reversal has swapped the halves of each surrogate pair, so swap them back.
     if ((bytes[at + 1]! & 0xfc) !== 0xdc || (bytes[at + 3]! & 0xfc) !== 0xd8) continue;
     bytes
       .subarray(at, at + 4)

@@ -1,13 +1,13 @@
-/** Search for characters that need only be alike, in a time that grows with the text and the needle, not with their product. */
+/** Linear-time substring search (Knuth-Morris-Pratt) with a custom character equality, such as that of a collation. */
 
-/** Where `wanted` stands first, from `from` on; −1 for nowhere. Knuth, Morris and Pratt's way. */
+/** Returns the first index of `wanted` at or after `from`, or −1. */
 export function indexOfCharacters(
   characters: ArrayLike<string>,
   wanted: ArrayLike<string>,
   from: number,
   areAlike: (left: string, right: string) => boolean,
 ): number {
-  /** For each beginning of `wanted`, the longest shorter one with which it ends. */
+  /** For each prefix of `wanted`, the length of its longest proper prefix that is also a suffix. */
   const fallbacks = new Int32Array(wanted.length);
   const matchedWith = (character: string, matched: number): number => {
     for (let length = matched; ; length = fallbacks[length - 1]!) {
@@ -23,10 +23,10 @@ export function indexOfCharacters(
   return -1;
 }
 
-/** V8 prepares for so many characters of a needle; with more its search may take text times needle. */
+/** V8 preprocesses at most this many characters of a needle. With a longer one, its search can take quadratic time. */
 export const LONGEST_NATIVE_NEEDLE = 250;
 
-/** As `text.indexOf`. */
+/** Like `text.indexOf`, but in linear time for long needles. */
 export function indexOfText(text: string, needle: string, from: number): number {
   if (needle.length <= LONGEST_NATIVE_NEEDLE) return text.indexOf(needle, from);
   const first = text.indexOf(needle.slice(0, LONGEST_NATIVE_NEEDLE), from);
@@ -34,7 +34,7 @@ export function indexOfText(text: string, needle: string, from: number): number 
   return indexOfCharacters(text, needle, first, (left, right) => left === right);
 }
 
-/** As `text.split`. */
+/** Like `text.split`, but in linear time for long delimiters. */
 export function splitText(text: string, delimiter: string): string[] {
   if (delimiter.length <= LONGEST_NATIVE_NEEDLE) return text.split(delimiter);
   const parts: string[] = [];

@@ -1,12 +1,12 @@
-/** Numbers as MySQL's locales write them. */
+/** The decimal points and digit grouping of MySQL's locales, for FORMAT(). */
 
 import { numberSamples } from './data/number-marks.ts';
 
 export interface NumberMarks {
   readonly point: string;
-  /** Between groups of digits; empty where there are none. */
+  /** The grouping separator, or '' if digits are not grouped. */
   readonly separator: string;
-  /** The places between the digits of an integer where the separator stands. */
+  /** Matches the positions in an integer where the separator goes. */
   readonly places: RegExp;
 }
 
@@ -27,12 +27,12 @@ const byLocale = new Map(
 
 export const ENGLISH_MARKS: NumberMarks = { point: '.', separator: ',', places: THOUSANDS };
 
-/** Undefined for a locale that MySQL does not know. */
+/** Returns undefined for a locale that MySQL does not have. */
 export function numberMarksIn(locale: string): NumberMarks | undefined {
   return byLocale.get(locale.toLowerCase());
 }
 
-/** `digits`: a decimal number with a point, if any. */
+/** `digits` is a decimal number with an optional point. */
 export function withMarks(digits: string, { point, separator, places }: NumberMarks): string {
   const [integer = '', fraction] = digits.split('.');
   const grouped = integer.replace(places, separator);

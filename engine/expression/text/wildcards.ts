@@ -1,4 +1,7 @@
-/** Whether a text fits a pattern of characters, `%` and `_`, in a time that is bounded by their lengths, not by their product. */
+/**
+ * Wildcard matching for LIKE, with `%` and `_`. The work is limited to a budget that is linear in the input, so that no
+ * pattern causes quadratic running time.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 
@@ -9,21 +12,24 @@ export type Element = string | typeof ANY_SEQUENCE | typeof ANY_CHARACTER;
 
 type Likeness = (left: string, right: string) => boolean;
 
-/** Steps that either way may take for each character of the text, and beyond that. */
+/** The step budget of both algorithms is a constant plus this much for each character of the string. */
 const STEPS_PER_CHARACTER = 8;
 const GREEDY_STEPS = 1 << 16;
-/** A tenth of a second, and worth a thousand million greedy ones. */
+/** About 100 ms of bit-parallel steps, equivalent to a billion steps of the greedy algorithm. */
 const PARALLEL_STEPS = 1 << 25;
-/** Of the parallel way: a comparison of two characters, a word of memory. */
+/** The costs in the bit-parallel algorithm of comparing two characters and of allocating one word. */
 const STEPS_PER_COMPARISON = 16;
 const STEPS_PER_WORD = 8;
 
-/** Throws 3699 where thousands of characters nearly fit again and again. */
+/**
+ * Throws error 3699 if the budget runs out, which takes a pattern of thousands of characters that keeps almost
+ * matching.
+ */
 export function fitsPattern(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean {
   return fitsGreedily(text, elements, areAlike) ?? new ParallelMatch(elements, areAlike).fits(text);
 }
 
-/** With one point of return, the last `%`. Undefined where it returns too often. */
+/** Matches greedily, backtracking only to the last `%`. Returns undefined if it backtracks too much. */
 function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], areAlike: Likeness): boolean | undefined {
   let at = 0;
   let element = 0;
@@ -47,16 +53,19 @@ function fitsGreedily(text: ArrayLike<string>, elements: readonly Element[], are
   return element + (elements[element] === ANY_SEQUENCE ? 1 : 0) === elements.length;
 }
 
-/** All ways at once (Baeza-Yates and Gonnet): bit n says that the text so far fits the pattern up to its n-th character. */
+/**
+ * Bit-parallel matching (Baeza-Yates and Gonnet). Bit n is set if the string so far matches the first n characters of
+ * the pattern.
+ */
 export class ParallelMatch {
   readonly #areAlike: Likeness;
-  /** Characters of the pattern, `_` included. */
+  /** The number of characters in the pattern, including `_`. */
   readonly #length: number;
-  /** Where a `%` follows, and where `_` stands. */
+  /** The bits of the positions that a `%` follows, and of those that hold `_`. */
   readonly #staying: Int32Array;
   readonly #any: Int32Array;
   readonly #bitsOfLiterals = new Map<string, number[]>();
-  /** Where a character of the text fits. */
+  /** For each character of the string, the pattern positions that it matches. */
   readonly #masks = new Map<string, Int32Array>();
   #steps = 0;
 
@@ -78,7 +87,7 @@ export class ParallelMatch {
     const staying = this.#staying;
     const reached = new Int32Array(staying.length);
     setBit(reached, 0);
-    // Words before the last `%` that was reached tell nothing any more, and those behind `last` are empty.
+    // Words before the last `%` reached no longer matter, and words after `last` are zero.
     let first = 0;
     let last = 0;
     for (let at = 0; at < text.length; at++) {
@@ -112,7 +121,7 @@ export class ParallelMatch {
   }
 }
 
-/** A shift counts modulo 32. */
+/** JavaScript takes the shift count modulo 32. */
 function setBit(words: Int32Array, bit: number): void {
   words[bit >> 5]! |= 1 << bit;
 }

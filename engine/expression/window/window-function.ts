@@ -1,4 +1,7 @@
-/** Binding of window functions: ROW_NUMBER, RANK …, and aggregates with OVER. */
+/**
+ * Binds window functions: ranking and value functions such as ROW_NUMBER and LAG, aggregates with OVER, and frame
+ * bounds.
+ */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { declaredType, type FieldType } from '../../types/field-type.ts';
@@ -87,7 +90,7 @@ export type FrameBound =
   | { readonly kind: 'current-row' }
   /** ROWS n PRECEDING (negative) or FOLLOWING (positive). */
   | { readonly kind: 'rows'; readonly sign: 1 | -1; readonly count: CompiledExpression }
-  /** RANGE: the order key's value at the bound, computed from the current row. */
+  /** A RANGE bound. `target` computes the value of the order key at the bound from the current row. */
   | { readonly kind: 'range'; readonly target: CompiledExpression };
 
 export interface Frame {
@@ -97,8 +100,8 @@ export interface Frame {
 }
 
 /**
- * The order key's value at a RANGE bound: `key ± amount`, or date arithmetic when `unit` (day, hour_minute …) is given.
- * Compile the result and use it as `target`.
+ * Returns the expression for the order key at a RANGE bound: `key ± amount`, or date arithmetic if `unit` is given.
+ * Compile it and use it as `target`.
  */
 export function resolveRangeBound(
   key: Expression,

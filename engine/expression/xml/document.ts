@@ -1,22 +1,22 @@
 /**
- * XML as EXTRACTVALUE and UPDATEXML see it: elements, attributes and texts with their places in the source. Entities stay as
- * they are written, names of closing tags are not checked.
+ * The XML parser for EXTRACTVALUE and UPDATEXML. It yields elements, attributes and text nodes with their offsets in
+ * the source. Entities are not expanded, and the names of closing tags are not checked.
  */
 
 export interface XmlNode {
   readonly kind: 'root' | 'element' | 'attribute' | 'text';
   readonly name: string;
-  /** Of attributes and texts. */
+  /** The value of an attribute or a text node. */
   readonly value: string;
   readonly parent: XmlNode | undefined;
   readonly children: XmlNode[];
-  /** Place in document order. */
+  /** The index in document order. */
   readonly order: number;
   readonly start: number;
   end: number;
 }
 
-/** What is wrong with a text that is no XML, as warning 1525 says it. */
+/** A syntax error, with the text for warning 1525. */
 export class XmlError extends Error {}
 
 const MAX_DEPTH = 1_000;
@@ -56,7 +56,7 @@ class XmlParser {
       } else if (source[start] === '<') {
         const element = this.#element(parent);
         if (element.end < 0) open.push(element);
-        if (open.length > MAX_DEPTH) this.#fail('too many elements inside each other');
+        if (open.length > MAX_DEPTH) this.#fail('elements are nested too deeply');
       } else {
         const next = source.indexOf('<', start);
         this.#at = next < 0 ? source.length : next;
@@ -77,7 +77,7 @@ class XmlParser {
     if (value.trim() !== '') this.#node('text', '', value, parent, start).end = this.#at;
   }
 
-  /** Answers where `mark` begins, and goes on behind it. */
+  /** Advances past the next `mark` and returns the offset where it begins. */
   #skipTo(mark: string): number {
     const end = this.#source.indexOf(mark, this.#at);
     if (end < 0) {
@@ -95,7 +95,7 @@ class XmlParser {
     return found;
   }
 
-  /** An opening tag with its attributes; one that closes itself has an end already. */
+  /** Parses a start tag with its attributes. For a self-closing tag, `end` is set. */
   #element(parent: XmlNode): XmlNode {
     const start = this.#at++;
     const element = this.#node('element', this.#take(NAME), '', parent, start);
@@ -144,7 +144,7 @@ class XmlParser {
   }
 }
 
-/** The nodes with the texts directly inside a node; an attribute is its own. */
+/** Returns the text nodes directly inside a node. An attribute is its own text node. */
 export function textNodesOf(node: XmlNode): readonly XmlNode[] {
   return node.kind === 'attribute' ? [node] : node.children.filter((child) => child.kind === 'text');
 }

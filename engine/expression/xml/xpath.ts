@@ -1,4 +1,4 @@
-/** The part of XPath 1.0 that MySQL knows, compiled to functions over nodes. */
+/** The subset of XPath 1.0 that MySQL supports, compiled to functions over XML nodes. */
 
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { textNodesOf, textsOf, type XmlNode } from './document.ts';
@@ -52,7 +52,10 @@ const COMPARISONS: Readonly<Record<string, (order: number) => boolean>> = {
   '>=': (order) => order >= 0,
 };
 
-/** Texts are compared without regard to case, as the connection's collation does; any text of a set of nodes will do. */
+/**
+ * Strings are compared case-insensitively, like the default connection collation. A node set matches if any of its
+ * texts does.
+ */
 function compare(operator: string, left: XPathValue, right: XPathValue): boolean {
   const holds = COMPARISONS[operator] as (order: number) => boolean;
   if (isNodes(left) && isNodes(right)) throw sqlErrors.xpathError('comparison of two nodesets is not supported');
@@ -68,7 +71,7 @@ function compare(operator: string, left: XPathValue, right: XPathValue): boolean
 
 type Call = (context: Context, args: readonly XPathValue[]) => XPathValue;
 
-/** Functions with the least and most arguments. */
+/** The XPath functions, with their minimum and maximum argument counts. */
 const FUNCTIONS: Readonly<Record<string, readonly [number, number, Call]>> = {
   last: [0, 0, ({ size }) => size],
   position: [0, 0, ({ position }) => position],
@@ -152,7 +155,7 @@ class XPathParser {
     return sqlErrors.xpathSyntax(this.#source.slice(this.#at));
   }
 
-  /** The next character that is no blank; empty at the end. */
+  /** Skips white space and returns the next character, or '' at the end. */
   #peek(): string {
     while (/\s/.test(this.#source[this.#at] ?? '')) this.#at++;
     return this.#source[this.#at] ?? '';
@@ -178,7 +181,7 @@ class XPathParser {
     return found;
   }
 
-  /** Left to right: operand (operator operand)*. */
+  /** Parses a left-associative chain: operand (operator operand)*. */
   #chain(
     operand: () => XPath,
     operators: readonly string[],
@@ -305,7 +308,7 @@ class XPathParser {
     };
   }
 
-  /** `//` is a step of its own. */
+  /** `//` adds a descendant-or-self step. */
   #separator(steps: Step[]): void {
     if (this.#take('//')) steps.push((nodes) => inDocumentOrder(nodes.flatMap(AXES['descendant-or-self']!)));
     else this.#expect('/');
@@ -317,7 +320,7 @@ class XPathParser {
       return;
     }
     if (this.#take('.')) return;
-    // The texts of an element are those of the element itself.
+    // `text()` needs no step, because an element already evaluates to its text.
     if (this.#match(/text\s*\(\s*\)/y) !== undefined) return;
     const axis = this.#axis();
     const name = this.#match(/\*|[\w:.-]+/y);
