@@ -1,4 +1,4 @@
-/** Rebuilding plans: the same node over other children, and the columns a plan needs from outside. */
+/** Traverses and rebuilds logical plans, and finds the outer columns that a plan references. */
 
 import { type Expression, isPure, type WindowDescriptor } from '../../engine/index.ts';
 import { callsWithSideEffects, forEachColumn } from './expressions.ts';
@@ -14,7 +14,10 @@ import {
 } from './logical-plan.ts';
 import { joinColumns } from './plan-builders.ts';
 
-/** The node over `map` of each child; the same node when no child changed. Passed-through columns follow the children. */
+/**
+ * Returns the node with `map` applied to each child, or the same node if no child changed. Pass-through columns are
+ * recomputed.
+ */
 export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => LogicalPlan): LogicalPlan {
   switch (plan.kind) {
     case 'data-source':
@@ -60,7 +63,7 @@ export function mapChildren(plan: LogicalPlan, map: (child: LogicalPlan) => Logi
   }
 }
 
-/** What a node adds behind the columns of its input. */
+/** Returns the columns that a node appends to those of its input. */
 function ownColumns(plan: LogicalPlan, input: LogicalPlan): readonly PlanColumn[] {
   return plan.columns.slice(input.columns.length);
 }
@@ -118,7 +121,7 @@ function frameExpressions(frame: WindowFrame | undefined): readonly Expression[]
   );
 }
 
-/** The nodes of a plan and of the common table expressions that it reads, each of these once. */
+/** Yields the nodes of a plan and of the CTEs that it reads, visiting each CTE once. */
 function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator<LogicalPlan> {
   yield plan;
   for (const child of childrenOf(plan)) yield* nodesOf(child, ctes);
@@ -127,27 +130,27 @@ function* nodesOf(plan: LogicalPlan, ctes = new Set<CteDefinition>()): Generator
   if (plan.definition.plan !== undefined) yield* nodesOf(plan.definition.plan, ctes);
 }
 
-/** The common table expressions that a plan reads, also by way of others. */
+/** Returns the CTEs that a plan reads, directly or indirectly. */
 export function ctesOf(plan: LogicalPlan): ReadonlySet<CteDefinition> {
   const ctes = new Set<CteDefinition>();
   for (const _ of nodesOf(plan, ctes));
   return ctes;
 }
 
-/** Whether a plan calls functions that do more than answer a value, or another one each time. */
+/** Returns whether a plan calls a function that has side effects or returns a different value each time. */
 export function hasSideEffects(plan: LogicalPlan): boolean {
   for (const node of nodesOf(plan))
     if (isUnsteadyCall(node) || expressionsOf(node).some(callsWithSideEffects)) return true;
   return false;
 }
 
-/** Whether a plan answers the same for the same values of what it refers to, however often it runs in one statement. */
+/** Returns whether repeated runs of a plan within one statement give the same result for the same outer values. */
 export function isSteady(plan: LogicalPlan): boolean {
   for (const node of nodesOf(plan)) if (isUnsteadyCall(node) || !expressionsOf(node).every(isPure)) return false;
   return true;
 }
 
-/** Of a function that nobody has declared DETERMINISTIC, and of LOAD_FILE(). */
+/** Returns true for LOAD_FILE() and for a stored function that is not declared DETERMINISTIC. */
 function isUnsteadyCall(plan: LogicalPlan): boolean {
   if (plan.kind !== 'stored-call') return false;
   return plan.program === 'load_file' || plan.program.routine?.isDeterministic !== true;

@@ -1,4 +1,4 @@
-/** Names and texts as MySQL quotes them in definitions. */
+/** Quotes identifiers and strings as MySQL does in stored definitions. */
 
 export function quoteIdentifier(name: string): string {
   return `\`${name.replaceAll('`', '``')}\``;
@@ -13,7 +13,7 @@ const ESCAPES: Readonly<Record<string, string>> = {
   '\\': '\\\\',
 };
 
-/** In expressions. */
+/** Quotes a string literal in an expression. */
 export function quoteText(text: string): string {
   return `'${text.replace(/[\0\n\r\x1a'\\]/g, (char) => ESCAPES[char] ?? char)}'`;
 }

@@ -1,11 +1,11 @@
-/** tidb_isolation_read_engines: from what a session's queries may read. */
+/** Parses tidb_isolation_read_engines, which lists the storage engines that a session's queries may read. */
 
 import type { Datum } from '../../engine/index.ts';
 
 export interface ReadEngines {
-  /** tikv: the rows. */
+  /** `tikv`: the row store. */
   readonly rows: boolean;
-  /** tiflash: columnar copies. */
+  /** `tiflash`: columnar replicas. */
   readonly columns: boolean;
 }
 
@@ -18,7 +18,7 @@ function namesIn(value: Datum): readonly string[] {
     .map((name) => name.trim());
 }
 
-/** Whether it may be the variable's value. */
+/** Returns whether the value is valid for the variable. */
 export function areReadEngines(value: Datum): boolean {
   return namesIn(value).every((name) => NAMES.has(name));
 }

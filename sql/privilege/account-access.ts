@@ -1,11 +1,12 @@
 /**
- * What one session may do: the account it logged in as, its active roles, and the checks of statements' needs.
+ * Access control for one session: its account, its active roles, and the privilege checks of its statements.
  *
- * Changes of grants hold when MySQL says so: those of tables, columns, roles and other databases at the next statement,
- * those of the current database at the next USE, global ones for new connections and at the next SET ROLE.
+ * Grant changes take effect when they do in MySQL. Those for tables, columns, roles and other databases apply from the
+ * next statement, those for the current database from the next USE, and global ones from the next connection or SET
+ * ROLE.
  *
- * What passed is remembered until the grants, the roles or the current database change, so that the check of a cached
- * plan is one look-up.
+ * Successful checks are cached until the grants, roles or current database change, so checking a cached plan is one
+ * lookup.
  */
 
 import { sqlErrors } from '../../engine/index.ts';
@@ -24,13 +25,16 @@ interface CurrentDatabase {
   readonly privileges: Privileges;
 }
 
-/** The rights of a session, and what changes them without a GRANT. */
+/** The privileges of a session, and the operations other than GRANT that change them. */
 export interface SessionAccess extends StatementAccess {
-  /** Checks for USE. Throws 1044. */
+  /** Checks that the session may USE the database. Throws 1044. */
   checkDatabase(database: string): void;
-  /** USE: what was granted on the database until now holds until the next USE. */
+  /** Called on USE. It captures the privileges on the database, which then apply until the next USE. */
   enter(database: string): void;
-  /** SET ROLE with names as user@host; undefined for DEFAULT. Throws 3530 for a role that is not granted. */
+  /**
+   * Implements SET ROLE. Roles are given as user@host, and undefined means DEFAULT. Throws 3530 for a role that is not
+   * granted.
+   */
   activate(roles: readonly string[] | undefined): void;
   roleText(): string;
 }
@@ -42,16 +46,16 @@ export class AccountAccess implements SessionAccess, Holder {
   readonly clientHost: string;
   readonly #store: AccountStore;
   readonly #settings: RoleSettings;
-  /** As it was at login or at the last SET ROLE. */
+  /** The global privileges as of login or the last SET ROLE. */
   #global: Privileges;
-  /** user@host of the roles that were activated; they count as long as they are granted. */
+  /** The activated roles, as user@host. Each applies only while it is still granted. */
   #roles: readonly string[];
   #current: CurrentDatabase | undefined;
   #rights: Rights | undefined;
   #generation: number;
   #passed = new WeakSet<readonly Need[]>();
 
-  /** `clientHost`: where the client is, as messages show it. */
+  /** `clientHost` is the client's host as shown in error messages. */
   constructor(store: AccountStore, account: Account, clientHost: string, settings: RoleSettings) {
     this.#store = store;
     this.#settings = settings;
@@ -182,10 +186,10 @@ export class AccountAccess implements SessionAccess, Holder {
   }
 }
 
-/** Who the server's own sessions say they are. */
+/** The account name that internal sessions report. */
 export const INTERNAL_ACCOUNT = 'root@localhost';
 
-/** The server's own sessions: nothing is refused to them, and they see everything. */
+/** The access of internal sessions, which may do and see everything. */
 export const fullAccess: SessionAccess = {
   account: undefined,
   checkDatabase: () => undefined,

@@ -1,4 +1,4 @@
-/** Statements about accounts, roles and privileges. */
+/** The privileges required by statements that manage accounts, roles and grants. */
 
 import type {
   AccountName,
@@ -42,7 +42,9 @@ function keyOf(name: AccountName): string | undefined {
 
 const CREATE_USER = ['CREATE USER'];
 
-/** To change these accounts, or their rows; one's own may need nothing. */
+/**
+ * Returns the privileges required to change these accounts. With `mayBeOwn`, changing one's own account requires none.
+ */
 function changing(
   names: readonly AccountName[],
   orOnSystem: 'UPDATE' | 'DELETE',
@@ -84,7 +86,7 @@ function isSelfService({ users, options, defaultRoles }: Extract<Statement, { ki
   return Object.values(options).every(isUnset) && (defaultRoles !== undefined || users.every(changesPassword));
 }
 
-/** Two passwords at a time are not for everybody, not even their own. */
+/** Dual passwords require a privilege even for one's own account. */
 function secondPasswordNeeds(
   users: readonly { readonly retainCurrent: boolean; readonly discardOld?: boolean }[],
 ): readonly Need[] {
@@ -142,7 +144,7 @@ type Granting = Pick<GrantPrivileges | RevokePrivileges, 'privileges'> & {
   readonly on: PrivilegeLevel;
 };
 
-/** Nobody gives away what he does not hold himself WITH GRANT OPTION. */
+/** GRANT and REVOKE require holding each privilege WITH GRANT OPTION. */
 function grantNeeds({ privileges, on }: Granting, database: string | null): readonly Need[] {
   const level = levelOf(on, database);
   const { schema } = level;
@@ -176,7 +178,7 @@ function grantNeeds({ privileges, on }: Granting, database: string | null): read
   return tableGrantNeeds({ database: schema, table: on.name }, [...names], privileges);
 }
 
-/** First each privilege on something of the table, then on all that is given away. */
+/** Requires each privilege on some part of the table first, and then on exactly the table or columns being granted. */
 function tableGrantNeeds(
   place: GuardedTable,
   names: readonly string[],

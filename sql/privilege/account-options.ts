@@ -1,4 +1,4 @@
-/** What CREATE USER and ALTER USER say of an account beside its password: how it is kept, and how it is shown again. */
+/** Stores the options of CREATE USER and ALTER USER other than the password, and formats them for SHOW CREATE USER. */
 
 import {
   isJsonObject,
@@ -47,7 +47,7 @@ function certificateOf(require: NonNullable<UserOptions['require']>): Account['c
   return Object.fromEntries(require.map(({ name, value }) => [name, value]));
 }
 
-/** Of one option as the parser has it. Undefined stands for DEFAULT. */
+/** Converts one password option from the parser. An undefined field means DEFAULT. */
 function policyOf(words: string): PasswordPolicy {
   const digits = /\d+/.exec(words)?.[0];
   const within = (name: string, least: number, most: number): number => {
@@ -84,7 +84,7 @@ function changedMetadata(account: Account, { comment, attribute }: UserOptions):
   return { comment, attribute: new Json(mergePatch(metadataOf(account) ?? null, patch)).toString() };
 }
 
-/** ATTRIBUTE and COMMENT in one object. */
+/** Returns ATTRIBUTE and COMMENT merged into one JSON object. */
 export function metadataOf({ attribute, comment }: Account): JsonNode | undefined {
   const known = attribute === undefined ? undefined : tryParseJson(attribute);
   return comment === undefined ? known : mergePatch(known ?? null, new Map([['comment', comment]]));

@@ -1,6 +1,6 @@
 /**
- * Accounts, their credentials and grants: one JSON record per account under `mshoal:account:USER@HOST`, all of them in
- * memory. A version record tells other nodes to read again.
+ * Stores accounts with their credentials and grants, as one JSON record per account under `mshoal:account:USER@HOST`.
+ * All accounts are cached in memory. A version record signals other gateways to reload.
  */
 
 import { type Key, keyOf, keyToBytes, prefixRange, type ValueOrPromise } from '../../base/index.ts';
@@ -16,18 +16,21 @@ export interface AccountCredentials {
   readonly authenticationString: Uint8Array;
   readonly locked: boolean;
   readonly requireTls: boolean;
-  /** That of the password before, where it was retained. */
+  /** The authentication string of the retained secondary password, if any. */
   readonly secondAuthenticationString?: Uint8Array | undefined;
   readonly certificate?: RequiredCertificate | undefined;
-  /** Changes when the account's privileges on *.* do, which open sessions do not notice. */
+  /** Changes whenever the account's privileges on *.* do. Open sessions do not pick those up. */
   readonly globalGrants?: string;
-  /** Clients that cannot deal with that are refused. */
+  /** The password has expired. Clients that cannot handle expired passwords are refused. */
   readonly isExpired?: boolean;
-  /** Is told of every password that a client gave. Throws SqlError 3955. */
+  /** Called with the result of every password attempt. Throws SqlError 3955 if the account is blocked. */
   tried?(isRight: boolean): void;
 }
 
-/** What of a client's certificate has to be so; any that the server's authority has signed where nothing is said. */
+/**
+ * The required attributes of a client certificate. If none is set, any certificate signed by the server's CA is
+ * accepted.
+ */
 export interface RequiredCertificate {
   readonly subject?: string;
   readonly issuer?: string;
@@ -41,9 +44,9 @@ export const LIMIT_NAMES = [
   'max_user_connections',
 ] as const;
 
-/** What is absent is as the server's variables say. */
+/** An account's password policy. Absent fields default to the server's variables. */
 export interface PasswordPolicy {
-  /** 0: it never expires. */
+  /** 0 means that the password never expires. */
   readonly lifetimeDays?: number | undefined;
   readonly history?: number | undefined;
   readonly reuseDays?: number | undefined;
@@ -72,21 +75,21 @@ export interface Account {
   readonly grants: readonly Grant[];
   readonly roles: readonly RoleGrant[];
   readonly defaultRoles: readonly string[];
-  /** What its statements count for; absent: the default group. */
+  /** The resource group of the account's statements. If absent, the default group applies. */
   readonly resourceGroup?: string | undefined;
-  /** The text of a JSON object; `comment` goes before its member of that name. */
+  /** The ATTRIBUTE value, as the text of a JSON object. `comment` overrides its member of that name. */
   readonly attribute?: string | undefined;
-  /** Counts with `requireTls` only. */
+  /** Applies only if `requireTls` is set. */
   readonly certificate?: RequiredCertificate | undefined;
-  /** 0 is no limit. */
+  /** 0 means no limit. */
   readonly limits?: { readonly [Name in (typeof LIMIT_NAMES)[number]]?: number };
   readonly policy?: PasswordPolicy;
-  /** Absent: not known, and the password does not age. */
+  /** If absent, the time is unknown and the password does not age. */
   readonly passwordChangedMs?: number;
   readonly secondAuthentication?: string | undefined;
-  /** As far as the policy asks for them: the newest first, which is the present one. */
+  /** The password history that the policy requires, newest first. The first entry is the current password. */
   readonly formerPasswords?: readonly FormerPassword[] | undefined;
-  /** Changes where all gateways are to forget the wrong passwords that they have counted. */
+  /** Changes whenever all gateways must reset their counts of failed logins for the account. */
   readonly unlocking?: number;
 }
 
@@ -94,12 +97,12 @@ export interface Grant {
   /** '*' for all. */
   readonly schema: string;
   readonly object: string;
-  /** Upper case; 'ALL PRIVILEGES' stands for itself. */
+  /** In upper case. 'ALL PRIVILEGES' is stored unexpanded. */
   readonly privileges: readonly string[];
   /** Privileges on single columns. */
   readonly columns: Readonly<Record<string, readonly string[]>>;
   readonly grantOption: boolean;
-  /** Dynamic privileges have the option each for itself; absent: all of them as `grantOption` says. */
+  /** The dynamic privileges that have the grant option. If absent, `grantOption` applies to all of them. */
   readonly grantable?: readonly string[] | undefined;
 }
 
@@ -134,7 +137,7 @@ const EVERYTHING: Grant = {
   grantOption: true,
 };
 
-/** Without a password, and without a right but to connect. */
+/** Returns an account without a password or privileges. */
 export function newAccount(user: string, host: string): Account {
   return {
     user,
@@ -167,7 +170,7 @@ export class AccountStore {
     this.#storage = storage;
   }
 
-  /** Reads the accounts; a new store gets root. */
+  /** Loads the accounts, and creates root in a new store. */
   static async open(storage: Storage): Promise<AccountStore> {
     const store = new AccountStore(storage);
     await store.reload();
@@ -175,7 +178,7 @@ export class AccountStore {
     return store;
   }
 
-  /** Reads all accounts again: FLUSH PRIVILEGES. */
+  /** Reloads all accounts, as for FLUSH PRIVILEGES. */
   async reload(): Promise<void> {
     const reader = this.#storage.snapshot(await this.#storage.currentTs());
     const version = await reader.get(VERSION_KEY);
@@ -208,12 +211,12 @@ export class AccountStore {
     this.#generation++;
   }
 
-  /** Counts the changes that may give or take rights, as far as this process has seen them. */
+  /** Increases with every change that this process has seen that may affect privileges. */
   get generation(): number {
     return this.#generation;
   }
 
-  /** Something else that rights depend on has changed: mandatory_roles. */
+  /** Invalidates cached privileges after a change outside the accounts, such as to mandatory_roles. */
   rightsChanged(): void {
     this.#generation++;
   }
@@ -234,8 +237,8 @@ export class AccountStore {
   }
 
   /**
-   * Accounts whose grants on databases and tables a client enjoys: the one it logged in as, then others of the same name
-   * and those without a name that fit its host, as in MySQL.
+   * Returns the accounts whose database and table grants apply to a client, as in MySQL: the one it logged in as, then
+   * those with the same or an empty user name that match its host.
    */
   fitting(user: string, host: string, account: Account | undefined): readonly Account[] {
     const names = user === '' ? [''] : [user, ''];
@@ -259,7 +262,10 @@ export class AccountStore {
     if (text !== this.#version) await this.reload();
   }
 
-  /** Writes and deletes (undefined) accounts by `user@host` in one transaction; `tell` as in `changeKeys`. Throws TransactionError. */
+  /**
+   * Writes accounts, keyed by `user@host`, in one transaction. Undefined deletes one. `tell` is as in `changeKeys`.
+   * Throws TransactionError.
+   */
   async change(
     changes: readonly (readonly [name: string, account: Account | undefined])[],
     tell?: (transaction: Transaction) => void,

@@ -1,6 +1,6 @@
 /**
- * What this gateway counts of accounts that have limits: wrong passwords in a row, and connections and statements an hour.
- * As in MySQL none of it outlives the process.
+ * This gateway's counters for account limits: consecutive failed logins, and connections and statements per hour. As in
+ * MySQL, they are not persisted.
  */
 
 import type { Clock } from '../../base/index.ts';
@@ -11,10 +11,10 @@ import { type Account, accountName } from './account-store.ts';
 
 const HOUR_MS = 3_600_000;
 export const DAY_MS = 24 * HOUR_MS;
-/** Of accounts that were dropped there may be any number. */
+/** The maximum number of entries. Without it, entries of dropped accounts would accumulate. */
 const MAX_COUNTED = 100_000;
 
-/** As error 1226 calls them. */
+/** The resource names in the message of error 1226. */
 const HOURLY = {
   max_queries_per_hour: 'max_questions',
   max_updates_per_hour: 'max_updates',
@@ -24,10 +24,10 @@ const HOURLY = {
 type Hourly = keyof typeof HOURLY;
 
 interface Failures {
-  /** That of the account when the first one was counted. */
+  /** The account's `unlocking` value when the first failure was counted. */
   readonly unlocking: number | undefined;
   readonly count: number;
-  /** Of the last one, in days since 1970. */
+  /** The day of the last failure, in days since 1970. */
   readonly day: number;
 }
 
@@ -45,7 +45,7 @@ export class AccountUsage {
     this.#clock = clock;
   }
 
-  /** A client gave the right password, or a wrong one. Throws 3955 where the account is blocked, by that one or by earlier ones. */
+  /** Records a login attempt. Throws 3955 if this or earlier failures have blocked the account. */
   tried({ user, host, policy, unlocking }: Account, isRight: boolean): void {
     const { failedAttempts = 0, lockDays = 0 } = policy ?? {};
     if (failedAttempts === 0 || lockDays === 0) return;
@@ -70,7 +70,7 @@ export class AccountUsage {
     if (count + 1 >= failedAttempts) throw blocked(lockDays);
   }
 
-  /** Throws 1226 where the account has had all of that in this hour. */
+  /** Counts one use of an hourly resource. Throws 1226 if the limit for this hour is reached. */
   use({ user, host, limits }: Account, what: Hourly): void {
     const limit = limits?.[what] ?? 0;
     if (limit === 0) return;

@@ -1,4 +1,4 @@
-/** One need of a statement held against somebody's rights: nothing, or MySQL's error. */
+/** Checks one required privilege against an account's grants, and throws MySQL's error if it is missing. */
 
 import { assertNever } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
@@ -25,15 +25,15 @@ import { Rights } from './rights.ts';
 import { isSystemRole, withInherited } from './roles.ts';
 import { isInformationSchema, isReadableByAll, needsProcess } from './system-tables.ts';
 
-/** Whose rights are looked at: those of a session, or of the definer of a view. */
+/** The identity whose privileges are checked: a session, or the definer of a view. */
 export interface Holder {
   readonly rights: Rights;
   /** The account. */
   readonly user: string;
   readonly host: string;
-  /** Where the client is: what messages about tables show as its host. */
+  /** The client's host, which errors about tables show. */
   readonly clientHost: string;
-  /** Privileges on the database itself, as they hold now. */
+  /** Returns the database-level privileges currently in effect. */
   inDatabase(database: string): Privileges;
 }
 
@@ -104,7 +104,7 @@ function checkAboutAccounts(
 
 /* ------------------------------------------------------------------ levels */
 
-/** MySQL writes dynamic privileges into a sentence and others as a list. */
+/** Formats alternative privileges as MySQL does: with "or" for dynamic privileges, and otherwise as a list. */
 function alternatives(names: readonly string[]): string {
   const last = names.at(-1) ?? '';
   if (names.length < 2 || !isDynamicPrivilege(last)) return names.join(', ');
@@ -130,7 +130,7 @@ function checkEverywhere({ privileges, isDynamic }: EverywhereNeed, holder: Hold
   throw isDynamic === true ? sqlErrors.specificAccessDenied(GRANT_OPTION) : accessDenied(holder, store);
 }
 
-/** As at login: the message tells whether there was a password. */
+/** As at login, the message says whether a password was used. */
 function accessDenied({ user, host, clientHost }: Holder, store: AccountStore): SqlError {
   return sqlErrors.accessDenied(user, clientHost, (store.get(user, host)?.authentication ?? '') !== '');
 }
@@ -250,7 +250,10 @@ function checkRoleAdmin({ roles }: RoleAdminNeed, holder: Holder, store: Account
 
 /* ------------------------------------------------------------------ views */
 
-/** The text of a view is its definer's, or runs with the rights of whoever asks; what it lacks stays its secret. */
+/**
+ * Checks a view's query against its definer or the invoker. A failure is reported as an invalid view, so that it
+ * reveals nothing about the query.
+ */
 function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
   const { database, view, definer, needs } = need;
   const inner = definer === undefined ? holder : definerOf(definer, holder, store);
@@ -286,7 +289,7 @@ function definerOf(definer: string, invoker: Holder, store: AccountStore): Holde
   return holderFor(account, store);
 }
 
-/** With the roles that a login of the account would activate. */
+/** Returns the account's privileges with the roles that a login would activate. */
 function holderFor(account: Account, store: AccountStore): Holder {
   const granted = account.roles.map(({ role }) => role);
   const roles = withInherited(

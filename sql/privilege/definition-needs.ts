@@ -1,4 +1,4 @@
-/** Statements that change the schema. */
+/** The privileges required by DDL statements. */
 
 import type {
   AccountName,
@@ -51,7 +51,7 @@ function references(
   ).map((need) => ({ ...need, isNamedInFull: true }));
 }
 
-/** `source` is what the statement needs on the old name. */
+/** Returns the privileges for a rename. `source` holds those required on the old name. */
 function moving(source: readonly Need[], to: TableName, database: string | null): readonly Need[] {
   return [...source, ...eachTable([to], database, 'INSERT', 'CREATE')];
 }
@@ -77,7 +77,7 @@ function actionNeeds(table: TableName, action: AlterTableAction, database: strin
   }
 }
 
-/** A table that is renamed by the same statement may find its parents in either database. */
+/** If the statement also renames the table, a parent may be resolved in either database, so both are checked. */
 function addedReferences({ table, actions }: AlterTable, database: string | null): readonly Need[] {
   const names = [table, ...actions.flatMap((action) => (action.kind === 'rename-table' ? [action.to] : []))];
   const homes = new Set(names.map(({ schema }) => databaseAt(schema, database)));
@@ -104,7 +104,7 @@ function createProgramNeeds({ name, definition, definer }: CreateProgram, databa
   return [...own, ...definerNeeds(definer)];
 }
 
-/** What an existing routine needs depends on the catalog: see `catalogNeeds`. */
+/** The privileges for an existing routine depend on the catalog. See `catalogNeeds`. */
 function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
   if (!('kind' in changes)) return NO_NEEDS;
   const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
@@ -162,7 +162,7 @@ export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
     eachTable(names, database, action === 'create' ? 'CREATE' : action === 'alter' ? 'ALTER' : 'DROP'),
 };
 
-/** ALTER, unless what the actions need names it with others. */
+/** Requires ALTER, unless the actions' requirements already include it. */
 function moreThanAlter(more: readonly Need[], table: TableName, database: string | null): readonly Need[] {
   const named = more.some((need) => need.kind === 'table' && need.privileges.includes('ALTER'));
   return named ? NO_NEEDS : eachVisibleTable([table], database, 'ALTER');

@@ -1,6 +1,6 @@
 /**
- * What one or several accounts were granted, by level: global, database, table, column. Privileges of databases are
- * granted to patterns; of the patterns of one account that fit, only the most specific counts, as in MySQL.
+ * Computes the privileges granted to accounts at the global, database, table and column levels. Database privileges are
+ * granted on patterns. As in MySQL, only an account's most specific matching pattern applies.
  */
 
 import type { Account, Grant } from './account-store.ts';
@@ -11,7 +11,7 @@ export type Privileges = ReadonlySet<string>;
 
 export const NO_PRIVILEGES: Privileges = new Set();
 
-/** GRANT OPTION is a privilege like others here. */
+/** Returns the privileges of a grant, with GRANT OPTION as an ordinary privilege. */
 function privilegesOf(grant: Grant): string[] {
   const names = grant.privileges.includes(ALL) ? [...allPrivilegesAt(grant)] : [...grant.privileges];
   if (grant.grantOption) names.push(GRANT_OPTION);
@@ -29,7 +29,7 @@ export function globalPrivileges(accounts: readonly Account[]): Privileges {
   return found;
 }
 
-/** A database pattern: `%` and `_` stand for others unless a backslash is before them. */
+/** Matches a database name against a pattern, in which `%` and `_` are wildcards unless escaped with a backslash. */
 export function databaseMatches(pattern: string, database: string): boolean {
   if (pattern === database) return true;
   if (!/[%_\\]/.test(pattern)) return false;
@@ -55,7 +55,7 @@ function symbolsOf(pattern: string): readonly string[] {
 function wildcardMatch(pattern: readonly string[], text: readonly string[]): boolean {
   let p = 0;
   let t = 0;
-  // The last `%` met, and how much of the text it has taken so far.
+  // The position of the last `%`, and the text position up to which it has matched.
   let star = -1;
   let taken = 0;
   while (t < text.length) {
@@ -124,7 +124,7 @@ export function tableGrants(accounts: readonly Account[], database: string, tabl
   return privileges && { privileges, columns };
 }
 
-/** Whether something is granted on a table of the database. */
+/** Returns whether there is a grant on any table or routine of the database. */
 export function hasTableGrants(accounts: readonly Account[], database: string): boolean {
   return accounts.some(({ grants }) => grants.some(({ schema, object }) => schema === database && object !== '*'));
 }

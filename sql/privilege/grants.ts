@@ -1,4 +1,4 @@
-/** Grants of an account: adding, removing, and the texts of SHOW GRANTS. */
+/** Adds and removes the grants of an account, and formats them for SHOW GRANTS. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Privilege, PrivilegeLevel } from '../../parser/index.ts';
@@ -28,7 +28,7 @@ export function levelOf(on: PrivilegeLevel, database: string | null): GrantLevel
   return { schema, object: isRoutine ? routineObject(on.object, on.name) : on.name };
 }
 
-/** How grants name a routine: as no table can be called. */
+/** Returns the object name under which a routine's grants are stored. It cannot collide with a table name. */
 export function routineObject(type: 'procedure' | 'function', name: string): string {
   return `\0${type.toUpperCase()}\0${name.toLowerCase()}`;
 }
@@ -38,7 +38,7 @@ export interface RoutineName {
   readonly name: string;
 }
 
-/** Undefined for a table. */
+/** Decodes a routine's object name. Returns undefined for a table. */
 export function routineOf(object: string): RoutineName | undefined {
   const [empty, type, name] = object.split('\0');
   return empty === '' && name !== undefined ? { type: type as RoutineName['type'], name } : undefined;
@@ -83,7 +83,7 @@ function dynamicPrivileges({ privileges }: Pick<Grant, 'privileges'>): readonly 
   return privileges.filter(isDynamicPrivilege).sort();
 }
 
-/** The dynamic privileges that may be passed on. */
+/** Returns the dynamic privileges that have the grant option. */
 export function grantableOf(grant: Grant): readonly string[] {
   return grant.grantable ?? (grant.grantOption ? dynamicPrivileges(grant) : []);
 }
@@ -179,14 +179,14 @@ function privilegeText(grant: Grant, known: readonly string[]): string {
   return parts.join(', ') || 'USAGE';
 }
 
-/** Names before patterns, then by name. */
+/** Sorts plain names before patterns, and then alphabetically. */
 function byPlace(left: Grant, right: Grant): number {
   const key = ({ schema, object }: Grant): string =>
     `${object === '*' && /[%_]/.test(schema) ? 1 : 0}${schema}\0${object}`;
   return key(left) < key(right) ? -1 : 1;
 }
 
-/** What several accounts were granted, added up by level. */
+/** Merges the grants of several accounts by level. */
 function addedUp(accounts: readonly Account[]): readonly Grant[] {
   const byPlace = new Map<string, Grant>();
   for (const grant of accounts.flatMap(({ grants }) => grants)) {
@@ -212,7 +212,10 @@ function union(left: Grant, right: Grant): Grant {
   };
 }
 
-/** The rows of SHOW GRANTS: *.* first, then databases and tables, then roles. What `using` holds is added to the account's. */
+/**
+ * Returns the rows of SHOW GRANTS: *.* first, then databases, tables and roles. The grants of the roles in `using` are
+ * merged in.
+ */
 export function grantTexts(account: Account, using: readonly Account[] = []): readonly string[] {
   const grants = using.length === 0 ? account.grants : addedUp([account, ...using]);
   const to = `${quoted(account.user)}@${quoted(account.host)}`;

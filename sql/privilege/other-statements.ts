@@ -1,4 +1,4 @@
-/** The one statement of the kind 'other' that is not refused. */
+/** Recognizes ALTER INSTANCE RELOAD TLS, the only statement of kind 'other' that is not refused. */
 
 import type { OtherStatement } from '../../parser/index.ts';
 

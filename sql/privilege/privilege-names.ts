@@ -67,7 +67,7 @@ export const TABLE_PRIVILEGES: readonly string[] = DATABASE_PRIVILEGES.filter((n
 
 export const COLUMN_PRIVILEGES: readonly string[] = ['SELECT', 'INSERT', 'UPDATE', 'REFERENCES'];
 
-/** Those that MySQL 8.0's plugins and components register; they exist on *.* only, and ALL PRIVILEGES there holds them. */
+/** The dynamic privileges of MySQL 8.0. They exist only on *.*, where ALL PRIVILEGES includes them. */
 export const DYNAMIC_PRIVILEGES: readonly string[] = [
   'APPLICATION_PASSWORD_ADMIN',
   'AUDIT_ABORT_EXEMPT',
@@ -107,7 +107,10 @@ export const DYNAMIC_PRIVILEGES: readonly string[] = [
   'XA_RECOVER_ADMIN',
 ];
 
-/** Names that dumps of newer servers and of optional plugins grant: accepted, and asked for by nothing here. */
+/**
+ * Privileges of newer servers and optional plugins that appear in dumps. They can be granted, but nothing requires
+ * them.
+ */
 const FOREIGN_PRIVILEGES: readonly string[] = [
   'ALLOW_NONEXISTENT_DEFINER',
   'CREATE_SPATIAL_REFERENCE_SYSTEM',
@@ -129,18 +132,18 @@ export function isForeignPrivilege(name: string): boolean {
   return FOREIGN_PRIVILEGES.includes(name);
 }
 
-/** The order of privileges in messages: GRANT OPTION stands between FILE and REFERENCES, as GRANT. */
+/** The order of privileges in error messages. GRANT OPTION comes between FILE and REFERENCES, and is shown as GRANT. */
 const IN_MESSAGES: readonly string[] = GLOBAL_PRIVILEGES.flatMap((name) =>
   name === 'REFERENCES' ? [GRANT_OPTION, name] : [name],
 );
 
-/** The commands of error 1142. */
+/** Formats the command list of error 1142. */
 export function commandText(privileges: readonly string[]): string {
   const sorted = IN_MESSAGES.filter((name) => privileges.includes(name));
   return sorted.map((name) => (name === GRANT_OPTION ? 'GRANT' : name)).join(', ');
 }
 
-/** The right to pass a dynamic privilege on, which goes by a name of its own among what somebody holds. */
+/** Returns the internal name for the grant option of one dynamic privilege. */
 export function withGrantOption(name: string): string {
   return `${name} ${GRANT_OPTION}`;
 }

@@ -1,4 +1,4 @@
-/** The privileges that running, changing and seeing an existing stored program take. */
+/** The privileges required to run, change and see an existing stored program. */
 
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { Need, RoutineName, RoutineNeed } from '../statement/required-privileges.ts';

@@ -1,4 +1,4 @@
-/** The tables that a query or another piece of a syntax tree reads: MySQL asks for SELECT on them before it looks at anything else. */
+/** Finds the tables that an AST reads. MySQL checks SELECT on them before anything else. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import {
@@ -33,7 +33,7 @@ export function tableAt({ schema, name }: TableName, database: string | null): G
 }
 
 export interface NamedTable extends GuardedTable {
-  /** What the statement calls it. */
+  /** The table's alias in the statement. */
   readonly alias: string | undefined;
 }
 
@@ -41,7 +41,7 @@ export function tablesRead(node: unknown, database: string | null): readonly Gua
   return tablesNamed(node, database).map(({ alias: _, ...table }) => table);
 }
 
-/** In the order in which MySQL looks at them: those of FROM before those of other clauses. */
+/** Returns the tables in the order in which MySQL checks them, with those of FROM first. */
 export function tablesNamed(node: unknown, database: string | null): readonly NamedTable[] {
   const found: NamedTable[] = [];
   const add = (reference: BaseTable | TableQuery, scope: Scope): void => {
@@ -69,7 +69,7 @@ export function tablesNamed(node: unknown, database: string | null): readonly Na
   return found;
 }
 
-/** Each expression sees those before it, and itself where it is recursive. */
+/** Visits a WITH clause. Each CTE sees the earlier ones, and itself if it is recursive. */
 function visitWith(
   node: Pick<QueryExpression, 'with'>,
   outer: Scope,
@@ -91,7 +91,7 @@ export function readingNeeds(node: unknown, database: string | null): readonly T
   );
 }
 
-/** All of the privileges on each of the permanent tables of these names. */
+/** Requires all of the privileges on each named permanent table. */
 export function eachTable(
   tables: readonly TableName[],
   database: string | null,

@@ -29,7 +29,7 @@ function isWaived(need: Need, catalog: CatalogSnapshot): boolean {
   return table !== undefined && isTemporaryTable(table);
 }
 
-/** Returns the needs that depend on a stored object: on its definer, or on the table of a trigger. */
+/** Returns the required privileges that depend on a stored object: on its definer, or on the table of a trigger. */
 function catalogNeeds(statement: Statement, database: string | null, catalog: CatalogSnapshot): readonly Need[] {
   switch (statement.kind) {
     case 'call': {
@@ -77,7 +77,7 @@ function triggerNeeds(named: TableName, current: string | null, catalog: Catalog
   const trigger = catalog.program('trigger', database, name)?.trigger;
   if (trigger === undefined) return [];
   const tables = [...(catalog.database(database)?.tables.values() ?? [])];
-  // No table is named '', so without its table a trigger takes the privilege on the whole database.
+  // If the table is not found, the empty name matches no table grant, so the privilege is required on the database.
   const table = tables.find((each) => identityOf(each) === trigger.table)?.name ?? '';
   return [{ kind: 'table', database, table, privileges: ['TRIGGER'] }];
 }

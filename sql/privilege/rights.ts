@@ -1,6 +1,6 @@
 /**
- * The rights of one account as of one state of the grants, with what its active roles add. Immutable but for what it
- * remembers of its own answers; another state of the grants is another object.
+ * The effective privileges of an account and its active roles, for one state of the grants. The object is immutable
+ * apart from its caches, and is replaced when grants change.
  */
 
 import type { Account } from './account-store.ts';
@@ -20,10 +20,10 @@ import { COLUMN_PRIVILEGES, DATABASE_PRIVILEGES, GRANT_OPTION, TABLE_PRIVILEGES 
 const ALL_ON_TABLE: readonly string[] = [...TABLE_PRIVILEGES, GRANT_OPTION];
 export const EVERYTHING_ON_TABLE: Privileges = new Set(ALL_ON_TABLE);
 
-/** Databases and tables whose answers are remembered; beyond, all are forgotten. */
+/** The size limit of the database and table caches. A full cache is cleared. */
 const MAX_REMEMBERED = 1024;
 
-/** A table, and what is held on its database. */
+/** A table, and the privileges held on its database. */
 export interface TablePlace {
   readonly database: string;
   readonly table: string;
@@ -32,19 +32,19 @@ export interface TablePlace {
 
 export interface RightsOf {
   /**
-   * Accounts of the user that fit the client, the one it logged in as first: of their grants on a database or table the
-   * first that fits counts. With active roles it is that one account alone.
+   * The accounts that match the client, starting with the one it logged in as. For a database or table, the first
+   * matching grant among them applies. With active roles, only the login account is included.
    */
   readonly own: readonly Account[];
-  /** Active roles and the roles granted to those: their grants add up. */
+  /** The active roles and the roles granted to them. Their grants are combined. */
   readonly roles: readonly Account[];
-  /** Global privileges as they were when the session began, where they differ from what is granted now. */
+  /** The global privileges as of the session's start, which override the current grants. */
   readonly global?: Privileges | undefined;
 }
 
 export class Rights {
   readonly global: Privileges;
-  /** Nobody has to look at single tables and columns. */
+  /** The global privileges cover every table, so table and column grants need not be checked. */
   readonly #isAllOnTables: boolean;
   readonly #of: RightsOf;
   readonly #databases = new Map<string, Privileges>();
@@ -91,18 +91,20 @@ export class Rights {
     return this.#tables.get(key);
   }
 
-  /** A global privilege that counts in every database. */
+  /** Returns whether some global privilege applies to every database. */
   holdsOnDatabases(): boolean {
     return DATABASE_PRIVILEGES.some((name) => this.global.has(name));
   }
 
-  /** On the database or on a table in it. */
+  /** Returns whether any privilege is held on the database or on a table in it. */
   holdsSomethingIn(database: string): boolean {
     const { own, roles } = this.#of;
     return this.onDatabase(database).size > 0 || hasTableGrants([...own, ...roles], database);
   }
 
-  /** Those of `wanted` that are neither held on the table nor, with `onColumns`, on any column of it. */
+  /**
+   * Returns the privileges in `wanted` that are held neither on the table nor, with `onColumns`, on any of its columns.
+   */
   missingOnTable(wanted: readonly string[], where: TablePlace, onColumns: boolean): readonly string[] {
     const left = wanted.filter((name) => !this.global.has(name) && !where.inDatabase.has(name));
     if (left.length === 0) return left;
@@ -111,7 +113,7 @@ export class Rights {
     return left.filter((name) => !granted.privileges.has(name) && !(onColumns && granted.columns.has(name)));
   }
 
-  /** Every privilege that counts on the whole table. */
+  /** Returns all privileges that apply to the whole table. */
   onWholeTable(where: TablePlace): Privileges {
     if (this.#isAllOnTables) return EVERYTHING_ON_TABLE;
     const held = TABLE_PRIVILEGES.filter((name) => this.missingOnTable([name], where, false).length === 0);

@@ -1,11 +1,11 @@
-/** Roles: who has which, which of them a login activates, and what roles inherit of each other. */
+/** Roles: which ones an account has, which a login activates, and how they inherit from each other. */
 
 import type { Account, AccountStore } from './account-store.ts';
 import { globalPrivileges } from './granted.ts';
 
-/** The server's variables about roles, as they are now. */
+/** The current values of the server's role variables. */
 export interface RoleSettings {
-  /** mandatory_roles: granted to everybody. */
+  /** mandatory_roles, which are granted to every account. */
   mandatoryRoles(): string;
   /** activate_all_roles_on_login. */
   activatesAll(): boolean;
@@ -14,7 +14,7 @@ export interface RoleSettings {
 const ROLE_NAME =
   /^\s*(?:`((?:[^`]|``)*)`|'([^']*)'|"([^"]*)"|([^@,\s]*))\s*(?:@\s*(?:`((?:[^`]|``)*)`|'([^']*)'|"([^"]*)"|([^,\s]*)))?\s*(?:,|$)/;
 
-/** The names of mandatory_roles as user@host; what cannot be read ends the list. */
+/** Parses mandatory_roles into user@host names. It stops at the first invalid entry. */
 export function parseRoleList(text: string): readonly string[] {
   const roles: string[] = [];
   let rest = text;

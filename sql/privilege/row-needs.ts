@@ -1,4 +1,4 @@
-/** Needs of the statements that read and write rows. */
+/** The privileges required by queries and DML statements. */
 
 import type {
   BaseTable,
@@ -54,7 +54,7 @@ export const loadNeeds: NeedsOf<LoadData> = ({ table, duplicates, local, assignm
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 
-/** Of several tables only those that are set need UPDATE, which their columns tell; all need either. */
+/** A multi-table UPDATE requires SELECT or UPDATE on each table. The binder adds UPDATE for the assigned columns. */
 export const updateNeeds: NeedsOf<Update> = ({ with: ctes, tables, where, assignments, orderBy }, database) => {
   const named = joined(tables, ctes);
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
@@ -67,7 +67,7 @@ export const updateNeeds: NeedsOf<Update> = ({ with: ctes, tables, where, assign
   return [...targets, ...readingNeeds({ with: ctes, from: others, where, assignments, orderBy }, database)];
 };
 
-/** A reference without the tables that were looked at already. */
+/** Returns a table reference without the tables that were already handled. */
 function withoutTables(reference: TableReference, known: ReadonlySet<BaseTable>): unknown {
   if (reference.kind === 'table') return known.has(reference) ? undefined : reference;
   if (reference.kind !== 'join') return reference;

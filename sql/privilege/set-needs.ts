@@ -1,4 +1,4 @@
-/** SET: global variables, and those session variables that only an administrator may set for itself. */
+/** The privileges required by SET, for global variables and for restricted session variables. */
 
 import type { SetStatement } from '../../parser/index.ts';
 import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
@@ -25,7 +25,7 @@ const MANDATORY_ROLES: GlobalNeed = {
   named: 'SYSTEM_VARIABLES_ADMIN or SUPER privileges, as well as the ROLE_ADMIN',
 };
 
-/** Session variables that change what others get: the binary log, replication, the server's memory. */
+/** Restricted session variables, which affect the binlog, replication or the server's memory. */
 const GUARDED: ReadonlyMap<string, Need> = new Map(
   Object.entries({
     binlog_direct_non_transactional_updates: ADMINISTRATOR,

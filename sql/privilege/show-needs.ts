@@ -1,4 +1,4 @@
-/** SHOW and DESCRIBE. What they find is further cut down to what the account may see. */
+/** The privileges required by SHOW and DESCRIBE. Their results are also filtered to what the account may see. */
 
 import type { AccountName, ShowStatement } from '../../parser/index.ts';
 import { type Need, NO_NEEDS, type TableNeed } from '../statement/required-privileges.ts';
@@ -10,7 +10,7 @@ const BACKUP: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'BACKUP_ADMI
 const REPLICATION_CLIENT: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 'REPLICATION CLIENT'] }];
 const REPLICATION_SLAVE: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
 
-/** To know of a table that it exists, and of its columns those that something is granted on. */
+/** Returns the requirement for describing a table, which is any privilege on it or its columns. */
 export function seeingNeed(database: string, table: string): TableNeed {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
 }
@@ -23,7 +23,7 @@ function eventsOf(database: string): readonly Need[] {
   return [{ kind: 'database', database, privileges: ['EVENT'] }];
 }
 
-/** Others' accounts are read from the system tables. */
+/** Showing another account requires the privilege to read the system tables. */
 function ofAccount(account: AccountName | undefined, otherwise: Need): readonly Need[] {
   if (account === undefined || account.kind === 'current-user') return NO_NEEDS;
   return [{ kind: 'self', account: `${account.user}@${account.host.toLowerCase()}`, otherwise }];

@@ -1,7 +1,7 @@
 /**
- * What each kind of statement needs to be allowed to do, as far as its text tells: the privileges that MySQL 8.0 asks for
- * before it looks at anything else, in its order. `required-privileges.ts` adds what depends on the catalog, and binding adds
- * the columns and what views do.
+ * The privileges that each kind of statement requires, as far as its AST determines them. These are the checks that
+ * MySQL 8.0 makes first, in its order. `required-privileges.ts` adds those that depend on the catalog, and the binder
+ * adds those for columns and views.
  */
 
 import type { Statement, TableName } from '../../parser/index.ts';
@@ -37,7 +37,7 @@ const RESTORE_NEEDS: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER'] }];
 
 const XA_RECOVER: Need = { kind: 'global', anyOf: ['XA_RECOVER_ADMIN'], isForXa: true };
 
-/** What may be flushed with a privilege of its own instead of RELOAD. */
+/** The FLUSH targets that have their own privilege as an alternative to RELOAD. */
 const FLUSH_PRIVILEGES: ReadonlyMap<string, string> = new Map([
   ['tables', 'FLUSH_TABLES'],
   ['status', 'FLUSH_STATUS'],
@@ -63,7 +63,7 @@ function lockNeeds(tables: readonly TableName[], database: string | null): reado
 
 /** One entry per kind: a statement without one does not compile. */
 const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
-  // Rows
+  // Queries and DML
   query: queryNeeds,
   insert: insertNeeds,
   update: updateNeeds,
@@ -74,7 +74,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   batch: ({ statement }, database) => statementNeeds(statement, database),
   handler: ({ table, action }, database) =>
     action === 'open' ? eachVisibleTable([table], database, 'SELECT') : NO_NEEDS,
-  // The schema
+  // DDL
   ...definitionNeeds,
   // Accounts
   ...accountNeeds,
@@ -93,7 +93,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   /** With REPLICATION_APPLIER alone, each event also needs the privilege for its change. */
   binlog: globally('SUPER', 'BINLOG_ADMIN', 'REPLICATION_APPLIER'),
   replication: globally('SUPER', 'REPLICATION_SLAVE_ADMIN'),
-  /** What RESTORE brings are accounts, too. */
+  /** RESTORE also restores accounts, so it requires SUPER. */
   backup: ({ action }) => (action === 'restore' ? RESTORE_NEEDS : BACKUP_NEEDS),
   split: ({ table }, database) => eachTable([table], database, 'SELECT', 'INSERT'),
   admin: globally('SUPER'),
@@ -113,28 +113,28 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   'set-config': globally('SUPER'),
   'lock-instance': globally('BACKUP_ADMIN'),
   'unlock-instance': globally('BACKUP_ADMIN'),
-  // What is shown
+  // Information
   show: showNeeds,
   'describe-table': ({ table }, database) =>
     showNeeds({ what: { kind: 'columns', full: false, extended: false, table } }, database),
   help: anybody,
   comment: anybody,
   'get-diagnostics': anybody,
-  // The session
+  // Session state
   set: setNeeds,
   'set-transaction': ({ scope }) => (scope === 'global' ? [VARIABLES] : NO_NEEDS),
-  /** The session checks it, with what it remembers of the database. */
+  /** The session checks USE itself, because it captures the database's privileges. */
   use: anybody,
-  /** Its expressions are planned, as those of SET and KILL are. */
+  /** Its expressions are checked when they are planned, like those of SET and KILL. */
   do: anybody,
-  /** See `catalogNeeds`. The arguments are planned. */
+  /** See `catalogNeeds`. The arguments are checked when they are planned. */
   call: anybody,
   prepare: anybody,
   execute: anybody,
   deallocate: anybody,
   signal: anybody,
   resignal: anybody,
-  /** Whose connection it is decides. */
+  /** The check depends on the owner of the target connection, so it is made at execution. */
   kill: anybody,
   'start-transaction': anybody,
   commit: anybody,
@@ -150,5 +150,5 @@ export function statementNeeds(statement: Statement, database: string | null): r
   return needs(statement, database);
 }
 
-/** Each kind of statement, for the test that holds the table of its cases complete. */
+/** All statement kinds, so that a test can verify that it covers each one. */
 export const STATEMENT_KINDS = Object.keys(NEEDS) as readonly Kind[];

@@ -1,4 +1,4 @@
-/** Which tables of the server's own databases anybody may read, and which ask for more than a privilege on the table. */
+/** The system tables that every account may read, and those that require an additional privilege. */
 
 const SCHEMA = 'information_schema';
 
@@ -6,7 +6,7 @@ export function isInformationSchema(database: string): boolean {
   return database.length === SCHEMA.length && database.toLowerCase() === SCHEMA;
 }
 
-/** Tables of information_schema about the server's inside. */
+/** Returns whether an information_schema table exposes server internals and so requires PROCESS. */
 export function needsProcess(table: string): boolean {
   const name = table.toLowerCase();
   if (name === 'innodb_ft_default_stopword') return false;
@@ -24,12 +24,12 @@ const READABLE_PERFORMANCE_TABLES: ReadonlySet<string> = new Set([
   'variables_info',
 ]);
 
-/** Tables that everybody may read without a grant. */
+/** Returns whether every account may read the table without a grant. */
 export function isReadableByAll(database: string, table: string): boolean {
   return database.toLowerCase() === 'performance_schema' && READABLE_PERFORMANCE_TABLES.has(table.toLowerCase());
 }
 
-/** Databases whose names are no secret. */
+/** Returns whether every account may see that the database exists. */
 export function isVisibleToAll(database: string): boolean {
   return isInformationSchema(database) || database.toLowerCase() === 'performance_schema';
 }

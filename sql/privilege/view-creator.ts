@@ -1,4 +1,7 @@
-/** What CREATE VIEW requires of its creator once the query is bound. The query's own needs are checked whenever the view is used. */
+/**
+ * The privileges that CREATE VIEW requires of its creator once the query is bound. The query's own privileges are
+ * checked whenever the view is used.
+ */
 
 import type { Need } from '../statement/required-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';

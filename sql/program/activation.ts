@@ -1,6 +1,6 @@
 /**
- * One run of a program: its variables, open cursors and active handlers. Steps follow each other without a promise as long as
- * they have their answers at once; errors and warnings jump to the handler that takes them.
+ * One execution (activation) of a stored program, with its variables, open cursors and active handlers. Steps run
+ * synchronously until one returns a promise. Errors and warnings jump to the matching handler.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -18,26 +18,26 @@ import type { Cursor } from './cursor.ts';
 import { isFinal, type ProgramHost } from './program-host.ts';
 import type { Variable } from './variable-names.ts';
 
-/** Answers the number of the step that follows. */
+/** One instruction of a compiled program. It returns the index of the next step. */
 export type Step = (run: Activation) => ValueOrPromise<number>;
 
 /**
- * Before an expression earlier diagnostics are forgotten; before a statement the session sees to that. What both say may be for
- * a handler. Everything else is silent.
+ * How a step treats the diagnostics area. An 'expression' step clears it first, and for a 'statement' step the session
+ * does. The warnings of both can activate a handler. A 'silent' step does neither.
  */
 export type StepKind = 'expression' | 'statement' | 'silent';
 
 export interface Code {
   readonly steps: readonly Step[];
-  /** By step: the handlers in sight. */
+  /** For each step, the handlers in scope. */
   readonly scopes: readonly (HandlerScope | undefined)[];
-  /** By step: where a CONTINUE handler goes on. */
+  /** For each step, where execution resumes after a CONTINUE handler. */
   readonly next: readonly { readonly at: number }[];
   readonly kinds: readonly StepKind[];
   readonly variables: readonly Variable[];
 }
 
-/** A handler at work. */
+/** A handler that is currently running. */
 export interface ActiveHandler {
   readonly handler: Handler;
   readonly condition: Condition;
@@ -47,17 +47,17 @@ export interface ActiveHandler {
   readonly continueAt: number;
 }
 
-/** Steps between two looks at the clock. */
+/** The number of steps between two checks for cancellation and yielding. */
 const STEPS_PER_LOOK = 256;
 
 export class Activation {
   readonly host: ProgramHost;
   readonly values: Datum[];
-  /** Of variables without a declared one. */
+  /** The current types of untyped variables, by slot. */
   readonly types: FieldType[] = [];
   readonly cursors: (Cursor | undefined)[] = [];
   readonly handlers: ActiveHandler[] = [];
-  /** What RETURN gave. */
+  /** The value of RETURN. */
   result: Datum | undefined;
   readonly #code: Code;
   #steps = 0;
@@ -75,7 +75,7 @@ export class Activation {
     }));
   }
 
-  /** Runs to the end. Throws what no handler has taken. */
+  /** Runs the program to its end. Throws any error that no handler catches. */
   run(): ValueOrPromise<void> {
     try {
       const done = this.#runFrom(0);
@@ -123,7 +123,7 @@ export class Activation {
     }
   }
 
-  /** From here on in a loop of its own, so that a long program makes no long chain of promises. */
+  /** Continues asynchronously in a loop, so that a long program does not build a long promise chain. */
   async #goOn(first: number, pending: Promise<number>): Promise<void> {
     let at = first;
     let waiting = pending;
@@ -155,7 +155,7 @@ export class Activation {
 
   // ---- conditions -----------------------------------------------------------------------------------------------------
 
-  /** Where an error goes on; throws it where nobody takes it. */
+  /** Returns the first step of the handler for an error, or rethrows it if there is none. */
   #handle(error: unknown, at: number): number {
     if (!(error instanceof SqlError) || isFinal(error.errno)) throw error;
     const condition = conditionOf(error);
@@ -170,7 +170,7 @@ export class Activation {
     return this.#enter(handler, condition, this.#code.next[at]?.at ?? at + 1);
   }
 
-  /** The last warning that a handler takes. */
+  /** Enters the handler for the last warning that has one. Otherwise returns `next`. */
   #afterWarnings(at: number, next: number): number {
     const scope = this.#code.scopes[at];
     if (scope === undefined || this.#code.kinds[at] === 'silent') return next;
@@ -195,7 +195,7 @@ export class Activation {
     return handler.start;
   }
 
-  /** The handler has done its work; what it took is forgotten. */
+  /** Ends the current handler, clears the diagnostics, and returns the step at which to resume. */
   leaveHandler(): number {
     const active = this.handlers.pop();
     if (active === undefined) throw new Error('no handler is active');

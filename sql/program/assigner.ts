@@ -1,8 +1,8 @@
-/** How values get into variables: as into columns of their types. */
+/** Converts values for assignment to program variables, by the same rules as for columns. */
 
 import { type ColumnAssigner, columnAssigner, type FieldType } from '../../engine/index.ts';
 
-/** How values of a type become values of the target; the last conversion is kept. */
+/** Returns a function that gives the converter from a source type to the target. The last converter is cached. */
 export function assignerTo(target: {
   readonly name: string;
   readonly type: FieldType;

@@ -1,4 +1,4 @@
-/** From the tree of a body to its steps. Throws what MySQL says of a body when it is created. */
+/** Compiles the AST of a stored program body into steps. It throws the errors that MySQL raises at CREATE time. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type ColumnAssigner, type FieldType, fieldTypes, sqlErrors } from '../../engine/index.ts';
@@ -12,7 +12,7 @@ import { Cursor } from './cursor.ts';
 import type { BodySql } from './program-host.ts';
 import { NameScope, type Names, sentTypeOf, type TriggerRows, type Variable, withMarkers } from './variable-names.ts';
 
-/** Where a jump leads, once that is known. */
+/** A jump target. Its position is filled in when it is known. */
 export interface Target {
   at: number;
 }
@@ -35,10 +35,10 @@ export interface BodyContext {
   readonly type: ProgramType;
   readonly source: Buffer;
   typeOf(name: string, type: ast.DataType): FieldType;
-  /** Of a function. */
+  /** The return type, for a function. */
   readonly returns?: { readonly name: string; readonly type: FieldType } | undefined;
   readonly rows?: TriggerRows | undefined;
-  /** While the program is created: throws 1193 for a name that is no system variable's. */
+  /** Set at CREATE time. It throws 1193 for an unknown system variable. */
   readonly checkVariable?: ((name: string) => void) | undefined;
 }
 
@@ -82,12 +82,15 @@ export class BodyCompiler {
     };
   }
 
-  /** The step behind the one that is emitted next. */
+  /** The index of the step that will follow the next one emitted. */
   get nextStep(): number {
     return this.#steps.length + 1;
   }
 
-  /** Whether CALL may give the variable a value: OLD never takes one, and NEW only before the row is written. */
+  /**
+   * Returns whether the variable can be an OUT argument of CALL. OLD columns never can, and NEW columns only in a
+   * BEFORE trigger.
+   */
   mayAssign(variable: Variable): boolean {
     const { rows } = this.context;
     const row = rows?.rowOf(variable);
@@ -109,7 +112,7 @@ export class BodyCompiler {
     return variable;
   }
 
-  /** `next`: where a CONTINUE handler goes on; the following step by default. */
+  /** Appends a step. `next` is where a CONTINUE handler resumes, by default the following step. */
   emit(step: Step, kind: StepKind, next?: Target): number {
     const needs = this.context.rows?.takeNeeds() ?? [];
     const checked: Step = (run) => {
@@ -131,7 +134,7 @@ export class BodyCompiler {
     this.emit(() => target.at, 'silent');
   }
 
-  /** Goes on where the condition is true, and at `otherwise` where it is not. */
+  /** Emits a step that falls through if the condition is true, and otherwise jumps to `otherwise`. */
   #unless(node: ast.Expression, otherwise: Target, end: Target): void {
     const condition = new BodyCondition(node, this.source, this.names);
     const after = this.nextStep;
@@ -233,7 +236,7 @@ export class BodyCompiler {
     const { operand } = node;
     let conditionOf = (when: ast.Expression): ast.Expression => when;
     if (operand !== undefined) {
-      // No name that is written leads to it.
+      // A hidden variable, whose name cannot occur in the source.
       const name = ` case ${this.#variables.length}`;
       const value = this.declare(name, fieldTypes.null(), true);
       const expression = new BodyExpression(operand, this.source, this.names);
@@ -324,7 +327,7 @@ export class BodyCompiler {
   // ---- declarations ---------------------------------------------------------------------------------------------------
 
   #declareVariables({ names, type, value }: ast.Declaration & { readonly kind: 'variables' }): void {
-    // The default does not see the variables that it is for.
+    // The DEFAULT expression is compiled first, so that it cannot see the variables being declared.
     const expression = value === undefined ? undefined : new BodyExpression(value, this.source, this.names, true);
     for (const { name } of names) {
       const variable = this.declare(name, this.context.typeOf(name, type));
@@ -332,7 +335,7 @@ export class BodyCompiler {
     }
   }
 
-  /** Without an expression: to NULL. */
+  /** Emits an assignment. Without an expression, the variable is set to NULL. */
   setVariable(variable: Variable, expression: BodyExpression | undefined): void {
     const { slot } = variable;
     const after = this.nextStep;
@@ -408,7 +411,7 @@ export class BodyCompiler {
     const { tree, variables } = withMarkers(query, this.names);
     const statement: BodySql = { statement: tree, source: this.source, parameterCount: variables.length };
     this.#cursorQueries[slot] = { statement, variables };
-    // A block that is entered again has its cursors closed.
+    // When a block is entered again, cursors left open from the previous pass are closed.
     const after = this.nextStep;
     const close: Step = (run) => {
       const open = run.cursors[slot];

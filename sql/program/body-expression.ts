@@ -1,6 +1,7 @@
 /**
- * An expression of a body. Without tables it is bound to the types of the body's variables and compiled, for as long as the
- * settings stay that its meaning depends on; else it is a SELECT of its own.
+ * An expression in a stored program. A simple one is bound to the types of the program's variables and compiled, and
+ * stays cached while the relevant settings are unchanged. One with subqueries or functions that may wait runs as a
+ * separate SELECT.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -57,12 +58,12 @@ function look(node: unknown, found: Found): void {
 
 type RowFunction = ReturnType<typeof compileExpression>['evaluateRow'];
 
-/** An expression for the settings and types that it was bound with. */
+/** A compiled expression, valid for the settings and types that it was bound with. */
 export interface BoundExpression {
   readonly type: FieldType;
   readonly value: RowFunction;
   readonly expression: Expression;
-  /** Whether its value is true, neither false nor NULL; compiled when it is asked for. */
+  /** Tests whether the value is true, rather than false or NULL. It is compiled on first use. */
   test?: ReturnType<typeof compilePredicate>['test'];
 }
 
@@ -76,10 +77,10 @@ export class BodyExpression {
   readonly #isStrict: boolean;
   #bound: BoundExpression | undefined;
   #settings: object | undefined;
-  /** Of variables that have the type of their value. */
+  /** The types of the untyped and user variables at the time of binding. */
   #types: readonly FieldType[] = [];
 
-  /** `isStrict`: for what a variable takes. */
+  /** `isStrict` applies strict conversion, as is needed for a value that is assigned to a variable. */
   constructor(node: ast.Expression, source: Buffer, names: Names, isStrict = false) {
     this.#isStrict = isStrict;
     const found: Found = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
@@ -93,7 +94,7 @@ export class BodyExpression {
     this.#query = found.needsQuery ? { ...asQuery(tree, source, variables.length), isStrict } : undefined;
   }
 
-  /** Undefined where it has to be asked for with `query`. Throws SqlError. */
+  /** Returns the compiled expression, or undefined if it must be run with `query`. Throws SqlError. */
   bound({ host, types }: Activation): BoundExpression | undefined {
     if (this.#query !== undefined) return undefined;
     const { settings } = host;
@@ -142,7 +143,7 @@ export class BodyExpression {
     const query = this.#query as BodySql;
     const { rowCount } = run.host;
     const { columns, rows } = await run.host.query(query, run.valuesOf(this.#variables), 1);
-    // ROW_COUNT() speaks of statements only.
+    // Evaluating an expression must not change ROW_COUNT().
     run.host.rowCount = rowCount;
     const type = columns[0]?.type;
     if (type === undefined || columns.length !== 1) throw sqlErrors.operandColumns(1);
@@ -160,7 +161,7 @@ export class BodyExpression {
   }
 }
 
-/** The same where only its truth counts. */
+/** A `BodyExpression` that is used as a condition. */
 export class BodyCondition {
   readonly #expression: BodyExpression;
 
@@ -170,7 +171,7 @@ export class BodyCondition {
     this.#expression = new BodyExpression(needsQuery(node) ? isTrue : node, source, names);
   }
 
-  /** False for NULL, too. */
+  /** Returns false for NULL as well. */
   test(run: Activation): ValueOrPromise<boolean> {
     const bound = this.#expression.bound(run);
     if (bound === undefined) return this.#expression.query(run).then(({ value }) => value === 1);
@@ -185,7 +186,7 @@ function needsQuery(node: ast.Expression): boolean {
   return found.needsQuery;
 }
 
-/** SELECT expression. */
+/** Builds the statement `SELECT expression`. */
 function asQuery(expression: ast.Expression, source: Buffer, parameterCount: number): BodySql {
   return { statement: queryOf([expression], expression), source, parameterCount };
 }

@@ -1,4 +1,4 @@
-/** Which statements may stand in a body: MySQL refuses the others when the program is created. */
+/** Checks which statements are allowed in a stored program. As in MySQL, others are rejected at CREATE time. */
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { Limit, Statement } from '../../parser/index.ts';
@@ -6,7 +6,7 @@ import { checkAllowedInFunction, traitsOf } from '../statement/traits.ts';
 import type { ProgramType } from './body-compiler.ts';
 import { type Names, variableOf } from './variable-names.ts';
 
-/** LIMIT takes variables, which have to be whole numbers. Throws 1327 and 1691. */
+/** Verifies that the variables in LIMIT clauses are declared and are integers. Throws 1327 or 1691. */
 export function checkLimits(names: Names, tree: unknown): void {
   if (tree === null || typeof tree !== 'object' || tree instanceof Uint8Array) return;
   const { kind, limit } = tree as { readonly kind?: string; readonly limit?: Limit | undefined };

@@ -1,4 +1,7 @@
-/** Statements of a body that clients could send, too: with variables in them, and some that only mean something here. */
+/**
+ * Compiles the SQL statements in a stored program, which may reference its variables. SET, DO, CALL, SELECT … INTO and
+ * the diagnostics statements get special handling.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import { type ColumnAssigner, type FieldType, sqlErrors, type TypedValue } from '../../engine/index.ts';
@@ -45,12 +48,12 @@ function expressionOf(compiler: BodyCompiler, node: ast.Expression): BodyExpress
   return new BodyExpression(node, compiler.source, compiler.names);
 }
 
-/** For what a variable takes. */
+/** Returns an expression with strict conversion, for a value that is assigned to a variable. */
 function strictly(compiler: BodyCompiler, node: ast.Expression): BodyExpression {
   return new BodyExpression(node, compiler.source, compiler.names, true);
 }
 
-/** SHOW WARNINGS and its like speak of the statement before them. */
+/** SHOW WARNINGS and SHOW ERRORS report on the previous statement, so they must not clear the diagnostics. */
 function keepsDiagnostics(statement: ast.Statement): boolean {
   return statement.kind === 'show' && /^(warning|error)/.test(statement.what.kind);
 }
@@ -88,7 +91,7 @@ function compileAssignment(compiler: BodyCompiler, assignment: ast.SetAssignment
   }
 }
 
-/** A variable of the body, or else one of the system. */
+/** Compiles an assignment to a program variable or, if there is none of that name, to a system variable. */
 function compileNamed(
   compiler: BodyCompiler,
   assignment: ast.SetAssignment & { readonly kind: 'system-variable' },
@@ -111,7 +114,10 @@ function compileNamed(
   give(compiler, isVariable ? word : value, (run, given) => run.host.assign(assignment, given));
 }
 
-/** The parser takes a bare word behind `=` for its own text, which is right for system variables only. */
+/**
+ * The parser reads a bare word after `=` as a string, which is right only for system variables. This converts it back
+ * to a name.
+ */
 function named({ source }: BodyCompiler, value: ast.Expression): ast.Expression {
   if (value.kind !== 'string' || value.charset !== undefined || value.national) return value;
   const first = source[value.start];

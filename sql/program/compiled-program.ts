@@ -1,4 +1,7 @@
-/** Programs ready to run: compiled when they are first needed, and again when their table has become another one. */
+/**
+ * Compiles and runs stored programs. A program is compiled on first use, and a trigger again when its table definition
+ * changes.
+ */
 
 import { chain, type Host, SoftMap, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../engine/index.ts';
@@ -28,15 +31,15 @@ export interface CompiledProgram {
   readonly definerNeeds: readonly Need[];
   readonly code: Code;
   readonly parameters: readonly Parameter[];
-  /** Columns of NEW and OLD that a trigger names. */
+  /** The NEW and OLD columns that a trigger references. */
   readonly rows: readonly RowVariable[];
 }
 
 type CompiledInfo = Pick<ProgramInfo, 'kind' | 'name' | 'database' | 'databaseCollation' | 'trigger'>;
 
 /**
- * Throws what MySQL says of a program when it is created. `table`: of a trigger; `checkVariable` throws for names that no system
- * variable has.
+ * Compiles a definition, and throws the errors that MySQL raises at CREATE time. `table` is a trigger's table.
+ * `checkVariable` throws for unknown system variables.
  */
 export function compileDefinition(
   { definition }: CreateProgram,
@@ -72,7 +75,7 @@ const compiled = new SoftMap<
   { readonly program: CompiledProgram; readonly table: TableInfo | undefined }
 >();
 
-/** Tree and steps of a body, for each of its characters. */
+/** The estimated memory for the AST and steps, per character of the body. */
 const BYTES_PER_CHARACTER = 200;
 
 /** Throws 1037. */
@@ -173,13 +176,13 @@ export function runEvent({ code }: CompiledProgram, host: ProgramHost): ValueOrP
   return new Activation(code, host).run();
 }
 
-/** A statement that mostly stands in bodies, as a body of its own. */
+/** Compiles a single statement that normally appears in programs, such as SIGNAL, as a body of its own. */
 export function compileAlone(
   statement: Statement,
   source: Buffer,
 ): { readonly run: (host: ProgramHost) => ValueOrPromise<void> } {
   const typeOf = (): never => {
-    throw new Error('one statement declares nothing');
+    throw new Error('a single statement cannot declare variables');
   };
   const compiler = new BodyCompiler({ type: 'procedure', source, typeOf });
   const { start, end } = statement;

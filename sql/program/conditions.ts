@@ -1,8 +1,8 @@
-/** Which handler takes a condition, and SIGNAL's errors. */
+/** Conditions in stored programs: handler lookup, and the errors that SIGNAL raises. */
 
 import { SqlError, type SqlWarning, type WarningLevel } from '../../engine/index.ts';
 
-/** What SIGNAL … SET says beside errno and message: items in lower case. */
+/** The items of SIGNAL … SET other than the error number and message, by lower-case name. */
 export type ConditionItems = Readonly<Record<string, string>>;
 
 export interface Condition {
@@ -30,7 +30,7 @@ export function conditionOf(error: SqlError): Condition {
 
 const NO_DATA = 1329;
 
-/** As a diagnostics area keeps it. */
+/** Converts an entry of the diagnostics area to a condition. */
 export function keptCondition({ level, errno, message, sqlState, items }: SqlWarning): Condition {
   const general = errno === NO_DATA ? '02000' : level === 'Error' ? 'HY000' : '01000';
   return { level, errno, message, sqlState: sqlState ?? general, items };
@@ -46,17 +46,17 @@ export interface Handler {
   readonly conditions: readonly HandledCondition[];
   /** Its first step. */
   start: number;
-  /** Behind the block that declares it. */
+  /** The position after the block that declares the handler. */
   readonly exit: { at: number };
 }
 
-/** The handlers of one block; those of the blocks around it hang behind. */
+/** The handlers of one block, linked to those of the enclosing blocks. */
 export interface HandlerScope {
   readonly handlers: readonly Handler[];
   readonly outer: HandlerScope | undefined;
 }
 
-/** How well a handled condition fits: 0 not at all; an error number goes before a state, and that before a class. */
+/** Ranks a match: 3 for an error number, 2 for a SQLSTATE, 1 for a class, and 0 for no match. */
 function fitOf(handled: HandledCondition, { errno, sqlState, level }: Condition): number {
   switch (handled.kind) {
     case 'errno':

@@ -1,4 +1,4 @@
-/** The rows of an open cursor: all of them as of its OPEN, as in MySQL. */
+/** A stored program cursor. As in MySQL, all its rows are materialized at OPEN. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Batch, Datum, Decimal, FieldType, HeldRows, Operator } from '../../engine/index.ts';
@@ -17,7 +17,7 @@ export class Cursor {
     this.#reader = rows.reader();
   }
 
-  /** Undefined behind the last row. */
+  /** Returns the next row, or undefined after the last. */
   next(): ValueOrPromise<readonly Datum[] | undefined> {
     if (this.#batch === null || this.#at >= this.#batch.length) return this.#nextBatch();
     const at = this.#at++;

@@ -12,11 +12,11 @@ import { type Condition, conditionOf, type HandledCondition, keptCondition, Sign
 
 /* ------------------------------------------------------------------ SIGNAL */
 
-/** Characters of MESSAGE_TEXT, and of the other items. */
+/** The maximum length of MESSAGE_TEXT, and of the other items. */
 const MAX_MESSAGE = 128;
 const MAX_ITEM = 64;
 
-/** What a condition says where SIGNAL says nothing else. */
+/** Returns the default error number and message for a SQLSTATE. */
 function unhandled(sqlState: string): Omit<Condition, 'level' | 'sqlState'> {
   if (sqlState.startsWith('01')) return { errno: 1642, message: 'Unhandled user-defined warning condition' };
   return conditionOf(sqlState.startsWith('02') ? sqlErrors.signalNotFound() : sqlErrors.signalException());
@@ -47,7 +47,7 @@ export function compileSignal(compiler: BodyCompiler, node: ast.SignalStatement)
       else said[name] = itemOf(run, name, given, MAX_ITEM);
     }
     const condition = { errno, sqlState: from.sqlState, message, items: said };
-    // What was a warning stays one, unless it gets another state.
+    // RESIGNAL keeps the condition's level unless it sets a new SQLSTATE.
     const isWarning = sqlState === undefined ? active?.level !== 'Error' : sqlState.startsWith('01');
     if (!isWarning) throw new SignalledError(condition);
     run.host.warn({ level: 'Warning', ...condition });
@@ -73,7 +73,7 @@ function textOf(name: string, { value }: TypedValue): string {
   return value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
 
-/** Throws 1648 in strict mode; else what is too long is cut with a warning. */
+/** A value that is too long throws 1648 in strict mode, and is otherwise truncated with a warning. */
 function itemOf({ host: { evaluation } }: Activation, name: string, given: TypedValue, limit: number): string {
   const text = textOf(name, given);
   if (text.length <= limit) return text;
@@ -86,7 +86,7 @@ function itemOf({ host: { evaluation } }: Activation, name: string, given: Typed
 function errnoOf(given: TypedValue): number {
   const { value } = given;
   const text = textOf('mysql_errno', given);
-  // x'12' is a number.
+  // A hexadecimal literal such as x'12' is read as a number.
   const errno = value instanceof Uint8Array ? Number(`0x${Buffer.from(value).toString('hex')}`) : Number(text);
   if (!(errno >= 1 && errno <= 65_535)) throw sqlErrors.wrongValueForVariable('MYSQL_ERRNO', text);
   return Math.round(errno);
@@ -114,7 +114,7 @@ function conditionItem(name: string, condition: Condition): TypedValue {
   }
 }
 
-/** States of the standard and those of the server. */
+/** Returns whether a SQLSTATE is defined by the SQL standard or by MySQL. */
 function originOf(sqlState: string, isClass: boolean): string {
   const isStandard = /^[0-4A-H]/.test(sqlState) && (isClass || /^..[0-4A-H]/.test(sqlState));
   return isStandard ? 'ISO 9075' : 'MySQL';

@@ -1,4 +1,4 @@
-/** When an event is due. Times are seconds since 1970; months and days are those of the event's time zone. */
+/** Computes when a scheduled event is due. Times are Unix seconds, and months follow the event's time zone. */
 
 import type { TimeZone } from '../../engine/index.ts';
 import type { EventInfo } from '../statement/program-info.ts';
@@ -12,7 +12,9 @@ interface Interval {
   readonly seconds: number;
 }
 
-/** '1:30' of a MINUTE_SECOND is one of the minutes and 30 of the seconds; parts that are missing are the larger ones. */
+/**
+ * Parses an interval. '1:30' MINUTE_SECOND is 1 minute and 30 seconds. If parts are missing, they are the larger units.
+ */
 export function intervalOf({ amount, unit }: NonNullable<EventInfo['every']>): Interval {
   const units = unit === 'YEAR_MONTH' ? ['YEAR', 'MONTH'] : unitsBetween(unit);
   const numbers = (amount.match(/\d+/g) ?? ['0']).map(Number).slice(-units.length);
@@ -44,7 +46,7 @@ function afterMonths(start: number, months: number, zone: TimeZone): number {
   return Math.floor(zone.toUtcMicros((Date.UTC(local.getUTCFullYear(), month, day) + time) * 1000) / MICROS);
 }
 
-/** The last time up to `now` at which the event was due, where that is after `last`; undefined: it is not due. */
+/** Returns the latest due time up to `now` if it is after `last`, and otherwise undefined. */
 export function dueAt(event: EventInfo, last: number | undefined, now: number, zone: TimeZone): number | undefined {
   const { at, every, starts = 0, ends } = event;
   if (event.status !== 'ENABLED') return undefined;
@@ -62,7 +64,7 @@ export function dueAt(event: EventInfo, last: number | undefined, now: number, z
   return due <= until && (last === undefined || due > last) ? due : undefined;
 }
 
-/** It will never be due again. */
+/** Returns whether the event will never be due again. */
 export function isOver({ at, ends, every }: EventInfo, now: number): boolean {
   return every === undefined ? at !== undefined && at <= now : ends !== undefined && ends <= now;
 }

@@ -1,4 +1,4 @@
-/** What a running program asks of the session that runs it. */
+/** The interface through which a running stored program uses its session. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Datum, EvaluationContext, HeldRows, SqlWarning, TypedValue } from '../../engine/index.ts';
@@ -9,13 +9,13 @@ import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { Condition } from './conditions.ts';
 
-/** A statement of a body; whoever keeps it keeps its plans. */
+/** A SQL statement in a program. Its cached plans live as long as this object. */
 export interface BodySql {
   readonly statement: Statement;
-  /** UTF-8; what the spans of the tree refer to. */
+  /** The UTF-8 source that the AST's spans refer to. */
   readonly source: Buffer;
   readonly parameterCount: number;
-  /** Bad data are errors, as for a column; else warnings. */
+  /** If true, invalid values are errors, as when storing into a column. Otherwise they are warnings. */
   readonly isStrict?: boolean | undefined;
 }
 
@@ -27,47 +27,52 @@ export interface KeptRows {
 /** An argument of CALL. */
 export interface CallArgument {
   value(): ValueOrPromise<TypedValue>;
-  /** Takes what comes back from an OUT or INOUT parameter; absent where nothing can. */
+  /** Receives the value of an OUT or INOUT parameter. Absent if the argument is not assignable. */
   readonly store?: ((value: TypedValue, parameter: string) => void) | undefined;
 }
 
 export interface ProgramHost {
-  /** For values that variables take: bad data are errors in strict mode, as for columns. */
+  /** The context for values assigned to variables. As for columns, invalid values are errors in strict mode. */
   readonly evaluation: EvaluationContext;
-  /** For values that go elsewhere: bad data are warnings. */
+  /** The context for other values, in which invalid values are warnings. */
   readonly lenient: EvaluationContext;
-  /** For conditions: as strict as the statement around the program, so in triggers bad data are errors. */
+  /** The context for conditions. It is as strict as the calling statement, so in triggers invalid values are errors. */
   readonly conditions: EvaluationContext;
-  /** Another object once something has changed that the meaning of expressions depends on. */
+  /** An identity token that is replaced whenever a setting that affects expressions changes. */
   readonly settings: object;
-  /** The diagnostics area of the statement under way. */
+  /** The diagnostics area of the current statement. */
   diagnostics: Diagnostics;
   environment(): PlanEnvironment;
-  /** Throws MySQL's error for the first need that the account of the running program does not meet. */
+  /** Throws MySQL's error for the first privilege that the program's account lacks. */
   checkPrivileges(needs: readonly Need[]): void;
-  /** Another statement of the body begins: what the one before said is forgotten, and the time is a new one. */
+  /** Starts a statement of the program: clears the diagnostics and refreshes the statement time. */
   beginStatement(): void;
-  /** Throws what no handler may take: 1317, and 3024. A promise when it is the turn of others. */
+  /** Throws 1317 or 3024, which no handler can catch. Returns a promise when the program must yield. */
   pause(): Promise<void> | undefined;
-  /** Results go where those of the program go. Throws SqlError, for handlers, and other errors, which end the program. */
+  /**
+   * Runs a statement and sends its results to the program's caller. Handlers can catch a SqlError, and any other error
+   * ends the program.
+   */
   run(statement: BodySql, parameters: readonly TypedValue[]): ValueOrPromise<void>;
-  /** The same with the rows as an answer: 1172 for more than `maxRows`. */
+  /** Runs a query and returns its rows. Throws 1172 if there are more than `maxRows`. */
   query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<KeptRows>;
-  /** The same for as many rows as there are, which whoever asks closes. */
+  /** Runs a query and returns all its rows in a spillable buffer, which the caller must close. */
   hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<HeldRows>;
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void>;
-  /** Adds to what the statement under way says, as far as @@max_error_count lets it. */
+  /** Adds a warning to the current statement, up to @@max_error_count. */
   warn(warning: SqlWarning): void;
   setUserVariable(name: string, value: TypedValue): void;
-  /** SET of anything but variables of the program; `value` undefined for DEFAULT and where the assignment has none. */
+  /**
+   * Runs a SET of anything but a program variable. `value` is undefined for DEFAULT and for assignments without one.
+   */
   assign(assignment: SetAssignment, value: TypedValue | undefined): ValueOrPromise<void>;
-  /** What the innermost handler of the programs around this one has taken. */
+  /** The condition of the innermost active handler in the calling programs. */
   readonly handled: Condition | undefined;
   /** ROW_COUNT(). */
   rowCount: number;
 }
 
-/** No handler takes what is wrapped in it: it ends the program, and the statement around it. */
+/** Returns whether no handler can catch the error, so that it ends the program and the calling statement. */
 export function isFinal(errno: number): boolean {
   return errno === 1317 || errno === 3024;
 }

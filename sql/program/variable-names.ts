@@ -1,6 +1,6 @@
 /**
- * The names of a body: variables, columns of NEW and OLD, conditions and cursors, each to be seen in its block and those
- * inside it. In the trees of statements and expressions variables look like columns; here they become what they are.
+ * Name resolution in stored programs, for variables, NEW and OLD columns, conditions and cursors. A name is visible in
+ * its block and in nested ones. The parser reads variables as column references, which this module replaces.
  */
 
 import { type FieldType, fieldTypes, sqlErrors, type TableInfo } from '../../engine/index.ts';
@@ -13,13 +13,15 @@ export interface Variable {
   readonly name: string;
   readonly type: FieldType;
   readonly slot: number;
-  /** What statements take it for: the type of an expression, not of a column. */
+  /** The widened type with which the variable is passed to statements. */
   readonly sentType: FieldType;
-  /** Its type is that of the value it was given last: see `Activation.types`. */
+  /** The variable has the type of its last assigned value. See `Activation.types`. */
   readonly isUntyped?: boolean | undefined;
 }
 
-/** As MySQL widens them: small integers to INT, others to BIGINT, and texts and bytes have no fixed length. */
+/**
+ * Widens a type as MySQL does: small integers to INT, INT to BIGINT, and fixed-length strings to variable-length ones.
+ */
 export function sentTypeOf(type: FieldType): FieldType {
   const { unsigned, length, collation } = type;
   switch (type.name) {
@@ -78,23 +80,23 @@ export class NameScope {
 
 export interface RowVariable {
   readonly variable: Variable;
-  /** Of the table's column. */
+  /** The column's offset in the table. */
   readonly offset: number;
   readonly row: 'new' | 'old';
 }
 
-/** The rows that a trigger sees, as far as its body names their columns. */
+/** The NEW and OLD columns that a trigger's body references. */
 export class TriggerRows {
   readonly used = new Map<string, RowVariable>();
   readonly time: TriggerInfo['time'];
   readonly #database: string;
   readonly #table: TableInfo;
   readonly #event: TriggerInfo['event'];
-  /** The column privileges for what was named since the last call of `takeNeeds`. */
+  /** The column privileges required since the last call of `takeNeeds`. */
   #needs: Need[] = [];
-  /** Makes room for a variable of the body. */
+  /** Allocates a program variable. */
   keep: (variable: Pick<Variable, 'name' | 'type'>) => Variable = () => {
-    throw new Error('the rows belong to no body yet');
+    throw new Error('trigger rows are not attached to a compiler');
   };
 
   constructor(database: string, table: TableInfo, { time, event }: Pick<TriggerInfo, 'time' | 'event'>) {
@@ -104,13 +106,13 @@ export class TriggerRows {
     this.#event = event;
   }
 
-  /** Undefined for other variables of the body. */
+  /** Returns whether the variable is a column of NEW or of OLD, or undefined if it is neither. */
   rowOf(variable: Variable): RowVariable['row'] | undefined {
     for (const used of this.used.values()) if (used.variable === variable) return used.row;
     return undefined;
   }
 
-  /** Undefined where the name is not one of NEW or OLD. Throws 1054 and 1363. */
+  /** Resolves a reference. Returns undefined if it is not qualified by NEW or OLD. Throws 1054 or 1363. */
   find(reference: Pick<ColumnReference, 'schema' | 'table' | 'name'>): RowVariable | undefined {
     const word = reference.schema === undefined ? reference.table?.name.toUpperCase() : undefined;
     if (word !== 'NEW' && word !== 'OLD') return undefined;
@@ -133,7 +135,7 @@ export class TriggerRows {
     return needs;
   }
 
-  /** Returns the needs of the step that is being compiled, and starts those of the next one. */
+  /** Returns and resets the privileges required by the step that is being compiled. */
   takeNeeds(): readonly Need[] {
     const needs = this.#needs;
     this.#needs = [];
@@ -163,13 +165,13 @@ export interface Names {
   readonly rows: TriggerRows | undefined;
 }
 
-/** What a column reference means to the body; undefined for a column of a table. */
+/** Returns the variable that a column reference denotes, or undefined if it is a table column. */
 export function variableOf({ scope, rows }: Names, reference: ColumnReference): Variable | undefined {
   if (reference.table === undefined) return scope.variable(reference.name.name);
   return rows?.find(reference)?.variable;
 }
 
-/** Where a name stands for a column whatever variables there are. */
+/** The AST fields in which a name is always a column, never a variable. */
 const COLUMNS_ONLY: Readonly<Record<string, readonly string[]>> = {
   insert: ['columns'],
   default: ['column'],
@@ -177,7 +179,7 @@ const COLUMNS_ONLY: Readonly<Record<string, readonly string[]>> = {
   match: ['columns'],
 };
 
-/** The tree with `replace` in the place of the names that are variables. Unchanged parts are shared. */
+/** Returns the AST with each variable reference replaced by `replace`. Unchanged subtrees are shared. */
 function replaceVariables<T>(
   tree: T,
   names: Names,
@@ -211,11 +213,11 @@ function replaceVariables<T>(
 
 export interface WithParameters<T> {
   readonly tree: T;
-  /** The variables whose values the markers take, by index. */
+  /** The variables that supply the placeholders, by index. */
   readonly variables: readonly Variable[];
 }
 
-/** Variables as the `?` markers of a prepared statement. */
+/** Replaces variables with the `?` placeholders of a prepared statement. */
 export function withMarkers<T>(tree: T, names: Names): WithParameters<T> {
   const variables: Variable[] = [];
   const marked = replaceVariables(tree, names, (variable, { start, end }): ParameterMarker => {
@@ -226,12 +228,12 @@ export function withMarkers<T>(tree: T, names: Names): WithParameters<T> {
   return { tree: marked, variables };
 }
 
-/** What messages call a variable, which tells those of the same name apart. */
+/** Returns a variable's name for messages. The slot distinguishes variables with the same name. */
 export function slotName({ name, slot }: Variable): string {
   return `${name}@${slot}`;
 }
 
-/** Variables as columns of the one row that an expression of the body is evaluated over. */
+/** Replaces variables with columns of the row of variable values on which the expression is evaluated. */
 export function withSlots(tree: Expression, names: Names): WithParameters<Expression> {
   const variables: Variable[] = [];
   const marked = replaceVariables(tree, names, (variable, { start, end }): ColumnReference => {

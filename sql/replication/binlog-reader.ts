@@ -1,9 +1,12 @@
-/** A client that reads the binary log: how far it is, in MySQL's words, and what ends it beside the log and the client. */
+/**
+ * The server side of one binlog dump connection. It tracks the client's position for the process list and error
+ * messages, and can stop the dump.
+ */
 
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { BinaryLog, DumpClient, DumpRequest, LogPosition } from '../statement/binary-log.ts';
 
-/** Where header and body of an event hold what the server itself wants to know of it. */
+/** Offsets of the event fields that this class reads. */
 const TYPE_AT = 4;
 const END_AT = 13;
 const HEADER_BYTES = 19;
@@ -17,13 +20,13 @@ export class LogReader implements DumpClient {
   readonly #client: DumpClient;
   readonly #request: DumpRequest;
   #wake: (() => void) | undefined;
-  /** Ends the wait for a client that is behind. */
+  /** Aborts a wait for a slow client. */
   #giveUp: (() => void) | undefined;
   #end: 'killed' | 'taken over' | undefined;
   #firstFile: string | undefined;
   #file = '';
   #position = 0;
-  /** When the last event was committed, in seconds since 1970. */
+  /** The commit time of the last event sent, in Unix seconds. */
   seconds = 0;
 
   constructor(client: DumpClient, request: DumpRequest) {
@@ -31,7 +34,7 @@ export class LogReader implements DumpClient {
     this.#request = request;
   }
 
-  /** Until the client is gone, the log has ended, or `stop` was called. Throws SqlError 1236. */
+  /** Streams the log until the client disconnects, the log ends or `stop` is called. Throws SqlError 1236. */
   async read(log: BinaryLog): Promise<void> {
     try {
       await log.dump(this.#request, this);
@@ -41,7 +44,7 @@ export class LogReader implements DumpClient {
     if (this.#end === 'taken over') throw this.#error(TAKEN_OVER);
   }
 
-  /** Once something was sent, the reason comes with the place. */
+  /** Builds error 1236. If events have been sent, the message includes the position. */
   #error(reason: string): SqlError {
     const place = this.#firstFile === undefined ? '' : `; ${this.#place(this.#firstFile)}.`;
     return sqlErrors.sourceFatalErrorReadingBinlog(`${reason}${place}`);
@@ -52,7 +55,7 @@ export class LogReader implements DumpClient {
     return `the first event '${firstFile}' at ${this.#request.position}, the last event read from ${last}, the last byte read from ${last}`;
   }
 
-  /** Somebody killed it, or another client with the same identity has come. */
+  /** Stops the dump, after KILL or because another client with the same identity has connected. */
   stop(reason: 'killed' | 'taken over'): void {
     this.#end ??= reason;
     this.#giveUp?.();
@@ -65,17 +68,17 @@ export class LogReader implements DumpClient {
     return { file: this.#file, position: this.#position };
   }
 
-  /** It has been sent everything that is in the log. */
+  /** Returns whether the client has been sent the whole log. */
   isAtEnd({ written }: BinaryLog): boolean {
     return written.file === this.#file && written.position <= this.#position;
   }
 
-  /** Age of the last event that was sent where there are later ones. */
+  /** Returns the age of the last event sent, or 0 if the client has caught up. */
   secondsBehind(binlog: BinaryLog, nowMs: number): number {
     return this.isAtEnd(binlog) || this.seconds === 0 ? 0 : Math.max(0, Math.floor(nowMs / 1000) - this.seconds);
   }
 
-  /** In the words of MySQL's process list. */
+  /** Returns the process list state, in MySQL's wording. */
   stage(binlog: BinaryLog): string {
     return this.isAtEnd(binlog)
       ? 'Source has sent all binlog to replica; waiting for more updates'
@@ -101,7 +104,7 @@ export class LogReader implements DumpClient {
     });
   }
 
-  /** Nobody waits for a client that `stop` has given up. */
+  /** Sends an event. `stop` ends any wait for the client. */
   send(event: Uint8Array): Promise<void> | undefined {
     this.#follow(Buffer.from(event.buffer, event.byteOffset, event.byteLength));
     const sent = this.#client.send(event);
@@ -118,7 +121,7 @@ export class LogReader implements DumpClient {
       this.#position = event.readUInt32LE(END_AT) || this.#position;
       return;
     }
-    // Before the first file has told of checksums, only those get them who asked for them.
+    // Until the first file's format is known, an event has a checksum only if the client asked for CRC32.
     const { checksum } = this.#request;
     const hasChecksum = this.#firstFile === undefined ? checksum === 'CRC32' : checksum !== undefined;
     const end = event.length - (hasChecksum ? CHECKSUM_BYTES : 0);

@@ -1,6 +1,6 @@
 /**
- * What system variables say of the binary log. Its sets of GTIDs are read from it, its settings are one record for all who
- * write it: they change there first.
+ * The system variables of the binlog. The GTID sets are read from the log. The settings are one KV record shared by all
+ * binlog writers, which is updated before the variables are.
  */
 
 import type { Ts } from '../../base/index.ts';
@@ -23,21 +23,21 @@ import type { BinaryLog, LogPosition } from '../statement/binary-log.ts';
 import { requireVariable } from '../variables/variable-definition.ts';
 import type { ComputedVariable, GlobalVariables } from '../variables/variable-store.ts';
 
-/** Somebody wants to know what the log holds, and has to wait until that is everything committed before. */
+/** Thrown when a statement reads the log's state and must first wait until the log has all earlier commits. */
 export class LogBehind extends Error {
   override readonly name = 'LogBehind';
   readonly ready: Promise<unknown>;
 
   constructor(ready: Promise<unknown>) {
-    super('the binary log is not read yet');
+    super('the binlog has not caught up yet');
     this.ready = ready;
   }
 }
 
-/** Variables whose value waits for the log. */
+/** The variables whose value requires the log to be up to date. */
 export const LOG_SETS: ReadonlySet<string> = new Set(['gtid_executed', 'gtid_purged']);
 
-/** Values that hold as long as the server runs. `directory` ends in a slash. */
+/** Returns the variables that are constant while the server runs. `directory` ends in a slash. */
 export function fixedLogVariables(binlog: BinaryLog | undefined, directory: Datum): [string, Datum][] {
   if (binlog === undefined) return [['log_bin', 0]];
   return [
@@ -55,7 +55,7 @@ export function computedLogVariables(binlog: BinaryLog | undefined): ReadonlyMap
   ]);
 }
 
-/** How the log is written whatever somebody sets. Readers ask for these and go by the answer. */
+/** Settings that are fixed in Shoal. Binlog clients query them and rely on the result. */
 const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
   ['binlog_format', 'ROW'],
   ['binlog_row_value_options', ''],
@@ -64,13 +64,13 @@ const FACTS: ReadonlyMap<string, Datum> = new Map<string, Datum>([
   ['gtid_mode', 'ON'],
 ]);
 
-/** SET has no effect then. */
+/** Returns whether the value conflicts with a fixed setting, in which case SET has no effect. */
 export function contradictsLog(binlog: BinaryLog | undefined, name: string, value: Datum): boolean {
   const fact = binlog === undefined ? undefined : FACTS.get(name);
   return fact !== undefined && fact !== (typeof value === 'string' ? value.toUpperCase() : value);
 }
 
-/** How the record's fields are variables. */
+/** Maps system variables to and from the fields of the settings record. */
 const SETTINGS: Readonly<
   Record<
     string,
@@ -132,9 +132,9 @@ export class LogSettings {
   readonly #storage: Storage;
   readonly #globals: GlobalVariables;
   readonly #binlog: BinaryLog;
-  /** How the log's readers are told of sessions. */
+  /** The interned session settings that are logged with transactions. */
   readonly kinds: SessionKinds;
-  /** Names of the logs beside the cluster's. */
+  /** The names of the side logs. */
   sides: readonly string[] = [];
 
   private constructor(storage: Storage, globals: GlobalVariables, binlog: BinaryLog) {
@@ -150,7 +150,7 @@ export class LogSettings {
     return settings;
   }
 
-  /** Takes over what others have set. */
+  /** Loads settings that other gateways have changed. */
   async refresh(): Promise<void> {
     const record = await this.#storage.getLatest(binlogSettingsKey);
     if (record !== undefined) this.#apply(decodeBinlogSettings(record));
@@ -162,7 +162,7 @@ export class LogSettings {
     for (const [name, { of }] of Object.entries(SETTINGS)) this.#globals.set(requireVariable(name), of(settings));
   }
 
-  /** SET GLOBAL; false for a variable that is none of the log's. Throws 1231 for GTIDs that are none. */
+  /** Handles SET GLOBAL. Returns false if the variable is not a binlog setting. Throws 1231 for an invalid GTID set. */
   async set(name: string, value: Datum): Promise<boolean> {
     if (name === 'gtid_purged') {
       await this.#adopt(String(value ?? ''));
@@ -176,8 +176,8 @@ export class LogSettings {
   }
 
   /**
-   * The transactions that a dump says it holds. Those that the log has already stay what they are, so that a dump can be
-   * loaded where it was made.
+   * Adds a dump's GTIDs to gtid_purged. GTIDs that the log already has are ignored, so that a dump can be loaded into
+   * its own source.
    */
   async #adopt(text: string): Promise<void> {
     const gtids = GtidSet.parse(text.replace(/^\s*\+/, ''));
@@ -190,7 +190,7 @@ export class LogSettings {
     });
   }
 
-  /** New ones begin where the transaction does. */
+  /** Changes the side logs. New ones start at this transaction's start timestamp. */
   async #changeSides(name: string, value: number): Promise<boolean> {
     const { serverUuid: uuid } = this.#binlog;
     let executed = GtidSet.empty;
@@ -208,7 +208,10 @@ export class LogSettings {
     );
   }
 
-  /** False where no log has begun. With the log's end slots are made, which begin there, and dropped. */
+  /**
+   * Updates the settings record, and returns false if no log has started. If `end` is given, slots are created at that
+   * position or dropped to match the settings.
+   */
   async #change(
     change: (settings: BinlogSettings, after: Ts) => BinlogSettings,
     end?: LogPosition,

@@ -1,14 +1,17 @@
-/** The clients that read this server's binary log: who has registered (SHOW REPLICAS), and one reader per identity. */
+/**
+ * Tracks this server's binlog clients: those that have registered (SHOW REPLICAS), and at most one reader per replica
+ * identity.
+ */
 
 import type { ReplicaRegistration } from '../server/session-port.ts';
 import type { LogReader } from './binlog-reader.ts';
 
 export interface RegisteredReplica extends ReplicaRegistration {
-  /** Empty where the client has not said. */
+  /** Empty if the client did not send one. */
   readonly uuid: string;
 }
 
-/** What tells one replica from another: its UUID, or its number where it has none. */
+/** A replica is identified by its UUID or, without one, by its server id. */
 export type ReplicaIdentity = Pick<RegisteredReplica, 'uuid' | 'serverId'>;
 
 export interface Reading extends ReplicaIdentity {
@@ -27,13 +30,16 @@ export class ReplicaList {
     return [...this.#registered.values()];
   }
 
-  /** A replica that lost its connection comes again before the old one is noticed: that one ends. */
+  /**
+   * Registers a reader and stops any older one of the same replica, whose lost connection may not have been noticed
+   * yet.
+   */
   startReading(connectionId: number, reading: Reading): void {
     this.moved(reading);
     this.#reading.set(connectionId, reading);
   }
 
-  /** It reads through another connection, here or at another gateway. */
+  /** Stops the replica's readers, because it has reconnected here or on another gateway. */
   moved(replica: ReplicaIdentity): void {
     for (const other of this.#reading.values()) if (isSame(other, replica)) other.reader.stop('taken over');
   }
@@ -43,14 +49,14 @@ export class ReplicaList {
     return this.#reading;
   }
 
-  /** The connection is closed, or has stopped reading. */
+  /** Removes a connection that has closed or stopped reading. */
   leave(connectionId: number): void {
     this.#registered.delete(connectionId);
     this.#reading.delete(connectionId);
   }
 }
 
-/** Clients without either, as mysqlbinlog, do not disturb each other. */
+/** Clients with neither a UUID nor a server id, such as mysqlbinlog, never count as the same. */
 function isSame(left: ReplicaIdentity, right: ReplicaIdentity): boolean {
   if (left.uuid !== '' || right.uuid !== '') return left.uuid === right.uuid;
   return left.serverId !== 0 && left.serverId === right.serverId;

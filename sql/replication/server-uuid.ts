@@ -1,4 +1,4 @@
-/** @@server_uuid: made once per store and kept in it. */
+/** @@server_uuid, which is generated once and stored in the KV. */
 
 import { keyOf, type Random } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -12,7 +12,7 @@ export async function serverUuid(storage: Storage, random: Random): Promise<stri
   const hex = Buffer.from(random.bytes(16)).toString('hex');
   // Version 4, variant 1 of RFC 9562.
   let uuid = `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20)}`;
-  // whoever starts at the same time may have been first
+  // Another server that is starting at the same time may have stored one first.
   await inTransaction(storage, async (transaction) => {
     const found = await transaction.get(KEY);
     if (found === undefined) transaction.put(KEY, Buffer.from(uuid, 'latin1'));

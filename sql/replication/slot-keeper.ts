@@ -1,4 +1,6 @@
-/** Writes down how far those consumers are that read the binary log through this gateway and have a slot. */
+/**
+ * Periodically persists the positions of the replication slots whose consumers read the binlog through this gateway.
+ */
 
 import { type Env, Rounds } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
@@ -34,7 +36,7 @@ export class SlotKeeper {
   readonly #storage: Storage;
   readonly #binlog: BinaryLog;
   readonly #rounds: Rounds;
-  /** Bytes that each consumer has not read, as of the last round. */
+  /** The number of unread bytes of each slot, as of the last round. */
   behindBytes: ReadonlyMap<string, number> = new Map();
 
   constructor(server: KeeperContext, storage: Storage, binlog: BinaryLog) {
@@ -42,7 +44,7 @@ export class SlotKeeper {
     this.#storage = storage;
     this.#binlog = binlog;
     const { timers } = server.env;
-    // The store is busy, or there is no binlog node: the next round will do.
+    // A round fails if the store is busy or there is no binlog node. The next round retries.
     this.#rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
   }
 
@@ -70,7 +72,7 @@ export class SlotKeeper {
     this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesBehind(slot, files)]));
   }
 
-  /** By account the one that is least far. */
+  /** Returns, for each account, the reader that is furthest behind. */
   #readers(): ReadonlyMap<string, SlotReader> {
     const { processes, replicas } = this.#server;
     const readers = new Map<string, SlotReader>();
@@ -90,7 +92,7 @@ export class SlotKeeper {
     let moved = slot;
     await inTransaction(this.#storage, async (transaction) => {
       const record = await transaction.get(slotKey(name));
-      // Dropped meanwhile.
+      // The slot was dropped meanwhile.
       if (record === undefined) return;
       moved = moveSlot(decodeSlot(record), reader, nowMs);
       transaction.put(slotKey(name), encodeSlot(moved));

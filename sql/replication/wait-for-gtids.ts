@@ -5,10 +5,10 @@ import { type GtidSet, sqlErrors } from '../../engine/index.ts';
 import type { BinaryLog } from '../statement/binary-log.ts';
 import { MAX_WAIT_MS } from '../statement/limits.ts';
 
-/** How often it looks; those who wait for a transaction of this server rarely look twice. */
+/** The polling interval. A wait for this server's own transactions rarely needs a second poll. */
 const LOOK_MS = 20;
 
-/** 0, or 1 when the time is up; no time at all for 0 seconds. Ends early when the statement is killed. */
+/** Returns 0 once the GTIDs are executed, or 1 on timeout or KILL. A timeout of 0 means no limit. */
 export async function waitForGtids(
   { binlog, env }: { readonly binlog: BinaryLog | undefined; readonly env: Env },
   gtids: GtidSet,

@@ -24,9 +24,9 @@ export interface CommandConnection {
   readonly capabilities: number;
   resultCharset(): ResultCharset | undefined;
   changeUser(payload: Buffer): Promise<void>;
-  /** The connection ends with the answer of the running command. */
+  /** Closes the connection after the response to the current command. */
   endAfterAnswer(): void;
-  /** From now on the connection sends events, and throws away what the client says. It ends with the running command. */
+  /** Switches the connection to sending binlog events and discarding input. It closes when the current command ends. */
   streamEvents(): DumpClient;
 }
 
@@ -50,7 +50,10 @@ export class CommandDispatcher {
     this.#statistics = statistics;
   }
 
-  /** Runs one command to its answer. Throws SqlError and MalformedPacketError, which the connection answers. */
+  /**
+   * Runs one command and writes its response. Throws SqlError or MalformedPacketError, which the connection sends as an
+   * error packet.
+   */
   run(payload: Buffer, session: SqlSession): ValueOrPromise<void> {
     switch (payload[0]) {
       case Command.QUERY:
@@ -154,7 +157,7 @@ export class CommandDispatcher {
     );
   }
 
-  /** Definitions that carry a default value, which is NULL as in any server without a frm file. */
+  /** Sends column definitions with a default value field, which is always NULL. */
   #answerFieldList(columns: readonly ResultColumn[]): void {
     const { out } = this.#connection;
     const charset = this.#connection.resultCharset();

@@ -1,9 +1,9 @@
 /**
- * One client connection: greeting, TLS, authentication, then commands one after the other.
+ * One client connection: the greeting, TLS, authentication, and then commands in sequence.
  *
- * Invariants: at most one command runs; packets that arrive meanwhile wait in the splitter (the socket is paused when
- * they are many). All output of the commands found in one chunk goes out in one write. Whatever a client sends, the
- * damage ends with this connection.
+ * At most one command runs at a time. Packets that arrive meanwhile wait in the splitter, and the socket is paused if
+ * they pile up. The output of all commands in one input chunk is sent in one write. Invalid input can affect only this
+ * connection.
  */
 
 import type { Clock, Random, Timers, ValueOrPromise } from '../../base/index.ts';
@@ -58,7 +58,7 @@ export interface ConnectionHost {
   readonly figures: QueryFigures;
   statistics(): string;
   internalError(error: unknown, connectionId: number): void;
-  /** Nothing more is answered on it; it may stay until its client closes it, too. */
+  /** Called after the last response. The socket may stay open until the client closes it too. */
   finished(connection: Connection): void;
   closed(connection: Connection): void;
 }
@@ -84,14 +84,14 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   #waiter: { readonly resolve: (packet: Buffer) => void; readonly reject: (error: Error) => void } | undefined;
   #drainWaiters: (() => void)[] = [];
   #closeAfterResponse = false;
-  /** The server stops: the client has to go when it has no transaction open. */
+  /** The server is shutting down, so the connection closes as soon as it has no open transaction. */
   #isLeaving = false;
-  /** The client reads the binary log, and is not listened to any more. */
+  /** Set while the client reads the binlog. Its input is then ignored. */
   #stream: EventStream | undefined;
-  /** Monotonic milliseconds of the last packet in or the last answer out. */
+  /** The monotonic time of the last packet received or response sent. */
   #lastActivityMs: number;
   #drainSinceMs = 0;
-  /** When the query that runs came in; 0 while there is none. */
+  /** The arrival time of the running query, or 0 if there is none. */
   #queryStartedMs = 0;
 
   constructor(connectionId: number, host: ConnectionHost) {
@@ -112,7 +112,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     );
   }
 
-  /** Answers one error and closes; for a client that is not let in at all. */
+  /** Sends one error and closes, for a client that is refused before the handshake. */
   refuse(transport: Transport, error: SqlError): void {
     this.#transport = transport;
     this.#host.figures.failed(error.errno);
@@ -162,7 +162,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     }
   }
 
-  /** Verifies the account, opens its session in place of a former one, answers OK. Throws SqlError. */
+  /** Authenticates the account, opens its session, replacing any previous one, and sends OK. Throws SqlError. */
   async #logIn(response: HandshakeResponse, nonce: Buffer): Promise<void> {
     const host = clientHost(this.#transport?.remoteAddress ?? '');
     try {
@@ -218,19 +218,19 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     };
   }
 
-  /** Seven bits and no NUL, as clients expect of the nonce. */
+  /** Returns a nonce of 7-bit bytes without NUL, as clients expect. */
   #newNonce(): Buffer {
     const nonce = Buffer.from(this.#host.random.bytes(NONCE_BYTES));
     for (let i = 0; i < nonce.length; i++) nonce[i] = ((nonce[i] as number) % 126) + 1;
     return nonce;
   }
 
-  /** COM_CHANGE_USER: the same exchange as at the start, on a session of its own. */
+  /** COM_CHANGE_USER, which authenticates again and opens a new session. */
   async changeUser(payload: Buffer): Promise<void> {
     const collationId = this.#identity?.collationId ?? 255;
     const response = readChangeUser(payload, this.capabilities, collationId);
     try {
-      // An empty first answer of another plugin makes the authenticator send a fresh nonce.
+      // Naming no plugin forces an authentication switch, so the authenticator sends a fresh nonce.
       await this.#logIn({ ...response, plugin: '' }, this.#newNonce());
     } catch (error) {
       this.#closeAfterResponse = true;
@@ -272,7 +272,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     }
   }
 
-  /** Hands packets on while somebody can take them. */
+  /** Dispatches buffered packets while the connection is idle or an exchange is waiting for one. */
   #pump(): void {
     while (this.#waiter !== undefined || !this.#busy) {
       if (this.#phase === 'closed' || this.#phase === 'closing') return;
@@ -297,14 +297,14 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     }
     if (!this.#busy) this.#flushNow();
     if (this.#isLeaving) this.#leaveWhenFree();
-    // Whoever waits for a packet that is not all here needs the socket, and so do the next commands.
+    // Resume reading if a waiter or the next command needs more input.
     if (this.#paused && (!this.#busy || this.#waiter !== undefined)) {
       this.#paused = false;
       this.#transport?.resume();
     }
   }
 
-  /** Sends what was built and waits for the client's answer. */
+  /** Flushes the output and waits for the client's reply. */
   async #exchange(): Promise<Buffer> {
     this.#flushNow();
     return this.#receive();
@@ -362,7 +362,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
       .catch((error: unknown) => this.#fail(error));
   }
 
-  /** Another query may have come with this one: it starts now. */
+  /** Records the query's latency. A pipelined query that follows is timed from now. */
   #queryDone(): void {
     if (this.#queryStartedMs === 0) return;
     this.#lastActivityMs = this.#host.clock.monotonicMs();
@@ -396,7 +396,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     if (error instanceof SqlError) return error;
     if (error instanceof MalformedPacketError) return sqlErrors.malformedPacket();
     this.#host.internalError(error, this.connectionId);
-    // Thousands of subqueries side by side make a plan as deep.
+    // Thousands of sibling subqueries give a plan of the same depth, which can overflow the stack.
     if (error instanceof RangeError && error.message.includes('call stack')) return nestingTooDeep();
     return sqlErrors.unknownError(error instanceof Error ? error.message : String(error));
   }
@@ -457,7 +457,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     for (const resolve of waiters) resolve();
   }
 
-  // ---- the session's view -------------------------------------------------------------------------------------------
+  // ---- ConnectionControl, used by the session ----
 
   disconnect(): void {
     this.#closeAfterResponse = true;
@@ -473,7 +473,10 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     return this.#transport?.tlsDetails();
   }
 
-  /** One request at a time: the client answers with the file's packets, ended by an empty one. */
+  /**
+   * Requests a file for LOAD DATA LOCAL, one at a time. The client replies with the file's packets and then an empty
+   * one.
+   */
   async *requestLocalFile(name: string): AsyncGenerator<Uint8Array> {
     if ((this.capabilities & Capability.LOCAL_FILES) === 0) throw sqlErrors.clientLocalFilesDisabled();
     this.out.begin();
@@ -489,7 +492,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
         if (!ended) yield packet;
       }
     } finally {
-      // The client sends the file to its end whatever we think of it.
+      // The client always sends the whole file, so the rest must be drained.
       while (!ended && !this.#isEnding()) ended = (await this.#receive()).length === 0;
     }
   }
@@ -498,16 +501,16 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     return this.#phase === 'closed' || this.#closeAfterResponse;
   }
 
-  // ---- the end ------------------------------------------------------------------------------------------------------
+  // ---- closing ----
 
-  /** Lets the client finish its transaction, and then tells it to go elsewhere. */
+  /** Starts a graceful close. The client may finish its transaction, and then gets a shutdown error. */
   leave(): void {
     this.#isLeaving = true;
     if (this.#stream !== undefined) this.destroy();
     else this.#leaveWhenFree();
   }
 
-  /** What it is about to send counts as begun. */
+  /** Closes if the connection is idle. A command that has partly arrived counts as started. */
   #leaveWhenFree(): void {
     if (this.#busy || this.#phase !== 'command' || this.#splitter.bufferedBytes > 0) return;
     if ((this.statusFlags() & Status.IN_TRANS) !== 0) return;
@@ -543,7 +546,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#finish();
   }
 
-  /** Answers the error and closes. */
+  /** Sends the error and closes. */
   #fail(error: unknown, at?: SplitResult): void {
     if (this.#phase === 'closed' || this.#phase === 'closing') {
       this.#busy = false;
@@ -555,7 +558,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
     this.#finish();
   }
 
-  /** Sends what is built, then closes. */
+  /** Flushes the output, then closes. */
   #finish(): void {
     if (this.#phase === 'closed') return;
     this.#phase = 'closing';
@@ -594,7 +597,7 @@ export class Connection implements TransportListener, ResponseOutput, Connection
   }
 }
 
-/** MySQL names the loopback 'localhost'; IPv4 in IPv6 clothes is IPv4. */
+/** Returns the client's host name. Loopback is 'localhost', as in MySQL, and an IPv4-mapped address is plain IPv4. */
 function clientHost(address: string): string {
   const plain = address.startsWith('::ffff:') ? address.slice(7) : address;
   return plain === '127.0.0.1' || plain === '::1' ? 'localhost' : plain;

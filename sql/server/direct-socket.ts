@@ -1,6 +1,6 @@
 /**
- * Small requests and answers past Node's streams, which cost more than a point select does: a buffer of 64 KB for each read,
- * a request object for each write. Where a socket is not made as expected, its stream is used.
+ * Reads and writes small packets without Node's streams, whose overhead exceeds the cost of a point select: a 64 KB
+ * buffer per read and a request object per write. If a socket's internals are not as expected, the stream is used.
  */
 
 import { writeSync } from 'node:fs';
@@ -13,7 +13,7 @@ interface Handle {
   useUserBuffer?(buffer: Uint8Array): void;
 }
 
-/** Of all sockets: what is read is copied out before anything else happens. */
+/** One read buffer for all sockets. Its contents are copied out immediately. */
 const received = Buffer.allocUnsafeSlow(64 << 10);
 
 function handleOf(socket: Socket): Handle | undefined {
@@ -21,8 +21,8 @@ function handleOf(socket: Socket): Handle | undefined {
 }
 
 /**
- * What the option `onread` does, which sockets that a server has accepted cannot be given. Without effect where it cannot be
- * done: then `data` events come.
+ * Emulates the `onread` option, which cannot be set on accepted sockets. If that is not possible, it does nothing and
+ * `data` events are used.
  */
 export function readDirectly(socket: Socket, onData: (chunk: Buffer) => void): void {
   const handle = handleOf(socket);
@@ -39,7 +39,10 @@ export function readDirectly(socket: Socket, onData: (chunk: Buffer) => void): v
   handle.useUserBuffer(received);
 }
 
-/** Answers how many of the first `length` bytes the operating system took. What keeps it from taking them the stream finds out. */
+/**
+ * Writes synchronously and returns how many of the first `length` bytes the OS accepted. Errors are left for the stream
+ * to report.
+ */
 export function writeDirectly(socket: Socket, bytes: Uint8Array, length: number): number {
   const fd = handleOf(socket)?.fd ?? -1;
   if (fd < 0 || !socket.writable || socket.writableLength > 0) return 0;

@@ -1,6 +1,6 @@
 /**
- * A connection that reads the binary log: one packet per event, until the log or the client ends it. Events that come
- * within one turn go out together.
+ * Sends binlog events to a client, one packet per event, until the log ends or the client disconnects. Events from one
+ * event-loop iteration are written together.
  */
 
 import { isPromise, type Timers, type ValueOrPromise } from '../../base/index.ts';
@@ -11,7 +11,7 @@ import type { PacketBuffer } from './wire/packet-buffer.ts';
 /** What the stream needs of its connection. */
 export interface EventOutput {
   readonly out: PacketBuffer;
-  /** A promise while the client has too much to read. Throws once it is gone. */
+  /** Returns a promise while the client is applying backpressure. Throws once the client has disconnected. */
   flush(): ValueOrPromise<void>;
 }
 
@@ -21,9 +21,9 @@ export class EventStream implements DumpClient {
   #wake: (() => void) | undefined;
   #isGone = false;
   #isFlushDue = false;
-  /** More comes than fits one write: room for the next one is made at once. */
+  /** The last write was full, so the next one starts with a large buffer. */
   #isBusy = false;
-  /** Resolves when the client has read what it was sent. */
+  /** Resolves when the client has drained the output. */
   #behind: Promise<void> | undefined;
 
   constructor(output: EventOutput, timers: Pick<Timers, 'nextTurn'>) {
@@ -60,7 +60,7 @@ export class EventStream implements DumpClient {
     return this.#behind;
   }
 
-  /** Somebody who is gone is not told of errors, and the sender finds out by `isGone`. */
+  /** A write error only ends the stream. The sender detects that through `isGone`. */
   #flush(): void {
     if (this.#isGone) return;
     try {
@@ -77,7 +77,7 @@ export class EventStream implements DumpClient {
     }
   }
 
-  /** The client is gone. */
+  /** Called when the client has disconnected. */
   end(): void {
     if (this.#isGone) return;
     this.#isGone = true;

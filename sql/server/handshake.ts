@@ -60,11 +60,15 @@ export function isSslRequest(payload: Buffer): boolean {
   return payload.length === SSL_REQUEST_BYTES && (payload.readUInt32LE(0) & Capability.SSL) !== 0;
 }
 
-/** `offered` are the server's capabilities: what the client claims beyond them does not count. Throws MalformedPacketError. */
+/**
+ * Parses the handshake response. Client capabilities that are not in `offered` are ignored. Throws
+ * MalformedPacketError.
+ */
 export function readHandshakeResponse(payload: Buffer, offered: number): HandshakeResponse {
   const reader = new PayloadReader(payload);
   const claimed = reader.u32();
-  if ((claimed & Capability.PROTOCOL_41) === 0) throw new MalformedPacketError('a client from before MySQL 4.1');
+  if ((claimed & Capability.PROTOCOL_41) === 0)
+    throw new MalformedPacketError('clients older than MySQL 4.1 are not supported');
   const capabilities = claimed & offered;
   reader.skip(4);
   const collationId = reader.u8();
@@ -105,13 +109,13 @@ export function readChangeUser(payload: Buffer, capabilities: number, collationI
   };
 }
 
-/** Throws 1231 for a character set that no client may speak. */
+/** Throws 1231 for a character set that is not allowed as the client character set. */
 export function checkClientCharset(collationId: number): void {
   const name = findCollation(collationId)?.charset;
   if (name !== undefined && !mayClientSpeak(name)) throw sqlErrors.wrongValueForVariable('character_set_client', name);
 }
 
-/** The character set that names come in. */
+/** Returns the character set of the user and database names. */
 function charsetOf(collationId: number): Charset {
   const name = findCollation(collationId)?.charset ?? 'utf8mb4';
   return defined(findCharset(mayClientSpeak(name) ? name : 'utf8mb4'), 'every collation has a character set');

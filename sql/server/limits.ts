@@ -1,12 +1,12 @@
-/** Limits of the wire server: every buffer and wait has one, with what happens when it is reached. */
+/** The limits of the MySQL protocol server, and what happens when each is reached. */
 
-/** Bytes of one packet frame on the wire; a payload that long continues in the next frame. */
+/** The maximum payload of one frame. A payload of this length continues in the next frame. */
 export const MAX_FRAME_PAYLOAD = 0xff_ffff;
 
-/** Packets before authentication; longer ones end the connection with 1153. */
+/** The maximum packet size before authentication. A longer packet closes the connection with 1153. */
 export const MAX_HANDSHAKE_PACKET_BYTES = 64 * 1024;
 
-/** Largest value of max_allowed_packet; a stream of frames beyond it is cut off without an answer. */
+/** The largest value of max_allowed_packet. A longer packet closes the connection without a response. */
 export const MAX_PACKET_BYTES = 1024 * 1024 * 1024;
 
 /** Unread input kept while a command runs; beyond it the socket is paused. */
@@ -15,32 +15,35 @@ export const MAX_BUFFERED_INPUT_BYTES = 1024 * 1024;
 /** A response is handed to the socket once it holds this many bytes, or when it is complete. */
 export const FLUSH_BYTES = 64 * 1024;
 
-/** The same for a client that reads the binary log. */
+/** The flush threshold for a binlog client. */
 export const STREAM_FLUSH_BYTES = 256 * 1024;
 
-/** Bytes waiting in the socket above which `rows` makes the session wait for the client. */
+/** When more than this is queued in the socket, `rows` applies backpressure to the session. */
 export const MAX_QUEUED_OUTPUT_BYTES = 1024 * 1024;
 
 /** Output buffers kept for reuse, and their size. */
 export const POOLED_BUFFERS = 256;
 export const POOLED_BUFFER_BYTES = 16 * 1024;
 
-/** The same for clients that read the binary log: room for one write and the event that goes beyond it. */
+/** The buffer pool for binlog clients. A buffer holds one write plus the event that overflows it. */
 export const POOLED_STREAM_BUFFERS = 32;
 export const STREAM_BUFFER_BYTES = STREAM_FLUSH_BYTES + 32 * 1024;
 
-/** Connection attributes of a handshake; longer ones are malformed. */
+/** The maximum size of a handshake's connection attributes. Longer ones make the packet malformed. */
 export const MAX_CONNECTION_ATTRIBUTES_BYTES = 64 * 1024;
 
-/** What a replica says of itself when it registers: MySQL's limits, 1105 beyond. */
+/** MySQL's limits on the fields of a replica registration. Longer ones raise 1105. */
 export const MAX_REPLICA_HOST_BYTES = 256;
 export const MAX_REPLICA_PASSWORD_BYTES = 33;
 
-/** Of a binary log's file; the rest of a longer name is ignored. */
+/** The maximum length of a binlog file name. The rest of a longer name is ignored. */
 export const MAX_FILE_NAME_BYTES = 512;
 
-/** Accounts whose verified password digest is remembered for caching_sha2_password's fast path. */
+/** The size of the digest cache for caching_sha2_password's fast path. */
 export const MAX_CACHED_DIGESTS = 10_000;
 
-/** Prepared statements of one connection, 1461 beyond; the default of max_prepared_stmt_count. */
+/**
+ * The maximum number of prepared statements per connection, which is the default of max_prepared_stmt_count. More raise
+ * 1461.
+ */
 export const MAX_STATEMENTS_PER_CONNECTION = 16_382;

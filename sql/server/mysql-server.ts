@@ -1,4 +1,7 @@
-/** The listener: accepts sockets, makes connections of them, watches their timeouts, closes them all at the end. */
+/**
+ * The MySQL protocol listener. It accepts sockets, creates their connections, enforces timeouts, and closes them at
+ * shutdown.
+ */
 
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
@@ -15,7 +18,7 @@ import { type TlsContext, Transport } from './transport.ts';
 import { Capability } from './wire/constants.ts';
 
 const TIMEOUT_CHECK_MS = 1000;
-/** Connections that wait to be accepted; the system may allow fewer. One that finds no place tries again after seconds. */
+/** The listen backlog, which the OS may cap. A client that overflows it retries only after seconds. */
 const BACKLOG = 4096;
 const MAX_CONNECTION_ID = 0xffff_ffff;
 
@@ -57,7 +60,7 @@ export class MySqlServer {
   #accepted = 0;
   #closing = false;
   #closed: Promise<void> | undefined;
-  /** Clients that a stopping server waits for. */
+  /** The connections that a draining server is waiting for. */
   readonly #leaving = new Set<Connection>();
   #allLeft: () => void = () => undefined;
   readonly #startedMs: number;
@@ -93,13 +96,13 @@ export class MySqlServer {
       },
     };
     this.#server = createServer({ noDelay: true }, (socket) => {
-      // libuv accepts one client in a turn, and thousands may wait.
+      // libuv accepts one client per event-loop iteration, and thousands may be waiting.
       env.timers.scheduler.skipNextSlice();
       this.accept(socket);
     });
   }
 
-  /** Rejects with Node's error (EADDRINUSE …) when the address cannot be had. */
+  /** Rejects with Node's error, such as EADDRINUSE, if the address cannot be bound. */
   async listen(): Promise<Address> {
     const { host, port } = this.#options;
     await new Promise<void>((resolve, reject) => {
@@ -114,7 +117,7 @@ export class MySqlServer {
     return { host, port: typeof address === 'object' && address !== null ? address.port : port };
   }
 
-  /** Ends idle connections as wait_timeout says; part of `listen`. */
+  /** Starts enforcing timeouts such as wait_timeout. `listen` calls it. */
   watchTimeouts(): void {
     this.#checks.start();
   }
@@ -123,7 +126,7 @@ export class MySqlServer {
     return this.#connections.size;
   }
 
-  /** What the process can hold, or less where max_connections says so. */
+  /** The smaller of max_connections and the process's own limit. */
   get connectionLimit(): number {
     const { maxConnections = Number.POSITIVE_INFINITY } = this.#host.sessions;
     return Math.min(maxConnections, this.#options.maxConnections);
@@ -134,7 +137,7 @@ export class MySqlServer {
     return this.#accepted;
   }
 
-  /** Ends a connection without an answer, as a broken network does; false when there is none. */
+  /** Drops a connection without a response, like a network failure. Returns false if it does not exist. */
   cut(connectionId: number): boolean {
     const connection = [...this.#connections].find((open) => open.connectionId === connectionId);
     connection?.destroy();
@@ -142,8 +145,8 @@ export class MySqlServer {
   }
 
   /**
-   * Takes no new connections, and ends those there are between their transactions. Resolves when no client is left, or
-   * after `limitMs`.
+   * Stops accepting connections, and closes existing ones between transactions. Resolves when none is left, or after
+   * `limitMs`.
    */
   async drain(limitMs: number): Promise<void> {
     void this.#stopListening();
@@ -174,7 +177,7 @@ export class MySqlServer {
     return this.#closed;
   }
 
-  /** Serves a client on a stream that somebody else listened for, or that never leaves this process. */
+  /** Serves a client on a stream, which may come from another listener or from this process. */
   accept(socket: Duplex): void {
     const connection = new Connection(this.newConnectionId(), this.#host);
     const transport = new Transport(socket, connection);
@@ -191,7 +194,7 @@ export class MySqlServer {
     connection.start(transport);
   }
 
-  /** For a client of any kind: no two of them have the same. */
+  /** Allocates a unique connection id for a client of any protocol. */
   newConnectionId(): number {
     const unique = this.#host.sessions.newConnectionId;
     if (unique !== undefined) return unique();
@@ -221,7 +224,7 @@ function secureContextOf(
     contexts.set(versions.join(), context);
     return context;
   };
-  // Credentials that are at hand are validated now.
+  // Credentials that are given directly are validated now.
   if (typeof tls !== 'function') make(tls, TLS_VERSIONS);
   return (versions) =>
     contexts.get(versions.join()) ??
@@ -237,7 +240,7 @@ function makeSecureContext(
     cert: certificate,
     minVersion: versions[0],
     maxVersion: versions.at(-1),
-    // Without a name OpenSSL refuses to resume a session in which a certificate was asked for.
+    // Without a session id context, OpenSSL refuses to resume a session in which a client certificate was requested.
     ...(authority === undefined ? {} : { ca: authority, sessionIdContext: 'shoal' }),
   });
   return { secureContext, requestCert: authority !== undefined };

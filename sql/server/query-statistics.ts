@@ -1,19 +1,19 @@
 /**
- * What the queries of all clients took, and which errors they were answered. Counting is a few additions per query; whoever
- * wants to know reads the figures now and then.
+ * The query latency histogram and error counts of all clients. Recording a query costs a few additions, and the metrics
+ * are read periodically.
  */
 
-/** Upper ends of the classes of durations. */
+/** The upper bounds of the histogram buckets. */
 const BOUNDS_MS: readonly number[] = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000,
 ];
 
 export class QueryFigures {
   static readonly boundsSeconds: readonly number[] = BOUNDS_MS.map((bound) => bound / 1000);
-  /** Queries per class; the last takes what is longer than every bound. */
+  /** The number of queries per bucket. The last bucket counts those above every bound. */
   readonly counts = new Float64Array(BOUNDS_MS.length + 1);
   totalMs = 0;
-  /** By MySQL's number. */
+  /** Counts by MySQL error number. */
   readonly errors = new Map<number, number>();
 
   answered(tookMs: number): void {

@@ -1,11 +1,14 @@
-/** A self-made certificate, as MySQL makes one at its first start: TLS works at once, identity is nobody's promise. */
+/**
+ * Generates a self-signed certificate, as MySQL does at its first start. It enables TLS but does not prove the server's
+ * identity.
+ */
 
 import type { TlsCredentials } from './server-options.ts';
 
 const TEN_YEARS_DAYS = 3650;
 const DAY_MS = 86_400_000;
 
-/** With a key on the curve P-256, which is made in no time. The caller keeps it for later starts. */
+/** Uses a P-256 key, which is fast to generate. The caller stores the result for later starts. */
 export async function makeServerCertificate(nowMs?: number): Promise<TlsCredentials> {
   // Loading the certificate library takes 0.1 s, which only the first start should pay.
   const { generate } = await import('selfsigned');

@@ -1,10 +1,10 @@
-/** What the composer of a server decides: limits, certificates, where events go. */
+/** The options of the MySQL protocol server: address, limits, certificates and callbacks. */
 
 export interface TlsCredentials {
   /** PEM. */
   readonly key: string;
   readonly certificate: string;
-  /** PEM of the authority that signs client certificates, where they are asked for. */
+  /** The PEM of the CA that signs client certificates. If it is set, clients are asked for one. */
   readonly authority?: string | undefined;
 }
 
@@ -14,21 +14,23 @@ export interface MySqlServerOptions {
   readonly port: number;
   /** Follows `8.0.44-Shoal-` in the version string. */
   readonly version: string;
-  /** What the process can hold; `SessionFactory.maxConnections` may be less. */
+  /** The process's own connection limit. `SessionFactory.maxConnections` may be lower. */
   readonly maxConnections: number;
   readonly connectTimeoutMs: number;
-  /** Absent: no TLS is offered. A function is asked by every client that wants it, until it resolves. */
+  /** If absent, TLS is not offered. A function is called for each client that requests TLS, until a call succeeds. */
   readonly tls?: TlsCredentials | (() => Promise<TlsCredentials>) | undefined;
   /**
-   * PEM of the RSA key that passwords are encrypted for without TLS; asked for when the first such client comes. Default: the
-   * TLS key if it is one, else a new one.
+   * Returns the PEM of the RSA key that encrypts passwords without TLS. It is called on first use. The default is the
+   * TLS key if that is RSA, and otherwise a new key.
    */
   readonly passwordKey?: (() => Promise<string>) | undefined;
-  /** An error that is no SqlError reached the top of a command: a defect. The client is answered 1105. */
+  /**
+   * Called when a command throws something other than a SqlError, which indicates a bug. The client gets error 1105.
+   */
   readonly onInternalError?: ((error: unknown, connectionId: number) => void) | undefined;
 }
 
-/** The version string of the greeting and of VERSION(): consumers decide by it what they may send. */
+/** Returns the version string for the greeting and VERSION(). Clients use it to decide which features to use. */
 export function serverVersion(version: string): string {
   return `8.0.44-Shoal-${version}`;
 }

@@ -1,6 +1,6 @@
 /**
- * The seam between the wire protocol (`sql/server`) and the SQL session (`sql/session`): the server decodes packets and
- * calls a `SqlSession`; the session answers through a `ResultWriter`, which writes the text or the binary protocol.
+ * The interface between the wire protocol (`sql/server`) and the SQL session (`sql/session`). The server decodes
+ * packets and calls a `SqlSession`, which responds through a `ResultWriter` for the text or the binary protocol.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -10,20 +10,23 @@ import type { DumpClient } from '../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
 import type { TlsVersion } from './tls-versions.ts';
 
-/** Rows of a result as packets, made elsewhere; `columns` is empty. Whoever sends them sets their sequence ids. */
+/** Result rows that are already encoded as packets, so `columns` is empty. The sender sets their sequence ids. */
 export interface EncodedRows extends Batch {
   readonly packets: Uint8Array;
 }
 
-/** Calls come as: ok | columns rows* end. Several results may follow each other (multi-statements). */
+/**
+ * Receives results. Each is either `ok`, or `columns`, any number of `rows`, and `end`. A multi-statement query gives
+ * several.
+ */
 export interface ResultWriter {
   ok(result: OkResult, moreResults: boolean): void;
   /** `columns` is kept by reference; the same array again means the encoded definitions can be reused. */
   columns(columns: readonly ResultColumn[], moreResults: boolean): void;
-  /** A promise means the client reads slowly: wait for it before the next call. */
+  /** Returns a promise under backpressure. The caller must await it before the next call. */
   rows(batch: Batch): ValueOrPromise<void>;
   end(warnings: number, moreResults: boolean): void;
-  /** In which protocol `rows` takes `EncodedRows`, too; absent where it takes values only. */
+  /** The protocol in which `rows` also accepts `EncodedRows`. If absent, it accepts only values. */
   readonly rowFormat?: RowFormat | undefined;
 }
 
@@ -31,9 +34,9 @@ export type RowFormat = 'text' | 'binary';
 
 export interface PreparedStatementInfo {
   readonly statementId: number;
-  /** One per `?`, with its type where the statement tells it. */
+  /** One entry per `?`, with its type if that can be inferred. */
   readonly parameterTypes: readonly (FieldType | undefined)[];
-  /** Empty when the statement answers no rows. */
+  /** Empty if the statement returns no rows. */
   readonly columns: readonly ResultColumn[];
   readonly warnings: number;
 }
@@ -42,7 +45,7 @@ export interface PreparedStatementInfo {
 export interface BoundParameter {
   readonly value: Datum;
   readonly type: FieldType;
-  /** Takes the value of an OUT parameter: that of EXECUTE … USING. */
+  /** Receives the value of an OUT parameter, for EXECUTE … USING. */
   readonly store?: ((value: TypedValue) => void) | undefined;
 }
 
@@ -51,10 +54,10 @@ export type SessionStateChange =
   /** A new current database. */
   | { readonly kind: 'schema'; readonly name: string }
   | { readonly kind: 'variable'; readonly name: string; readonly value: string }
-  /** Something of the session is no longer what it was at its start. */
+  /** Some session state differs from its initial value. */
   | { readonly kind: 'state' };
 
-/** COM_REGISTER_SLAVE: what a replica wants others to know of it. */
+/** The information that a replica reports with COM_REGISTER_SLAVE. */
 export interface ReplicaRegistration {
   readonly serverId: number;
   readonly host: string;
@@ -67,9 +70,9 @@ export interface DumpCommand {
   /** May be empty. */
   readonly file: string;
   readonly position: number;
-  /** What the client has already; undefined where it goes by position. */
+  /** The GTIDs that the client already has. Undefined if it reads by position. */
   readonly gtids: GtidSet | undefined;
-  /** At the end of the log it waits for more. */
+  /** Whether to wait for new events at the end of the log. */
   readonly waits: boolean;
 }
 
@@ -93,21 +96,24 @@ export interface SqlSession {
   /** The value of a session variable that the protocol itself needs (character_set_results, max_allowed_packet, net_write_timeout …). */
   protocolVariable(name: string): Datum;
   /**
-   * The collation that text columns of results are described with, undefined for the default of character_set_results:
-   * the handshake names one, and it holds until the session sets its character set anew.
+   * Returns the collation with which string result columns are described, or undefined for the default of
+   * character_set_results. The handshake sets it, and it applies until the session changes its character set.
    */
   resultCollationId(): number | undefined;
-  /** Room for rows that outlive the statement that answered them; closed with the session at the latest. */
+  /** Returns a spillable buffer for rows that outlive their statement. It is closed with the session at the latest. */
   holdRows(types: readonly FieldType[]): HeldRows;
   /** Changes since the last call, for clients with CLIENT_SESSION_TRACK; undefined when there are none. */
   takeStateChanges(): readonly SessionStateChange[] | undefined;
   /** Throws SqlError 1045 without the privilege. */
   registerReplica(replica: ReplicaRegistration): void;
-  /** Throws SqlError 1227 without the privilege, before anything is asked of `open`, which ends the connection's life as a client of statements. */
+  /**
+   * Streams the binlog. Throws SqlError 1227 without the privilege, before calling `open`. After `open`, the connection
+   * accepts no more statements.
+   */
   dumpLog(command: DumpCommand, open: () => DumpClient): Promise<void>;
-  /** Ends the running statement, as its client is gone. */
+  /** Aborts the running statement because the client has disconnected. */
   interrupt(): void;
-  /** KILL from outside: with `query` the session goes on. */
+  /** Handles KILL from another session. With `query`, this session survives. */
   kill(target: 'connection' | 'query'): void;
   close(): ValueOrPromise<void>;
 }
@@ -126,23 +132,23 @@ export interface ConnectionIdentity {
   readonly capabilities: number;
 }
 
-/** Somebody who was not let in. */
+/** A failed login attempt. */
 export type RefusedLogin = Pick<
   ConnectionIdentity,
   'user' | 'host' | 'connectionId' | 'database' | 'tls' | 'attributes'
 >;
 
-/** The session layer's entrance, implemented by `sql/session` and called by the server for each connection. */
+/** Creates sessions. It is implemented by `sql/session` and called by the server for each connection. */
 export interface SessionFactory {
-  /** Ids that no connection of another server has; undefined where connections are numbered through. */
+  /** Allocates connection ids that are unique across servers. If undefined, connections are numbered sequentially. */
   readonly newConnectionId?: (() => number) | undefined;
-  /** Clients at a time, as it is now; beyond it they are refused before they log in. */
+  /** The current connection limit. Clients beyond it are refused before login. */
   readonly maxConnections?: number;
-  /** require_secure_transport, as it is now. */
+  /** The current value of require_secure_transport. */
   readonly requiresSecureTransport?: boolean;
-  /** tls_version, as it is now. Absent: all versions. */
+  /** The current value of tls_version. If absent, all versions are allowed. */
   readonly tlsVersions?: readonly TlsVersion[];
-  /** For the logs. */
+  /** Reports a failed login to the logs. */
   refused?(login: RefusedLogin, error: SqlError): void;
   findAccount(user: string, host: string): ValueOrPromise<AccountCredentials | undefined>;
   /** Throws SqlError (1049 unknown database, 1040 too many connections …). */

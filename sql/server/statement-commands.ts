@@ -19,14 +19,14 @@ interface Statement {
   types: ParameterTypes | undefined;
   longData: Map<number, Buffer[]> | undefined;
   longDataBytes: number;
-  /** What is wrong with the long data; reported by the next execution, as the command itself has no answer. */
+  /** An error in the long data. The next execution reports it, because COM_STMT_SEND_LONG_DATA has no response. */
   longDataError: SqlError | undefined;
   cursor: Cursor | undefined;
 }
 
 const CURSOR_READ_ONLY = 0x01;
 
-/** Where MySQL looks for a command's statement and parameters; its messages name the place. */
+/** The name of the MySQL function that appears in these error messages. */
 const PRECHECK = 'mysql_stmt_precheck';
 
 export class StatementCommands {
@@ -119,7 +119,7 @@ export class StatementCommands {
 
   #openCursor(statement: Statement, cursorWriter: CursorWriter): void {
     if (cursorWriter.resultColumns === undefined) {
-      this.#writer.ok(defined(cursorWriter.okResult, 'an execution answers rows or OK'), false);
+      this.#writer.ok(defined(cursorWriter.okResult, 'the execution returned neither rows nor OK'), false);
       return;
     }
     statement.cursor = cursorWriter.finish();
@@ -160,7 +160,7 @@ export class StatementCommands {
     );
   }
 
-  /** Has no answer, so what is wrong with it shows when the statement is executed. */
+  /** This command has no response, so its errors are reported when the statement is executed. */
   sendLongData(payload: Buffer, session: SqlSession): void {
     const reader = new PayloadReader(payload, 1);
     const statement = this.#statements.get(reader.u32());

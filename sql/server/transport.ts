@@ -1,6 +1,6 @@
 /**
- * One client's byte stream: a socket of Node, plain or TLS, or a stream within this process. Output that the operating
- * system took at once leaves the caller's buffer free for reuse; otherwise the stream keeps it.
+ * One client's byte stream: a plain or TLS socket, or an in-process stream. If the OS accepts a write at once, the
+ * caller can reuse its buffer. Otherwise the stream retains it.
  */
 
 import { Socket } from 'node:net';
@@ -11,16 +11,16 @@ import { readDirectly, writeDirectly } from './direct-socket.ts';
 
 export interface TlsContext {
   readonly secureContext: SecureContext;
-  /** Clients are asked for a certificate; they need not have one. */
+  /** Clients are asked for a certificate, but need not present one. */
   readonly requestCert: boolean;
 }
 
-/** Node sets `authorized` only on the sockets of its own TLS server, by asking this. */
+/** Node sets `authorized` only on the sockets of its own TLS server, using this internal method. */
 interface VerifiedSocket {
   readonly ssl: { verifyError(): Error | null };
 }
 
-/** As OpenSSL writes names in one line, and MySQL's users do behind REQUIRE. */
+/** Formats a name in OpenSSL's one-line form, which REQUIRE SUBJECT and REQUIRE ISSUER use. */
 function oneLine(name: string | undefined): string {
   return (name ?? '').replace(/^|\n/g, '/').replace(/\\([,+"\\<>;# ])/g, '$1');
 }
@@ -32,13 +32,13 @@ export interface TransportListener {
   onClose(): void;
 }
 
-/** Where a stream comes from that never left this process. */
+/** The address reported for an in-process stream. */
 const LOOPBACK = '127.0.0.1';
 
 export class Transport {
   readonly remoteAddress: string;
   #socket: Duplex;
-  /** The same, while it is a socket of the operating system that carries the bytes as they are. */
+  /** The same socket, while it is an unencrypted OS socket. */
   #plain: Socket | undefined;
   readonly #listener: TransportListener;
   #closed = false;
@@ -77,7 +77,7 @@ export class Transport {
     return { version: this.#socket.getProtocol() ?? '', cipher: this.#socket.getCipher()?.name ?? '' };
   }
 
-  /** Undefined unless the client has shown one that the authority has signed, and that holds today. */
+  /** Returns the client's certificate if it is signed by the CA and currently valid. */
   clientCertificate(): ClientCertificate | undefined {
     const socket = this.#socket;
     if (!(socket instanceof TLSSocket) || !this.#asksForCertificate) return undefined;
@@ -95,7 +95,10 @@ export class Transport {
     return this.#closed;
   }
 
-  /** True when the first `length` bytes are gone and their buffer may be reused; false when the socket still refers to them. */
+  /**
+   * Writes the first `length` bytes. Returns true if the buffer may be reused, and false if the socket still references
+   * it.
+   */
   write(bytes: Uint8Array, length = bytes.length): boolean {
     if (this.#closed) return true;
     const taken = this.#plain === undefined ? 0 : writeDirectly(this.#plain, bytes, length);
@@ -104,7 +107,7 @@ export class Transport {
     return this.#socket.writableLength === 0;
   }
 
-  /** The same; where it answers false, `gone` is called when the socket does not refer to the bytes any more. */
+  /** Like `write`. If it returns false, `gone` is called once the socket has released the bytes. */
   writeLarge(bytes: Uint8Array, gone: () => void): boolean {
     if (this.#closed) return true;
     let isKept = false;
@@ -156,7 +159,7 @@ export class Transport {
   #attach(socket: Duplex): void {
     socket.on('data', (chunk: Buffer) => this.#listener.onData(chunk));
     socket.on('drain', () => this.#listener.onDrain());
-    // The error itself is the client's; 'close' follows.
+    // The error concerns only this client. A 'close' event follows.
     socket.on('error', () => socket.destroy());
     socket.on('end', () => this.end());
   }

@@ -1,11 +1,14 @@
-/** What an account asks of a client beside its password, whichever way that came. */
+/**
+ * The login checks other than the password, for every authentication method: account locks, TLS requirements and
+ * password expiry.
+ */
 
 import { sqlErrors } from '../../../engine/index.ts';
 import type { AccountCredentials } from '../../privilege/account-store.ts';
 import type { SessionFactory } from '../session-port.ts';
 import type { AuthenticationVerdict } from './authenticator.ts';
 
-/** Of a client whose certificate the server's authority has signed; names as `/C=SE/CN=app`. */
+/** A client certificate signed by the server's CA. Names have the form `/C=SE/CN=app`. */
 export interface ClientCertificate {
   readonly subject: string;
   readonly issuer: string;
@@ -17,7 +20,7 @@ export interface LoginAttempt extends AuthenticationVerdict {
   readonly host: string;
   readonly tls: boolean;
   readonly certificate?: ClientCertificate | undefined;
-  /** It can go on with a session that does nothing but set another password. */
+  /** The client can use a restricted session that only allows changing the password. */
   readonly handlesExpiredPassword?: boolean;
 }
 

@@ -1,8 +1,9 @@
 /**
- * Verifies that a client is the account it names. One instance per server: it holds the RSA key that passwords are sent
- * under without TLS, and the digests that make caching_sha2_password's fast path possible.
+ * Authenticates clients. There is one instance per server. It holds the RSA key that encrypts passwords without TLS,
+ * and the digest cache for caching_sha2_password's fast path.
  *
- * An unknown account goes through the same exchange as a known one, so that the wire does not tell which names exist.
+ * An unknown account goes through the same exchange as a known one, so that the protocol does not reveal which accounts
+ * exist.
  */
 
 import {
@@ -28,9 +29,9 @@ export const DEFAULT_PLUGIN: AuthenticationPlugin = 'caching_sha2_password';
 /** The connection during authentication. */
 export interface AuthenticationExchange {
   readonly tls: boolean;
-  /** The plugin the client spoke first; undefined for clients before CLIENT_PLUGIN_AUTH. */
+  /** The plugin that the client used first. Undefined for clients without CLIENT_PLUGIN_AUTH. */
   readonly clientPlugin: string | undefined;
-  /** The 20 bytes sent in the greeting, and the client's answer to them. */
+  /** The 20 bytes sent in the greeting. `response` is the client's reply to them. */
   readonly nonce: Buffer;
   readonly response: Buffer;
   newNonce(): Buffer;
@@ -54,13 +55,13 @@ const SWITCH_REQUEST = 0xfe;
 
 const generateKeys = promisify(generateKeyPair);
 
-/** RSA 2048, PEM: what passwords are encrypted for where there is no TLS. */
+/** Generates the RSA 2048 key, as PEM, with which clients encrypt passwords without TLS. */
 export async function makePasswordKey(): Promise<string> {
   const { privateKey } = await generateKeys('rsa', { modulusLength: 2048 });
   return privateKey.export({ type: 'pkcs8', format: 'pem' }).toString();
 }
 
-/** The authentication strings of all passwords that let a client in. */
+/** Returns the authentication strings of the account's primary and secondary passwords. */
 export function storedPasswords(account: AccountCredentials): readonly Uint8Array[] {
   const { authenticationString: first, secondAuthenticationString: second } = account;
   return second === undefined ? [first] : [first, second];
@@ -72,14 +73,17 @@ export class Authenticator {
   readonly #makeKey: () => Promise<string>;
   #privateKey: Promise<KeyObject> | undefined;
 
-  /** `tlsKeyPem` also serves for the exchange of passwords if it is an RSA key; else `passwordKey` is asked on first need. */
+  /**
+   * If `tlsKeyPem` is an RSA key, it is also used for password encryption. Otherwise `passwordKey` is called on first
+   * use.
+   */
   constructor(tlsKeyPem: string | undefined, passwordKey: () => Promise<string> = makePasswordKey) {
     this.#makeKey = passwordKey;
     const tlsKey = tlsKeyPem === undefined ? undefined : createPrivateKey(tlsKeyPem);
     if (tlsKey?.asymmetricKeyType === 'rsa') this.#privateKey = Promise.resolve(tlsKey);
   }
 
-  /** Throws SqlError 1251 for a client that cannot speak the account's plugin, MalformedPacketError never. */
+  /** Throws SqlError 1251 if the client does not support the account's plugin. It never throws MalformedPacketError. */
   async verify(
     account: AccountCredentials | undefined,
     exchange: AuthenticationExchange,
@@ -95,7 +99,7 @@ export class Authenticator {
       );
       response = await exchange.receive();
     }
-    // Some clients answer the empty password with a single NUL.
+    // Some clients send an empty password as a single NUL.
     const isEmpty = response.length === 0 || (response.length === 1 && response[0] === 0);
     if (isEmpty) return { accepted: account?.authenticationString.length === 0, usedPassword: false };
     const passwords = account === undefined ? [] : storedPasswords(account);
@@ -133,7 +137,9 @@ export class Authenticator {
     return true;
   }
 
-  /** The clear password: as sent inside TLS, or decrypted; undefined when it is not one. */
+  /**
+   * Returns the cleartext password, as sent over TLS or after RSA decryption. Returns undefined if decryption fails.
+   */
   async #readPassword(
     exchange: AuthenticationExchange,
     nonce: Buffer,

@@ -16,7 +16,7 @@ function sha256(bytes: Uint8Array): Buffer {
   return hash('sha256', bytes, 'buffer');
 }
 
-/** What the fast path compares with: SHA256(SHA256(password)). */
+/** Returns SHA256(SHA256(password)), which the fast path compares against. */
 export function doubleDigest(password: Uint8Array): Buffer {
   return sha256(sha256(password));
 }
@@ -29,7 +29,7 @@ export function hashCachingSha2Password(password: string, random: Uint8Array): s
   return `$A$005$${salt.toString('latin1')}${digest}`;
 }
 
-/** True when `password` is the one behind `authenticationString`. */
+/** Returns whether `password` matches `authenticationString`. */
 export function checkPassword(authenticationString: Uint8Array, password: Buffer): boolean {
   const stored = Buffer.from(authenticationString);
   const match = /^\$A\$([0-9A-Fa-f]{3})\$/.exec(stored.toString('latin1'));
@@ -40,7 +40,7 @@ export function checkPassword(authenticationString: Uint8Array, password: Buffer
   return timingSafeEqual(digest, stored.subarray(7 + SALT_BYTES));
 }
 
-/** True when `response` answers `nonce` with the password whose double digest is known. */
+/** Returns whether `response` is the correct reply to `nonce` for the password with this double digest. */
 export function checkFastResponse(twice: Buffer, nonce: Uint8Array, response: Uint8Array): boolean {
   if (response.length !== 32) return false;
   const mask = sha256(Buffer.concat([twice, nonce]));

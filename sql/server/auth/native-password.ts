@@ -19,7 +19,7 @@ export function hashNativePassword(password: string): string {
     .toUpperCase()}`;
 }
 
-/** True when `response` answers `nonce` (20 bytes) with the password behind `authenticationString`. */
+/** Returns whether `response` is the correct reply to `nonce` (20 bytes) for the password in `authenticationString`. */
 export function checkNativePassword(
   authenticationString: Uint8Array,
   nonce: Uint8Array,

@@ -1,4 +1,4 @@
-/** Lets somebody in whose password arrives as it is, over HTTP or gRPC for instance, with what their account may do. */
+/** Authenticates clients that send a cleartext password, such as over HTTP or gRPC. */
 
 import { defined } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
@@ -13,9 +13,9 @@ import { checkSha256Password } from './sha256-password.ts';
 export interface PlainCredentials {
   readonly user: string;
   readonly password: string;
-  /** The client's address, as accounts name it. */
+  /** The client's address, in the form used in account names. */
   readonly host: string;
-  /** Nobody else could read the password on its way. */
+  /** The password was sent over an encrypted connection. */
   readonly tls?: boolean;
 }
 
@@ -26,7 +26,7 @@ export function isPasswordOf(plugin: AccountCredentials['plugin'], stored: Uint8
   return Buffer.from(stored).toString('latin1').toUpperCase() === hashNativePassword(password);
 }
 
-/** What a successful check of a password rested on. It lets `isStillAdmitted` do without the costly hash function. */
+/** The result of a successful password check. It lets `isStillAdmitted` avoid the expensive hash function. */
 export interface Admission extends Omit<PlainCredentials, 'password'> {
   readonly account: AccountCredentials;
   /** The stored hash that the password matched. */

@@ -23,7 +23,7 @@ const ORDER = [
 
 export const SALT_BYTES = 20;
 
-/** Seven bits, and neither NUL nor the separator, as MySQL makes its salts. `random` is 20 random bytes. */
+/** Builds a salt as MySQL does: 7-bit bytes other than NUL and `$`. `random` is 20 random bytes. */
 export function cryptSalt(random: Uint8Array): Buffer {
   const salt = Buffer.alloc(SALT_BYTES);
   for (let i = 0; i < SALT_BYTES; i++) {

@@ -16,7 +16,7 @@ export function hashSha256Password(password: string, random: Uint8Array): string
   return `${PREFIX}${salt.toString('latin1')}$${sha256Crypt(Buffer.from(password, 'utf8'), salt, ROUNDS)}`;
 }
 
-/** True when `password` is the one behind `authenticationString`. */
+/** Returns whether `password` matches `authenticationString`. */
 export function checkSha256Password(authenticationString: Uint8Array, password: Buffer): boolean {
   const stored = Buffer.from(authenticationString);
   const start = PREFIX.length + SALT_BYTES;

@@ -38,7 +38,7 @@ function writeDouble(out: PacketBuffer, value: NonNullable<Datum>): void {
   out.position += 8;
 }
 
-/** MYSQL_TIME of a date: 0, 4, 7 or 11 bytes, whatever trailing fields are zero. */
+/** Writes a date as MYSQL_TIME, in 0, 4, 7 or 11 bytes, omitting trailing fields that are zero. */
 function writeDateTime(out: PacketBuffer, value: NonNullable<Datum>, dateOnly: boolean): void {
   const { year, month, day, hour, minute, second, microsecond: micros } = value as DateTime;
   const hasTime = !dateOnly && (hour | minute | second | micros) !== 0;

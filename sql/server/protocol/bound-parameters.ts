@@ -25,7 +25,7 @@ const UNSIGNED = 0x80;
 export type ParameterTypes = Uint8Array;
 
 export interface ParameterSet {
-  /** Undefined while none were sent: a client may leave them out where every value is NULL. */
+  /** Undefined until the client sends types. It may omit them while every value is NULL. */
   readonly types: ParameterTypes | undefined;
   readonly values: readonly BoundParameter[];
 }
@@ -42,8 +42,8 @@ const TIME = fieldTypes.time(6);
 const BINARY = fieldTypes.longblob();
 
 /**
- * `types` are those of the last execution, `charset` the client's. Throws MalformedPacketError; also when values other
- * than NULL come before any types did.
+ * `types` are those of the previous execution, and `charset` is the client's. Throws MalformedPacketError, including
+ * for a non-NULL value whose type was never sent.
  */
 export function readParameters(
   reader: PayloadReader,
@@ -63,7 +63,7 @@ export function readParameters(
       values.push(NULL_PARAMETER);
       continue;
     }
-    if (bound === undefined) throw new MalformedPacketError('a value of unknown type');
+    if (bound === undefined) throw new MalformedPacketError('a parameter value was sent without a type');
     const code = bound[2 * i]!;
     if (long !== undefined) values.push(longValue(Buffer.concat(long), code, charset));
     else values.push(readValue(reader, code, (bound[2 * i + 1]! & UNSIGNED) !== 0, charset));
@@ -122,7 +122,9 @@ function isBlob(code: number): boolean {
   return code >= WireType.TINY_BLOB && code <= WireType.BLOB;
 }
 
-/** Text in the client's character set; bytes where they were sent as a BLOB or are no text of that set. */
+/**
+ * Decodes a string in the client's character set. It stays binary if it was sent as a BLOB or is invalid in that set.
+ */
 function longValue(bytes: Buffer, code: number, charset: Charset): BoundParameter {
   const text = isBlob(code) ? undefined : charset.decode(bytes);
   return text === undefined ? boundBytes(new Uint8Array(bytes)) : boundText(text);

@@ -1,4 +1,4 @@
-/** Text that comes from the client outside of statements: names in commands, parameters. */
+/** Decodes client strings outside SQL text, such as names in commands and parameter values. */
 
 import { defined } from '../../../base/index.ts';
 import { type Charset, findCharset } from '../../../engine/index.ts';
@@ -6,7 +6,7 @@ import type { SqlSession } from '../session-port.ts';
 
 const WIDE_CHARSETS: ReadonlySet<string> = new Set(['ucs2', 'utf16', 'utf16le', 'utf32']);
 
-/** False for character sets that no client may speak: their ASCII characters have several bytes. */
+/** Returns false for character sets that clients may not use, because they encode ASCII in several bytes. */
 export function mayClientSpeak(charset: string): boolean {
   return !WIDE_CHARSETS.has(charset);
 }
@@ -16,7 +16,7 @@ export function clientCharset(session: SqlSession): Charset {
   return defined(findCharset(typeof name === 'string' ? name : 'utf8mb4') ?? findCharset('utf8mb4'), 'utf8mb4 exists');
 }
 
-/** Bytes that are no text of that character set are taken for UTF-8. */
+/** Bytes that are invalid in the character set are decoded as UTF-8. */
 export function textOf(bytes: Buffer, charset: Charset): string {
   return charset.decode(bytes) ?? bytes.toString('utf8');
 }

@@ -1,7 +1,4 @@
-/**
- * Protocol::ColumnDefinition41: how a FieldType looks to a client. The encoded definitions of a columns array are kept
- * with the array (by identity) and copied into each response.
- */
+/** Encodes result columns as Protocol::ColumnDefinition41. `encoded-columns.ts` caches the result per column array. */
 
 import type { FieldType, TypeName } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';
@@ -66,7 +63,7 @@ const BLOB_BYTES: Partial<Record<TypeName, number>> = {
 
 const DECIMALS_UNSPECIFIED = 31;
 const MAX_LENGTH = 0xffff_ffff;
-/** utf8mb4_bin, and as many of its longest characters as MAX_LENGTH holds. */
+/** Computed JSON is described as utf8mb4_bin, with as many 4-byte characters as fit in MAX_LENGTH. */
 const JSON_COLLATION_ID = 46;
 const JSON_CHARACTERS = 0x3fff_ffff;
 
@@ -84,8 +81,9 @@ function temporalLength(base: number, scale: number): number {
 }
 
 /**
- * MySQL's column_length: bytes for strings in the result's character set, display width for the rest. TEXT columns hold
- * bytes, not characters: each may become a character of the result's, but unconverted they stay as many.
+ * Returns MySQL's column_length: bytes in the result character set for strings, and the display width otherwise. A TEXT
+ * column's limit is in bytes. With conversion, each byte may become one character, and without it the length is
+ * unchanged.
  */
 export function columnLength(type: FieldType, results: ResultCharset | undefined): number {
   const maxBytes = results?.maxBytes ?? type.charset.maxBytes;
@@ -150,7 +148,7 @@ function storedFlags(type: FieldType): number {
   return flags;
 }
 
-/** Computed values are described by their collation alone, and that of a number is binary. */
+/** Returns the flags of a computed column, which depend only on its collation. Numbers have the binary collation. */
 function computedFlags(type: FieldType): number {
   if (type.name === 'bit') return 0;
   return !isCharacterString(type) || comparesBytes(type) ? ColumnFlag.BINARY : 0;
@@ -169,7 +167,7 @@ function writeName(out: PacketBuffer, name: string, results: ResultCharset | und
   else out.lenencBytes(results.encode(name));
 }
 
-/** The payload of one definition, between `begin` and `end` of the caller. */
+/** Writes the payload of one definition. The caller begins and ends the packet. */
 export function writeColumnDefinition(
   out: PacketBuffer,
   column: ResultColumn,

@@ -1,6 +1,6 @@
 /**
- * A read-only cursor of a prepared statement: the rows of one execution, handed out by COM_STMT_FETCH. As in MySQL the whole
- * result is materialised when the statement is executed, so the session is free for other statements; most of it lies on disk.
+ * A read-only cursor of a prepared statement, read with COM_STMT_FETCH. As in MySQL, the whole result is materialized
+ * at execution, so the session is free for other statements. Large results spill to disk.
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
@@ -19,7 +19,10 @@ export class Cursor {
   readonly #writers: readonly ValueWriter[];
   #batch: Batch | null = null;
   #row = 0;
-  /** Somebody asked for more rows than there were: until then the client is told that there may be some. */
+  /**
+   * Set once a fetch has asked for more rows than remained. Until then, the client is not told that the result has
+   * ended.
+   */
   exhausted = false;
 
   constructor(held: HeldRows, writers: readonly ValueWriter[]) {
@@ -52,7 +55,7 @@ export class Cursor {
   }
 }
 
-/** Takes a result set in for a cursor; an answer without rows goes to `ok`. */
+/** Collects a result set for a cursor. A result without rows is stored in `okResult`. */
 export class CursorWriter implements ResultWriter {
   readonly #charset: ResultCharset | undefined;
   readonly #session: Pick<SqlSession, 'holdRows'>;
@@ -85,12 +88,12 @@ export class CursorWriter implements ResultWriter {
     this.warnings = warnings;
   }
 
-  /** Undefined for an answer without rows. */
+  /** Returns the cursor, or undefined if the statement returned no result set. */
   finish(): Cursor | undefined {
     return this.#held && new Cursor(this.#held, this.#writers);
   }
 
-  /** The statement failed. */
+  /** Releases the rows after the statement has failed. */
   abandon(): ValueOrPromise<void> {
     return this.#held?.close();
   }

@@ -1,6 +1,6 @@
 /**
- * The encoded definitions and value writers of a columns array, kept with the array: a cached plan answers with the same
- * array each time and pays for its definitions once.
+ * Caches the encoded definitions and value writers of a column array, by identity. A cached plan returns the same array
+ * each time, so its definitions are encoded only once.
  */
 
 import type { FieldType } from '../../../engine/index.ts';
@@ -44,7 +44,7 @@ export function encodedColumns(
   return encoded;
 }
 
-/** Only the columns of tables are filled with zeros: what is computed from them is a plain number, even MIN and MAX. */
+/** ZEROFILL applies only to table columns. Computed values, even MIN and MAX, are plain numbers. */
 function shownType({ type, table }: ResultColumn): FieldType {
   return type.zerofill && table === '' && type.name !== 'year' ? { ...type, zerofill: false } : type;
 }

@@ -1,4 +1,4 @@
-/** How parameters are described in the answer to COM_STMT_PREPARE: as text where the statement does not tell their type. */
+/** Describes parameters in the response to COM_STMT_PREPARE. A parameter of unknown type is described as a string. */
 
 import { type FieldType, fieldTypes } from '../../../engine/index.ts';
 import type { ResultColumn } from '../../statement/result.ts';

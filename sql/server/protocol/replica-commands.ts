@@ -1,4 +1,7 @@
-/** What replicas and other readers of the binary log send: COM_REGISTER_SLAVE, COM_BINLOG_DUMP, COM_BINLOG_DUMP_GTID. */
+/**
+ * Parses the commands of replicas and other binlog clients: COM_REGISTER_SLAVE, COM_BINLOG_DUMP and
+ * COM_BINLOG_DUMP_GTID.
+ */
 
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import { MAX_FILE_NAME_BYTES, MAX_REPLICA_HOST_BYTES, MAX_REPLICA_PASSWORD_BYTES } from '../limits.ts';
@@ -6,10 +9,10 @@ import type { DumpCommand, ReplicaRegistration } from '../session-port.ts';
 import { Command } from '../wire/constants.ts';
 import { PayloadReader } from '../wire/payload-reader.ts';
 
-/** BINLOG_DUMP_NON_BLOCK. Other flags concern events that are never sent, or nothing at all. */
+/** BINLOG_DUMP_NON_BLOCK. The other flags have no effect in Shoal. */
 const ENDS_AT_LOG_END = 0x01;
 
-/** The user's name and password are those of whoever connects to the replica; nobody here needs them. */
+/** The report-user and report-password fields, which are validated and then ignored. */
 const CREDENTIALS = [
   { limit: MAX_REPLICA_PASSWORD_BYTES * 3, problem: "Failed to register replica: too long 'report-user'" },
   { limit: MAX_REPLICA_PASSWORD_BYTES, problem: "Failed to register replica; too long 'report-password'" },
@@ -21,7 +24,7 @@ function reported(reader: PayloadReader, limit: number, problem: string): string
   return reader.bytes(length).toString();
 }
 
-/** Throws SqlError 1105 with what is wrong. */
+/** Throws SqlError 1105 for an invalid registration. */
 export function readRegistration(payload: Buffer): ReplicaRegistration {
   const reader = new PayloadReader(payload, 1);
   const serverId = reader.u32();
@@ -31,13 +34,13 @@ export function readRegistration(payload: Buffer): ReplicaRegistration {
   return { serverId, host, port: reader.u16() };
 }
 
-/** Some clients end the name with a NUL, some send nothing else. */
+/** Some clients terminate the name with a NUL, and some send only the NUL. */
 function fileName(bytes: Buffer): string {
   const end = bytes.indexOf(0);
   return bytes.toString('utf8', 0, Math.min(end < 0 ? bytes.length : end, MAX_FILE_NAME_BYTES));
 }
 
-/** Throws MalformedPacketError, and SqlError 1773 for a set of GTIDs that is none. */
+/** Throws MalformedPacketError, or SqlError 1773 for an invalid GTID set. */
 export function readDumpCommand(payload: Buffer): DumpCommand {
   const reader = new PayloadReader(payload, 1);
   if (payload[0] === Command.BINLOG_DUMP) {

@@ -3,21 +3,21 @@
 import { type Charset, type Datum, findCharset, findCollation } from '../../../engine/index.ts';
 import { BINARY_COLLATION_ID } from '../wire/constants.ts';
 
-/** Encodes text into the client's character set; undefined for UTF-8, which needs no detour. */
+/** Encodes a string in the client's character set. Undefined for UTF-8, which is written directly. */
 export type TextEncoder = ((text: string) => Uint8Array) | undefined;
 
-/** What text is sent in, and how columns are described; undefined where character_set_results is NULL. */
+/** The character set in which results are sent and described. Undefined if character_set_results is NULL. */
 export interface ResultCharset {
   readonly name: string;
   readonly collationId: number;
   readonly maxBytes: number;
-  /** For names, messages and values; the values of columns keep their own character set where `name` is 'binary'. */
+  /** Encodes names, messages and values. If `name` is 'binary', column values keep their own character set. */
   readonly encode: TextEncoder;
 }
 
 const BINARY: ResultCharset = { name: 'binary', collationId: BINARY_COLLATION_ID, maxBytes: 1, encode: undefined };
 
-/** One object per character set and collation: encoded columns are kept per object. */
+/** One object per character set and collation, because encoded columns are cached by its identity. */
 const known = new Map<string, Map<number | undefined, ResultCharset>>();
 
 /** Undefined for NULL: each column is sent, and described, in its own character set. */
@@ -44,7 +44,7 @@ export function encoderOf(charset: Charset): TextEncoder {
   return charset.name === 'utf8mb4' || charset.name === 'binary' ? undefined : (text) => charset.encode(text);
 }
 
-/** An error message: characters that the set lacks are shown by their number, as in `\\2713`. */
+/** Encodes an error message. Characters that the set lacks are shown by code point, as in `\2713`. */
 export function messageBytes(text: string, results: ResultCharset | undefined): Uint8Array {
   const encode = results?.encode;
   if (results === undefined || encode === undefined) return Buffer.from(text, 'utf8');

@@ -1,9 +1,9 @@
 /**
- * Writes the answers of one command: OK, ERR, result sets in the text or binary protocol. One per connection; `begin`
- * prepares it for the next command.
+ * Writes the responses of a command: OK, ERR, and result sets in the text or binary protocol. There is one per
+ * connection, and `begin` prepares it for the next command.
  *
- * Bytes collect in the connection's PacketBuffer and go to the socket when FLUSH_BYTES are there or the command is
- * complete. `rows` answers a promise while the socket holds more than the client reads.
+ * Bytes accumulate in the connection's PacketBuffer, and are sent when they reach FLUSH_BYTES or the command completes.
+ * `rows` returns a promise when the client applies backpressure.
  */
 
 import type { ValueOrPromise } from '../../../base/index.ts';
@@ -26,11 +26,14 @@ export interface ResponseOutput {
   /** SERVER_STATUS_* flags of the session as of now. */
   statusFlags(): number;
   resultCharset(): ResultCharset | undefined;
-  /** Whether results describe their columns, where the client can do without: resultset_metadata. */
+  /** Whether to send column metadata to a client for which it is optional (resultset_metadata). */
   describesColumns(): boolean;
   /** Session state to report with the next OK packet; undefined when nothing changed. */
   takeStateChanges(): readonly SessionStateChange[] | undefined;
-  /** Hands what was built to the socket; a promise while the client has too much to read. Throws SqlError 1160 once it is gone. */
+  /**
+   * Writes the buffer to the socket. Returns a promise under backpressure, and throws SqlError 1160 once the client has
+   * disconnected.
+   */
   flush(): ValueOrPromise<void>;
 }
 
@@ -73,7 +76,7 @@ export class PacketResultWriter implements ResultWriter {
     return this.definitions(columns, extraStatus);
   }
 
-  /** One more byte for clients that can do without definitions: 1 where they follow. */
+  /** For clients with optional metadata, writes the byte that says whether definitions follow. */
   metadataFlag(): void {
     if (this.#isMetadataOptional()) this.#output.out.u8(this.#output.describesColumns() ? 1 : 0);
   }
@@ -82,7 +85,7 @@ export class PacketResultWriter implements ResultWriter {
     return (this.#output.capabilities & Capability.OPTIONAL_RESULTSET_METADATA) !== 0;
   }
 
-  /** Definitions and their EOF, as the answer to COM_STMT_PREPARE has them. */
+  /** Writes the definitions and their EOF without a column count, as in the response to COM_STMT_PREPARE. */
   definitions(columns: readonly ResultColumn[], extraStatus = 0): EncodedColumns {
     const encoded = encodedColumns(columns, this.#output.resultCharset(), textWriter, binaryWriter);
     if (!this.#isMetadataOptional() || this.#output.describesColumns()) writeColumns(this.#output.out, encoded);
@@ -111,7 +114,7 @@ export class PacketResultWriter implements ResultWriter {
       try {
         write(out, this.#writers, vectors, row);
       } catch (error) {
-        // Behind half a row the client would never see the error packet, and wait forever.
+        // After a partial row, the client would never see the error packet and would wait forever.
         out.abandon();
         throw error;
       }
@@ -134,7 +137,7 @@ export class PacketResultWriter implements ResultWriter {
     this.#okPacket(0xfe, { affectedRows: 0, lastInsertId: 0, warnings, info: '' }, extraStatus);
   }
 
-  /** The end of a list in the older form, or its successor: an OK packet with header 0xfe. */
+  /** Writes a classic EOF packet. */
   eof(warnings: number, extraStatus: number): void {
     const { out } = this.#output;
     out.begin();
@@ -155,7 +158,8 @@ export class PacketResultWriter implements ResultWriter {
     out.lenencInt(result.lastInsertId);
     out.u16(this.#output.statusFlags() | extraStatus | (reports ? Status.SESSION_STATE_CHANGED : 0));
     out.u16(Math.min(result.warnings, 0xffff));
-    // The manual has `info` run to the packet's end without SESSION_TRACK; servers send its length there, too.
+    // The manual says that without SESSION_TRACK `info` runs to the end of the packet, but real servers send its length
+    // there too.
     if (result.info !== '' || reports) out.lenencText(result.info);
     if (reports) out.lenencBytes(stateChangeBytes(changes));
     out.end();
@@ -166,7 +170,7 @@ export class PacketResultWriter implements ResultWriter {
     out.begin();
     out.u8(0xff);
     out.u16(error.errno);
-    // Nothing is known of a client that has not answered the greeting: it may be one that expects no SQL state.
+    // Before the handshake response, the client's capabilities are unknown, so no SQLSTATE is sent.
     if ((capabilities & Capability.PROTOCOL_41) !== 0) out.text(`#${error.sqlState}`);
     out.bytes(messageBytes(error.message.slice(0, MAX_MESSAGE_CHARACTERS), this.#output.resultCharset()));
     out.end();

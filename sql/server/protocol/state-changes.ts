@@ -1,4 +1,4 @@
-/** What clients with CLIENT_SESSION_TRACK learn from an OK packet: entries of a kind and data, each with its length. */
+/** Encodes the session state changes in an OK packet, for clients with CLIENT_SESSION_TRACK. */
 
 import { assertNever } from '../../../base/index.ts';
 import type { SessionStateChange } from '../session-port.ts';
@@ -15,7 +15,7 @@ export function stateChangeBytes(changes: readonly SessionStateChange[]): Buffer
   return copyOf(entries);
 }
 
-/** The order in which MySQL's trackers speak. */
+/** Sorts changes in the order in which MySQL reports them. */
 function byKindAndName(left: SessionStateChange, right: SessionStateChange): number {
   if (left.kind !== right.kind) return KIND[left.kind] - KIND[right.kind];
   const [first, second] = [left, right].map((change) => ('name' in change ? change.name : ''));

@@ -31,7 +31,7 @@ function mappedWriter(encoder: TextEncoder, text: (value: NonNullable<Datum>) =>
   return (out, value) => write(out, text(value));
 }
 
-/** Digits of an integer without the detour of a string. */
+/** Writes the digits of an integer without creating a string. */
 function writeInteger(out: PacketBuffer, value: NonNullable<Datum>): void {
   if (typeof value !== 'number' || value > 0x7fff_ffff || value < 0) {
     out.lenencAscii(String(value));

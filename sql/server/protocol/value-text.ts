@@ -1,4 +1,4 @@
-/** MySQL's text of values whose representation in memory is not text already. */
+/** Formats non-string values as MySQL's text protocol shows them. */
 
 import type { Decimal } from '../../../engine/index.ts';
 import {

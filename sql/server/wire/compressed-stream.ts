@@ -32,7 +32,7 @@ export class CompressedStream {
     return plain;
   }
 
-  /** Frames around `bytes`. The result does not refer to them. */
+  /** Wraps `bytes` in frames. The result is a copy. */
   encode(bytes: Buffer): Buffer {
     const parts: Buffer[] = [];
     for (let at = 0; at < bytes.length; at += MAX_FRAME_PAYLOAD) {
@@ -59,6 +59,7 @@ function decodeFrame(body: Buffer, plainLength: number): Buffer {
   } catch {
     throw new MalformedPacketError('compressed frame does not inflate');
   }
-  if (plain.length !== plainLength) throw new MalformedPacketError('compressed frame has another length than it says');
+  if (plain.length !== plainLength)
+    throw new MalformedPacketError('compressed frame does not match its declared length');
   return plain;
 }
