@@ -1,4 +1,4 @@
-/** From the values of a sample to a distribution. */
+/** Builds a column's distribution from the values of a sample. */
 
 import { cooperativeSort, type YieldPoint } from '../../base/index.ts';
 import { estimateDistinct, type ValueCounter } from './distinct-values.ts';
@@ -6,17 +6,17 @@ import type { Distribution, FrequentValue } from './distribution.ts';
 
 const MAX_FREQUENT = 100;
 const BUCKETS = 100;
-/** What comes that much more often than the average value is worth a place of its own. */
+/** A value counts as frequent if it occurs at least this many times as often as the average value. */
 const FREQUENT = 1.25;
-/** Fewer rows of a sample say little about one value. */
+/** A value with fewer rows in a partial sample does not count as frequent. */
 const MIN_SAMPLED_ROWS = 4;
 
 export interface ColumnSample {
-  /** Of all values but NULL. */
+  /** The non-NULL values. */
   readonly values: ValueCounter;
   readonly nulls: number;
   readonly rows: number;
-  /** Share of the table's rows that the sample has. */
+  /** The fraction of the table's rows that the sample contains. */
   readonly fraction: number;
 }
 
@@ -51,7 +51,7 @@ function mostFrequent(
   return new Set(candidates.slice(0, MAX_FREQUENT).map(([key]) => key));
 }
 
-/** Bounds of buckets with equally many rows; a value that fills several buckets is several bounds. */
+/** Computes the bounds of equi-depth buckets. A value that fills several buckets appears as several bounds. */
 function equiDepth(values: readonly (readonly [string, number])[]): Pick<Distribution, 'bounds' | 'spread'> {
   const [first] = values;
   if (first === undefined) return { bounds: [], spread: [] };

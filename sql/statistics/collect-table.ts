@@ -1,6 +1,6 @@
 /**
- * One collection: a sample of the records, then column after column and index after index over it, so that the values of
- * one of them at a time are in memory.
+ * Collects the statistics of one table. It samples the records and then processes one column or index at a time, so
+ * that only its values are in memory.
  */
 
 import { cooperativeSort, defined, type KvPair, type Random, type YieldPoint } from '../../base/index.ts';
@@ -28,23 +28,23 @@ export interface CollectOptions {
   readonly random: Random;
   /** Since the epoch. */
   readonly nowMicros: number;
-  /** Rows of the sample: those of a table with no more are all read. */
+  /** The sample size in rows. A smaller table is read completely. */
   readonly wantedRows: number;
-  /** What the table is thought to have. */
+  /** The current estimate of the table's row count. */
   readonly expectedRows?: number | undefined;
-  /** Buckets of the histograms that are wanted, by column id. */
+  /** The bucket counts of the requested histograms, by column id. */
   readonly histograms?: ReadonlyMap<number, number> | undefined;
-  /** Called after every millisecond or so of work. What it throws ends the collection. */
+  /** Called after about every millisecond of work. An exception from it aborts the collection. */
   readonly yieldPoint: YieldPoint;
 }
 
 /** TIMESTAMP values are compared as they are stored. */
 const UTC = defined(findTimeZone('UTC'), 'UTC is a time zone');
-/** A row with this many columns is unusual; the statistics of the first ones have to do. */
+/** Only this many leading columns get statistics. */
 const MAX_COLUMNS = 256;
-/** Characters or bytes that a value may have: MEDIUMTEXT and above. */
+/** A column whose declared length exceeds this (MEDIUMTEXT and above) may hold large values. */
 const LARGE_VALUE = 1 << 20;
-/** Entries whose size is looked at. */
+/** The number of entries from which an index's average entry size is computed. */
 const MEASURED_ENTRIES = 200;
 
 export async function collectTable(table: TableInfo, options: CollectOptions): Promise<CollectedTable> {
@@ -80,7 +80,7 @@ function fractionOf({ sampledRows, rows, isWhole }: RowSample): number {
 }
 
 interface CountedValues {
-  /** Of one column without NULL; of several together NULL is a value. */
+  /** Excludes NULL for a single column. For several columns, NULL counts as a value. */
   readonly values: ValueCounter;
   readonly nulls: number;
 }
@@ -184,7 +184,7 @@ function entryBytes(codec: TableCodec, index: IndexInfo, { pages }: RowSample): 
   return bytes / rows.length;
 }
 
-/** One row of each of so many pages, or more where there are fewer. */
+/** Picks about `wanted` rows, spread evenly over the pages. */
 function spread(pages: readonly (readonly KvPair[])[], wanted: number): readonly KvPair[] {
   const perPage = Math.max(1, Math.ceil(wanted / Math.max(1, pages.length)));
   const step = Math.max(1, Math.floor(pages.length / wanted));

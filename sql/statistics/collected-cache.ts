@@ -1,9 +1,9 @@
-/** Collected statistics in memory, those of tables that were asked about last. */
+/** An LRU cache of collected statistics. */
 
 import { LruCache } from '../../base/index.ts';
 import type { CollectedTable } from './collected-table.ts';
 
-/** Of the distributions of all tables together: some tens of megabytes. */
+/** The limit for the keys in all cached distributions, which amounts to some tens of megabytes. */
 const MAX_KEYS = 400_000;
 
 /** Returns a cache by table identity. */

@@ -1,4 +1,4 @@
-/** Answers from what was collected, for as many rows as the table has now. */
+/** Estimates based on collected statistics, scaled to the table's current row count. */
 
 import type { Expression, FieldType, TableInfo } from '../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
@@ -18,12 +18,12 @@ function forgetful(known: PlanValues): PlanValues {
   return { ...constantsOnly, valueOf: (expression) => known.valueOf(expression) };
 }
 
-/** Of a longer list each of these stands for its neighbours. */
+/** A longer IN list is sampled down to this many values. */
 const MAX_WEIGHED_VALUES = 1000;
 const SMALL_TABLE = 1_000;
-/** Columns with that many different values per row get more of them as the table grows. */
+/** Above this ratio of distinct values to rows, the distinct count is assumed to grow with the table. */
 const GROWING_SHARE = 0.1;
-/** Columns together have that many times fewer combinations than each for itself would give: they depend on each other. */
+/** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
 const DEPENDENT = 3;
 
 export class CollectedFigures implements TableFigures {
@@ -62,7 +62,10 @@ export class CollectedFigures implements TableFigures {
     return new CollectedColumn(type, distribution, this.#grown(distribution.distinct), rows, known);
   }
 
-  /** The table is small, or the column leads the records: whatever the values, the way to them is the same. */
+  /**
+   * Returns true if the values cannot affect the access path: the table is small, or the column leads the clustered
+   * key.
+   */
   #isLittleChoice(offset: number): boolean {
     const { pkIsHandle, isCommonHandle, indexes } = this.#table;
     const leading = indexes.find(({ primary }) => primary)?.columns[0]?.columnOffset;
@@ -88,14 +91,14 @@ export class CollectedFigures implements TableFigures {
     const counts = others.map((offset) => Math.max(1, this.distinct([offset])));
     if (measured !== undefined) counts.push(measured.distinct);
     counts.sort((left, right) => right - left);
-    // Columns of a table mostly depend on each other: the largest counts whole, of each further one less.
+    // Exponential backoff: columns are usually correlated, so the largest count weighs fully and each further one less.
     return Math.min(
       this.rows,
       counts.reduce((all, count, i) => all * count ** (1 / 2 ** i), 1),
     );
   }
 
-  /** The most of the columns that lead an index together. */
+  /** Finds the longest index prefix that consists of these columns, and returns its distinct count. */
   #measured(
     offsets: readonly number[],
   ): { readonly columns: ReadonlySet<number>; readonly distinct: number } | undefined {
@@ -166,9 +169,9 @@ class UniqueNumber implements ColumnFigures {
 const UNEVEN = 4;
 const LIKE = 0.1;
 const WILDCARD = /[%_\\]/;
-/** Behind every letter in the order of all collations. */
+/** Sorts after every letter in all collations. */
 const LAST_CHARACTER = '\u{10ffff}';
-/** Share of the rows where the bound is known only when the statement runs. */
+/** Selectivities for bounds that are known only at execution. */
 const UNKNOWN_HALF_OPEN = 1 / 3;
 const UNKNOWN_BETWEEN = 0.1;
 
@@ -189,7 +192,7 @@ class CollectedColumn implements ColumnFigures {
     this.nullRows = distribution.nullShare * rows;
   }
 
-  /** The distribution's values have become fewer or more with the table. */
+  /** Returns the ratio of the distinct count at collection time to the current one. */
   #growth(): number {
     return this.#distribution.distinct / Math.max(1, this.distinct);
   }
@@ -222,7 +225,7 @@ class CollectedColumn implements ColumnFigures {
     return Math.min(this.#rows - this.nullRows, rows);
   }
 
-  /** Some values come much more often than others. */
+  /** Returns true if the distribution is skewed. */
   #isUneven(): boolean {
     const average = averageShare(this.#distribution);
     return this.#distribution.frequent.some(({ share }) => share > average * UNEVEN || share < average / UNEVEN);
@@ -241,7 +244,9 @@ class CollectedColumn implements ColumnFigures {
     return rows;
   }
 
-  /** LIKE 'a%' is a range, without a wildcard an equality; of other patterns nothing is known. */
+  /**
+   * Treats LIKE 'a%' as a range and a pattern without wildcards as an equality. Other patterns get a fixed selectivity.
+   */
   #rowsLike(pattern: Expression): number {
     const text = this.#known.valueOf(pattern);
     if (text === null) return 0;
@@ -268,7 +273,7 @@ class CollectedColumn implements ColumnFigures {
     return this.#rows * known * (from === 'unknown' || to === 'unknown' ? UNKNOWN_HALF_OPEN : 1);
   }
 
-  /** Undefined: everything lies within. */
+  /** Returns undefined if the bound excludes no value. */
   #limit({ value, open }: ValueBound, side: 'low' | 'high'): KeyLimit | 'unknown' | 'none' | undefined {
     const known = this.#known.valueOf(value);
     if (known === undefined) return 'unknown';

@@ -1,13 +1,13 @@
-/** What one collection found out about a table, and its form in the KV. */
+/** The collected statistics of a table, and their encoding in the KV store. */
 
 import { assert } from '../../base/index.ts';
 import type { FieldType, TableInfo } from '../../engine/index.ts';
 import type { Distribution } from './distribution.ts';
 
 export interface CollectedTable {
-  /** As they were then. */
+  /** The row count at collection time. */
   readonly rows: number;
-  /** Of the record with its key. */
+  /** The average size of a record, including its key. */
   readonly rowBytes: number;
   readonly sampledRows: number;
   /** Since the epoch. */
@@ -19,22 +19,24 @@ export interface CollectedTable {
 }
 
 export interface ColumnStatistics {
-  /** Keys of another type say nothing: a column may have been changed since. */
+  /** The key type at collection time. The statistics are ignored if the column's type has changed since. */
   readonly type: string;
   readonly distribution: Distribution;
-  /** What ANALYZE TABLE … UPDATE HISTOGRAM made, as MySQL's JSON; stays until it is made anew or dropped. */
+  /**
+   * The result of ANALYZE TABLE … UPDATE HISTOGRAM, in MySQL's JSON format. It is kept until it is updated or dropped.
+   */
   readonly histogram?: string | undefined;
 }
 
 export interface IndexStatistics {
   /** Ids of its columns. */
   readonly columns: readonly number[];
-  /** Combinations of values that the first, the first two, … columns have; NULL is a value. */
+  /** The distinct count of each prefix of the columns. NULL counts as a value. */
   readonly distinct: readonly number[];
   readonly entryBytes: number;
 }
 
-/** Types whose keys compare with each other have the same. */
+/** Returns a name that is equal for types whose keys are comparable. */
 export function keyTypeOf(type: FieldType): string {
   const { class: typeClass, unsigned, collation, length, scale } = type;
   if (typeClass === 'string') return `string ${collation.name}${collation.stored === undefined ? '' : ' by language'}`;
@@ -87,7 +89,7 @@ export function encodeCollected(table: CollectedTable): Uint8Array {
   return Buffer.from(JSON.stringify(stored), 'utf8');
 }
 
-/** Undefined where a later version wrote it. */
+/** Returns undefined for a format written by a later version. */
 export function decodeCollected(value: Uint8Array): CollectedTable | undefined {
   const stored = JSON.parse(Buffer.from(value).toString('utf8')) as StoredTable;
   assert(typeof stored.format === 'number', 'statistics have a format');

@@ -1,22 +1,21 @@
 /**
- * How many different values a table has, from how often they came in a sample (Haas and Stokes, “Estimating the number of
- * classes in a finite population”, 1998; their first-order jackknife).
- *
- * A sample is made of pages of neighbouring rows. Rows that were written together often share their values, so a value
- * counts once per page: the pages are the sample, not the rows. Without that the lines of an order would all be taken for
- * a few orders with many lines each.
+ * Estimates a table's number of distinct values from their frequencies in a sample, with the first-order jackknife of
+ * Haas and Stokes, “Estimating the number of classes in a finite population” (1998).
+ * A sample consists of pages of adjacent rows. Rows that were written together often share values, so the sampling unit
+ * is the page: a value counts once per page. Otherwise a table of order lines would appear to have a few orders with
+ * many lines each.
  */
 
 export interface ValueCounts {
-  /** Different values in the sample. */
+  /** The number of distinct values in the sample. */
   readonly distinct: number;
-  /** Over all pages, how many different values each has. */
+  /** The sum of the distinct counts of all pages. */
   readonly appearances: number;
-  /** Values that one page alone has. */
+  /** The number of values that occur in only one page. */
   readonly inOnePage: number;
 }
 
-/** `fraction` of the table's rows are in the sample. */
+/** `fraction` is the fraction of the table's rows that the sample contains. */
 export function estimateDistinct({ distinct, appearances, inOnePage }: ValueCounts, fraction: number): number {
   if (fraction >= 1 || distinct === 0) return distinct;
   const share = Math.max(fraction, 1e-12);
@@ -24,7 +23,7 @@ export function estimateDistinct({ distinct, appearances, inOnePage }: ValueCoun
   return Math.min(Math.max(estimate, distinct), distinct / share);
 }
 
-/** Counts values that come page by page. */
+/** Counts values, which must be added page by page. */
 export class ValueCounter {
   /** Last page and number of pages of each value. */
   readonly #seen = new Map<string, { page: number; pages: number; rows: number }>();
@@ -54,7 +53,7 @@ export class ValueCounter {
     return this.#seen.keys();
   }
 
-  /** How many rows of the sample have the value. */
+  /** Returns the number of sampled rows with the value. */
   rowsOf(key: string): number {
     return this.#seen.get(key)?.rows ?? 0;
   }

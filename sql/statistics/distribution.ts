@@ -1,6 +1,6 @@
 /**
- * How the values of a column are spread: the most frequent ones with their shares, and an equi-depth histogram over all
- * others. Shares are of all rows, so a distribution stays of use while its table grows.
+ * The distribution of a column's values: the most frequent values, and an equi-depth histogram of the others.
+ * Frequencies are fractions of all rows ("shares"), so a distribution remains usable while its table grows.
  */
 
 import { partitionPoint } from '../../base/index.ts';
@@ -12,27 +12,30 @@ export interface FrequentValue {
 }
 
 export interface Distribution {
-  /** Different values, NULL not among them, in the table as it was. */
+  /** The number of distinct non-NULL values at collection time. */
   readonly distinct: number;
   readonly nullShare: number;
-  /** By key. */
+  /** Sorted by key. */
   readonly frequent: readonly FrequentValue[];
-  /** Between two neighbours lie equally many rows; the first and the last are the smallest and the largest value. */
+  /** The bounds of the equi-depth buckets. The first is the minimum and the last is the maximum. */
   readonly bounds: readonly string[];
-  /** Share of the different values that each bucket has: few where a value comes often. */
+  /** For each bucket, its fraction of the distinct values. */
   readonly spread: readonly number[];
 }
 
-/** A bound of a range of keys; `behind`: the rows that have the key itself lie on the low side of it. */
+/**
+ * A bound of a key range. If `behind` is true, the bound is just after the rows with this key, otherwise just before
+ * them.
+ */
 export interface KeyLimit {
   readonly key: string;
   readonly behind: boolean;
 }
 
-/** Plans ask with every execution whether they still fit. */
+/** Memoized, because cached plans recompute their estimates on every execution. */
 const restShares = new WeakMap<Distribution, number>();
 
-/** Rows that are neither NULL nor have one of the frequent values. */
+/** Returns the fraction of rows that have neither NULL nor a frequent value. */
 export function restShare(distribution: Distribution): number {
   let share = restShares.get(distribution);
   if (share === undefined) {
@@ -46,17 +49,20 @@ export function restShare(distribution: Distribution): number {
   return share;
 }
 
-/** Rows with one average value of those that are not frequent. */
+/** Returns the average fraction of rows per non-frequent value. */
 export function averageRestShare(distribution: Distribution): number {
   return restShare(distribution) / Math.max(1, distribution.distinct - distribution.frequent.length);
 }
 
-/** Rows with an average value: what a join with the column finds. */
+/** Returns the average fraction of rows per value, which is the selectivity of a join on the column. */
 export function averageShare({ distinct, nullShare }: Distribution): number {
   return distinct <= 0 ? 0 : (1 - nullShare) / distinct;
 }
 
-/** `growth`: by how much the share of a value that is not frequent has changed with the size of the table. */
+/**
+ * Returns the fraction of rows with the key. `growth` scales it for non-frequent values when the table's size has
+ * changed.
+ */
 export function shareOfKey(distribution: Distribution, key: string, growth = 1): number {
   const { frequent, bounds } = distribution;
   const at = firstFrom(frequent, key);
@@ -69,12 +75,12 @@ export function shareOfKey(distribution: Distribution, key: string, growth = 1):
   return Math.min(restShare(distribution), average / (values * distribution.spread.length)) * growth;
 }
 
-/** The first bound that is not smaller, the last one where all are. */
+/** Returns the index of the first bound that is at least `key`, or the last index if there is none. */
 function firstBound(bounds: readonly string[], key: string): number {
   return partitionPoint(0, bounds.length - 1, (at) => bounds[at]! < key);
 }
 
-/** Undefined limits are open ends; NULL lies in no range. */
+/** Returns the fraction of rows in a range. An undefined limit is unbounded. NULL is never in a range. */
 export function shareBetween(
   distribution: Distribution,
   low: KeyLimit | undefined,
@@ -97,12 +103,12 @@ export function shareBetween(
   return share + rest * Math.max(0, end - start);
 }
 
-/** The first of the frequent values that is not smaller. */
+/** Returns the index of the first frequent value that is at least `key`. */
 function firstFrom(frequent: readonly FrequentValue[], key: string): number {
   return partitionPoint(0, frequent.length, (at) => frequent[at]!.key < key);
 }
 
-/** Share of the histogram's rows that lie on the low side of the limit; `one` is that of a single value. */
+/** Returns the fraction of the histogram's rows below the limit. `one` is the fraction for a single value. */
 function fractionBelow(bounds: readonly string[], { key, behind }: KeyLimit, one: number): number {
   const last = bounds.length - 1;
   const smallest = bounds[0] as string;
@@ -111,7 +117,7 @@ function fractionBelow(bounds: readonly string[], { key, behind }: KeyLimit, one
   if (key > largest) return 1;
   if (last === 0) return behind ? 1 : 0;
   const at = firstBound(bounds, key);
-  // A value that fills whole buckets is several bounds.
+  // A value that fills whole buckets appears as several bounds.
   let end = at;
   while (end < last && bounds[end + 1] === key) end++;
   const isBound = bounds[at] === key;

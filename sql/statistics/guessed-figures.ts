@@ -1,4 +1,4 @@
-/** Answers about tables of which nothing but a row count is known: fixed shares that keep plans in a sane order. */
+/** Estimates for tables that have only a row count. They use fixed selectivities that rank plans sensibly. */
 
 import type { Expression } from '../../engine/index.ts';
 import {

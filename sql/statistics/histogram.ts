@@ -1,4 +1,4 @@
-/** Histograms as ANALYZE TABLE … UPDATE HISTOGRAM makes them and information_schema.column_statistics shows them. */
+/** Histograms for ANALYZE TABLE … UPDATE HISTOGRAM and information_schema.column_statistics. */
 
 import {
   clockText,
@@ -20,7 +20,7 @@ export interface CountedValue {
 }
 
 export interface HistogramSample {
-  /** In the column's order, NULL not among them. */
+  /** The non-NULL values, in the column's order. */
   readonly values: readonly CountedValue[];
   readonly nulls: number;
   readonly rows: number;
@@ -29,7 +29,7 @@ export interface HistogramSample {
 
 const DECIMAL = 'decimal:';
 
-/** The document out of its text. */
+/** Parses a stored histogram. */
 export function histogramJson(text: string): Json {
   return new Json(withDecimals(parseJsonText(text, 1, 'histogram')));
 }
@@ -40,7 +40,10 @@ function withDecimals(node: JsonNode): JsonNode {
   return isJsonObject(node) ? new Map([...node].map(([key, value]) => [key, withDecimals(value)])) : node;
 }
 
-/** MySQL's JSON document as text: a bucket for each value, or as many with equally many rows each. */
+/**
+ * Returns MySQL's JSON document as text: a singleton histogram if each value can have a bucket, otherwise an
+ * equi-height one.
+ */
 export function histogramDocument(
   type: FieldType,
   { values, nulls, rows, fraction }: HistogramSample,
@@ -93,7 +96,7 @@ function equiHeight(
   return shown;
 }
 
-/** The id of latin1_swedish_ci, which numbers and times have here. */
+/** The id of latin1_swedish_ci, which MySQL reports for numeric and temporal columns. */
 const NUMBER_COLLATION = 8;
 
 function collationId({ class: typeClass, name, collation }: FieldType): number {
@@ -129,6 +132,6 @@ function valueText(type: FieldType, value: Datum): string {
     const micros = value as number;
     return `"${micros < 0 ? '-' : ''}${clockText(Math.abs(micros), 6)}"`;
   }
-  // A JSON text knows no decimals: they are marked, and `histogramJson` finds them.
+  // JSON text has no decimal type, so decimals get a prefix that `histogramJson` recognizes.
   return type.class === 'decimal' ? `"${DECIMAL}${value}"` : String(value);
 }

@@ -1,11 +1,11 @@
 /**
- * Distances between keys, as if the bytes were the digits of a fraction: what tells how densely a key range is settled, and
- * where to look next. Relative precision holds for neighbours as for the ends of a table.
+ * Distances between keys, with the bytes read as the digits of a fraction. Sampling uses them to estimate the density
+ * of a key range and to choose the next probe. The relative precision is the same for adjacent and for distant keys.
  */
 
 import type { Key } from '../../base/index.ts';
 
-/** Digits that a number takes without loss. */
+/** The number of bytes that a number holds exactly. */
 const DIGITS = 6;
 
 function digits(key: string, from: number): number {
@@ -14,7 +14,7 @@ function digits(key: string, from: number): number {
   return value;
 }
 
-/** Keys further apart in their digits than this are neighbours to whoever looks at the whole table. */
+/** Caps the exponent so that distances do not underflow. Keys with a longer common prefix are practically adjacent. */
 const MAX_DEPTH = 120;
 
 export function commonLength(left: string, right: string): number {
@@ -23,13 +23,13 @@ export function commonLength(left: string, right: string): number {
   return at;
 }
 
-/** From `low` to `high`, `origin` being the length of what all keys of the table start with. */
+/** Returns the distance from `low` to `high`. `origin` is the length of the prefix that all keys of the table share. */
 export function distance(low: Key, high: Key, origin: number): number {
   const at = commonLength(low, high);
   return Math.max(0, digits(high, at) - digits(low, at)) * 256 ** -Math.min(MAX_DEPTH, at + DIGITS - origin);
 }
 
-/** A key at that fraction of the way. */
+/** Interpolates a key between `low` and `high`. */
 export function keyAlong(low: Key, high: Key, fraction: number): Key {
   const at = commonLength(low, high);
   const from = digits(low, at);

@@ -1,7 +1,6 @@
 /**
- * The values of a statement while its plan is made. Parameters have those that it will first run with; the plan goes on to
- * serve other values for as long as the estimates that rest on parameters stay of the same size, and until its tables have
- * become others.
+ * The values of a statement during planning. Parameters have the values of the first execution. The plan is reused for
+ * other values while the estimates that depend on parameters keep their magnitude and the tables have not changed much.
  */
 
 import {
@@ -15,15 +14,15 @@ import {
 import { QuietEvaluation } from '../statement/sessionless-evaluation.ts';
 import type { PlanValues } from './table-figures.ts';
 
-/** What a plan rests on. */
+/** The state of a table that a plan depends on. */
 export interface TableState {
   readonly rows: number;
-  /** Another object after each collection of statistics; two may come in one second. */
+  /** Compared by identity, because two collections may happen within the same second. */
   readonly collection: object | undefined;
 }
 
 export interface PlanSource {
-  /** Changes when the answers of `stateOf` may have. */
+  /** Changes whenever the results of `stateOf` may have changed. */
   readonly epoch: number;
   stateOf(table: TableInfo): TableState;
 }
@@ -39,9 +38,9 @@ interface Question {
   again(): number;
 }
 
-/** Estimates that differ by less do not change what is best. */
+/** Estimates that differ by up to this factor are assumed to lead to the same plan. */
 const SAME_SIZE = 4;
-/** Below so many rows nothing depends on a plan. */
+/** Up to this many rows, the choice of plan does not matter. */
 const FEW_ROWS = 100;
 const MAX_QUESTIONS = 4;
 const MAX_SWITCHES = 32;
@@ -51,7 +50,7 @@ export class StatementValues implements PlanValues {
   readonly #evaluation: QuietEvaluation;
   readonly #hasParameters: boolean;
   readonly #tables = new Map<TableInfo, TableState>();
-  /** By the parameter that they are about. */
+  /** The estimates to recheck, by the expression with the parameter that they depend on. */
   readonly #questions = new Map<Expression, Question>();
   readonly #switches = new Map<Expression, boolean>();
   readonly #compiled = new Map<Expression, (row: readonly Datum[], context: EvaluationContext) => Datum>();
@@ -108,12 +107,12 @@ export class StatementValues implements PlanValues {
     return value === null || value === 0;
   }
 
-  /** The plan is made: its first values may be large, and nobody asks for them any more. */
+  /** Releases the parameter values after planning, because they may be large. */
   forget(): void {
     this.#evaluation.parameters = [];
   }
 
-  /** Whether the plan is as good for these values, in the tables as they are now. */
+  /** Returns true if the plan also suits these parameter values and the current state of the tables. */
   fits(parameters: readonly Datum[]): boolean {
     if (this.isOutdated()) return false;
     if (this.#questions.size === 0 && this.#switches.size === 0) return true;
@@ -127,7 +126,7 @@ export class StatementValues implements PlanValues {
     }
   }
 
-  /** Its tables have new statistics, or many more or fewer rows. */
+  /** Returns true if a table has new statistics or a very different row count. */
   isOutdated(): boolean {
     const { epoch } = this.#source;
     if (this.#epoch === epoch) return false;

@@ -1,8 +1,9 @@
 /**
- * A sample of a table's records: all of them where they are few, else pages from all over the table, each row with the same
- * chance. Nothing tells which record is the n-th. Where the keys are numbers the key space is explored first: looks at it
- * say how densely it is settled there, the widest doubt is looked at next, and the pages are spread over the rows that must
- * lie between. Other keys tell nothing of what lies between them, and the table is read once from end to end.
+ * Samples a table's records. A small table is read completely. From a large one, pages are chosen so that each row has
+ * the same probability.
+ * The storage cannot seek to the n-th record. With integer keys, probes first estimate the density of the key space,
+ * always in the most uncertain gap, and the pages are then spread over the estimated rows. Other keys give no such
+ * estimate, so the table is scanned once.
  */
 
 import {
@@ -18,24 +19,24 @@ import { PACKED_PAIRS, type Reader } from '../../tikv-lite/index.ts';
 import { commonLength, distance, keyAlong } from './key-space.ts';
 import { keptRows, SAMPLE_BYTES, SpreadPages } from './spread-pages.ts';
 
-/** Nobody tries to read a table as a whole that was counted to have so many times the wanted rows. */
+/** If the expected row count exceeds the sample size by this factor, no attempt is made to read the whole table. */
 const CLEARLY_MORE = 1.5;
 const PAGE_ROWS = 100;
-/** Rows of one page are bytes that one read brings along. */
+/** The size limit of a page, which is fetched in one read. */
 const PAGE_BYTES = 128 << 10;
-/** Of rows that may hold many megabytes each. */
+/** The page size for rows that may be many megabytes each. */
 const FEW_ROWS = 8;
 const LOOKS = 200;
 const LOOK_ROWS = 64;
 
 export interface RowSample {
-  /** Neighbours in the table, page by page, in key order. */
+  /** Pages of adjacent rows, in key order. */
   readonly pages: readonly (readonly KvPair[])[];
   readonly sampledRows: number;
-  /** Of the table: exact when the sample is whole. */
+  /** The table's row count, which is exact if `isWhole`. */
   readonly rows: number;
   readonly isWhole: boolean;
-  /** Average of keys and values. */
+  /** The average size of a key and its value. */
   readonly rowBytes: number;
 }
 
@@ -43,15 +44,17 @@ export interface Sampling {
   readonly reader: Reader;
   readonly range: KeyRange;
   readonly random: Random;
-  /** The records' keys are integers: how far apart two of them are says how many rows may lie between. */
+  /**
+   * True if the record keys are integers, so that the distance between two keys bounds the number of rows between them.
+   */
   readonly hasNumbers: boolean;
   /** Some of the rows may be many megabytes long. */
   readonly mayBeLarge: boolean;
-  /** So many rows are read: all of them where there are no more. */
+  /** The sample size in rows. A smaller table is read completely. */
   readonly wantedRows: number;
-  /** What others have counted. */
+  /** The current estimate of the table's row count. */
   readonly expectedRows?: number | undefined;
-  /** Called between reads: others get their turn. What it throws ends the sampling. */
+  /** Called between reads to yield to other work. An exception from it aborts the sampling. */
   readonly yieldPoint: YieldPoint;
 }
 
@@ -80,7 +83,7 @@ function average(bytes: number, rows: number): number {
   return rows === 0 ? 0 : bytes / rows;
 }
 
-/** The first page is short: nobody knows yet how large the rows are. */
+/** Returns the size of the next page. The first is short because the row size is still unknown. */
 function pageRows(rows: number, bytes: number): number {
   return rows === 0 ? 8 : Math.max(1, Math.min(PAGE_ROWS, Math.floor(PAGE_BYTES / average(bytes, rows))));
 }
@@ -100,7 +103,7 @@ async function readPage(
   }
 }
 
-/* ------------------------------------------------------------------ large tables whose keys are no numbers */
+/* ------------------------------------------------------------------ large tables with non-integer keys */
 
 interface Begun {
   readonly pages: (readonly KvPair[])[];
@@ -109,7 +112,7 @@ interface Begun {
   readonly start: Key;
 }
 
-/** Reads on to the end. Of the pages every second, fourth, eighth … is kept, so that they never become too many. */
+/** Scans to the end. It keeps every second, then every fourth page and so on, to bound the sample size. */
 async function samplePass(sampling: Sampling, { pages, rows, bytes, start }: Begun): Promise<RowSample> {
   const { reader, range, yieldPoint, mayBeLarge, wantedRows } = sampling;
   const perPage = pageRows(rows, bytes);
@@ -136,16 +139,16 @@ async function samplePass(sampling: Sampling, { pages, rows, bytes, start }: Beg
   return { pages: spread.pages, sampledRows, rows: spread.rows, isWhole: false, rowBytes };
 }
 
-/* ------------------------------------------------------------------ large tables with numbers for keys */
+/* ------------------------------------------------------------------ large tables with integer keys */
 
-/** Keys nobody has looked at, and how many rows there are per distance at either end. */
+/** A key range that has not been probed, with the row density at each end. */
 interface Gap {
   readonly from: Key;
   readonly to: Key;
   readonly densities: readonly [low: number, high: number];
 }
 
-/** Keys that were read: `rows` of them between the two. */
+/** A key range that was read, and its number of rows. */
 interface Look {
   readonly from: Key;
   readonly to: Key;
@@ -171,7 +174,8 @@ async function samplePlaces(sampling: Sampling, rowBytes: number): Promise<RowSa
     bytes += bytesOfPairs(page);
     end = page.at(-1)?.key;
   };
-  // One place in each of equally many rows: random, but never all in one corner. The first and the last row are there.
+  // Stratified sampling: one random position in each equal slice of the rows. The first and last rows are always
+  // included.
   for (let i = 0; i < count; i++) {
     const place = i === 0 ? sampling.range.start : keySpace.keyOfRow(((i + sampling.random.float()) / count) * rows);
     take(await readPage(sampling, end !== undefined && place <= end ? nextKey(end) : place, perPage));
@@ -186,7 +190,7 @@ async function samplePlaces(sampling: Sampling, rowBytes: number): Promise<RowSa
   };
 }
 
-/** How densely the keys of a range are settled, as far as it was looked at. */
+/** Estimates the density of keys in a range by probing it. */
 class KeySpace {
   readonly #sampling: Sampling;
   #origin = 0;
@@ -227,8 +231,8 @@ class KeySpace {
   }
 
   /**
-   * The last of n rows is n − 1 steps away from the first one, and half a step more from a place before it. A look may cover no
-   * distance at all, but there is never more than one row per integer.
+   * Returns the rows per unit of distance. The last of n rows is n − 1 steps from the first, plus half a step if the
+   * probe started before the first. A probe may cover no distance, so the result is capped at one row per integer.
    */
   #density({ from, to, rows }: Look, before = 0): number {
     const covered = Math.max(this.#step, distance(from, to, this.#origin));
@@ -239,7 +243,7 @@ class KeySpace {
     return (distance(from, to, this.#origin) * (low + high)) / 2;
   }
 
-  /** Where the two ends say the most different things, and much lies between. */
+  /** Returns the most uncertain gap: a wide one whose ends differ most in density. */
   #mostDoubtful(): number | undefined {
     let best: number | undefined;
     let most = 0;
@@ -263,7 +267,7 @@ class KeySpace {
     }
     const page = await readPage(this.#sampling, middle, LOOK_ROWS);
     const inside = page.filter(({ key }) => key < gap.to);
-    // Where the page reaches beyond the gap, all that lies behind the middle is known.
+    // If the page extends beyond the gap, it covers the gap's whole upper part.
     const isEnd = inside.length < page.length || page.length === 0;
     const to = isEnd ? gap.to : (inside.at(-1) as KvPair).key;
     const look: Look = { from: middle, to, rows: inside.length };
@@ -279,7 +283,7 @@ class KeySpace {
     return Math.round(this.#gaps.reduce((sum, gap) => sum + this.#rowsIn(gap), seen));
   }
 
-  /** The key of about the n-th row. */
+  /** Returns the approximate key of the n-th row. */
   keyOfRow(n: number): Key {
     this.#parts ??= [
       ...this.#looks,

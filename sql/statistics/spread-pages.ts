@@ -1,9 +1,9 @@
-/** Pages from all over a table that is read from end to end: one of so many, the more of them are left out the longer it gets. */
+/** Keeps every n-th page of a full table scan, and doubles n whenever the sample is full. */
 
 import { bytesOfPairs, type Key, type KvPair } from '../../base/index.ts';
 import { bytesOfPacked, type PackedRows } from '../../engine/index.ts';
 
-/** What a sample may hold in memory. */
+/** The memory limit of a sample. */
 export const SAMPLE_BYTES = 16 << 20;
 const LARGE_BYTES = 1 << 20;
 
@@ -11,7 +11,7 @@ function isLarge({ value }: KvPair): boolean {
   return value.length > LARGE_BYTES;
 }
 
-/** Rows that are larger than a whole page should be are counted, but not looked into. */
+/** Removes very large rows from a page. They are counted but not sampled. */
 export function keptRows(page: readonly KvPair[]): readonly KvPair[] {
   return page.some(isLarge) ? page.filter((pair) => !isLarge(pair)) : page;
 }
@@ -25,11 +25,11 @@ export class SpreadPages {
   #bytes = 0;
   #number = 0;
   #step = 1;
-  /** The last page, and whether it is among the others. */
+  /** The last page added, and whether it is already in `#pages`. */
   #end: readonly KvPair[] = [];
   #isEndKept = true;
 
-  /** `first`: pages that are there already, with so many rows and bytes. */
+  /** `first` holds the pages that were already read, and `size` their totals. */
   constructor(
     first: readonly (readonly KvPair[])[],
     size: { readonly rows: number; readonly bytes: number },
@@ -43,7 +43,7 @@ export class SpreadPages {
     this.#perPage = wanted.perPage;
   }
 
-  /** Of the whole table, when all of it has been added. */
+  /** The number of rows added, including those that were not kept. */
   get rows(): number {
     return this.#rows;
   }
@@ -52,7 +52,7 @@ export class SpreadPages {
     return this.#bytes;
   }
 
-  /** In key order. The last rows are there. */
+  /** The kept pages in key order, always including the last page. */
   get pages(): readonly (readonly KvPair[])[] {
     return this.#isEndKept ? this.#pages : [...this.#pages, keptRows(this.#end)];
   }
@@ -62,7 +62,7 @@ export class SpreadPages {
     this.#take(page);
   }
 
-  /** The rows become pairs only where they are wanted. */
+  /** Adds packed rows, and unpacks only the pages that are kept. */
   addPacked(rows: PackedRows): void {
     const { bytes, places, count } = rows;
     for (let from = 0; from < count; from += this.#perPage) {

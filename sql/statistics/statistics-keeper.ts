@@ -1,7 +1,7 @@
 /**
- * Keeps what is known of the tables' data: row counts follow the writes, statistics are collected anew in the background
- * when a tenth of a table's rows changed. Both are in the KV, so that they outlive the process and other gateways see them.
- * A server that nobody writes to does nothing here.
+ * Maintains the statistics of all tables. Writes update the row counts, and statistics are collected again in the
+ * background once a tenth of a table's rows have changed. Both are stored in the KV store, so they survive a restart
+ * and other gateways see them. A single server without writes does no work here.
  */
 
 import {
@@ -28,26 +28,29 @@ import { constantsOnly, type PlanValues, type TableFigures } from './table-figur
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
 import { validateCollected, validateCount } from './valid-statistics.ts';
 
-/** Of a table that nobody counted. */
+/** The row count assumed for a table that was never counted. */
 const UNKNOWN_ROWS = 1_000;
-/** Share of changed rows from which statistics are collected anew. */
+/** The fraction of changed rows that triggers a new collection. */
 const CHANGED_SHARE = 0.1;
-/** After the start, and after the first change. */
+/** The delay of the first round after startup or after the first change. */
 const FIRST_ROUND_MS = 3_000;
-/** While there are changes. */
+/** The interval between rounds while there are changes. */
 const ROUND_MS = 10_000;
-/** Between two collections of one table by itself. */
+/** The minimum interval between two automatic collections of a table. */
 const RENEWAL_SECONDS = 10;
-/** … and for each millisecond of work that the last one took: one in fifty at most, however fast a table grows. */
+/** The interval is also at least this multiple of the last collection's work time, however fast the table grows. */
 const RENEWAL_SHARE = 50;
-/** A table that grows by this share while it is watched is being filled: what it holds now says little of what it will. */
+/**
+ * A table that changes by this fraction during a short observation is being loaded, so its statistics would soon be
+ * stale.
+ */
 const FILLING_SHARE = 0.01;
 const LOOKS = 10;
 const LOOK_MS = 50;
-/** Statistics of such a table wait for so long at most. */
+/** The longest time that a collection is postponed during a load. */
 const FILLING_SECONDS = 60;
 const CLAIM_SECONDS = 300;
-/** Rows that a collection looks at: as many as for ANALYZE TABLE would cost writers more than better estimates are worth. */
+/** Sample sizes. Background collections use the smaller one, because a larger sample would slow down writers. */
 const ANALYZED_ROWS = 30_000;
 const WATCHED_ROWS = 10_000;
 const PAGE = 256;
@@ -55,7 +58,7 @@ const PAGE = 256;
 export interface KeeperOptions {
   readonly env: Env;
   readonly catalog: Catalog;
-  /** Other gateways count, too. */
+  /** True if other gateways also update the counts. */
   readonly isShared: boolean;
   /** innodb_stats_auto_recalc. */
   isAutomatic(): boolean;
@@ -78,20 +81,20 @@ interface CollectingRules {
 export class StatisticsKeeper {
   readonly #options: KeeperOptions;
   readonly #cache = newCollectedCache();
-  /** As they are in the KV, by table id. */
+  /** The stored counts, by table id. */
   readonly #counts = new Map<number, TableCount>();
   /** By identity. */
   readonly #collected = new Map<number, LastCollection>();
-  /** What the last collection of each table took. */
+  /** The work time of each table's last collection. */
   readonly #workMs = new Map<number, number>();
   /** Tables that may need new statistics. */
   readonly #suspects = new Set<number>();
-  /** Since when the statistics of a table wait for the end of its load. */
+  /** When a table's collection was first postponed because of a load. */
   readonly #fillingSince = new Map<number, number>();
   #timer: TimerHandle | undefined;
   #dueMs = Number.POSITIVE_INFINITY;
   #isAtWork = false;
-  /** Something changed since the round under way began. */
+  /** True if something has changed since the current round began. */
   #isWanted = false;
   #isClosed = false;
   #epoch = 0;
@@ -101,7 +104,7 @@ export class StatisticsKeeper {
     this.#options = options;
   }
 
-  /** Reads the row counts. The tables of a store that has none are counted soon afterwards. */
+  /** Reads the row counts. Tables without one are counted soon afterwards. */
   static async open(options: KeeperOptions): Promise<StatisticsKeeper> {
     const keeper = new StatisticsKeeper(options);
     const { statistics } = options.catalog;
@@ -110,7 +113,7 @@ export class StatisticsKeeper {
     return keeper;
   }
 
-  /** Tables are there that nobody here has filled. */
+  /** Reloads the counts, for tables that were not written through this server. */
   async reload(): Promise<void> {
     const { catalog, isShared } = this.#options;
     const { statistics } = catalog;
@@ -127,9 +130,9 @@ export class StatisticsKeeper {
     else if (isShared) this.#plan(ROUND_MS);
   }
 
-  /* ------------------------------------------------------------------ answers */
+  /* ------------------------------------------------------------------ estimates */
 
-  /** Changes when tables may have become others to whoever made plans for them. */
+  /** Changes whenever cached plans may have become outdated. */
   get epoch(): number {
     return this.#epoch;
   }
@@ -137,17 +140,17 @@ export class StatisticsKeeper {
   stateOf(table: TableInfo): TableState {
     const rows = this.#options.catalog.statistics.rows(table.id) ?? UNKNOWN_ROWS;
     const identity = identityOf(table);
-    // Those that are on their way yet do not speak for a plan.
+    // Statistics that are still loading do not count, because the plan did not use them.
     return { rows, collection: this.#cache.entries.has(identity) ? this.#collected.get(identity) : undefined };
   }
 
-  /** For a plan that is about to be made. */
+  /** Returns the values for planning one statement. */
   valuesOf({ parameterValues, sqlMode }: PlanRequest): StatementValues {
     const nowMicros = this.#options.env.clock.nowMicros();
     return new StatementValues(this, { parameters: parameterValues, sqlMode, nowMicros });
   }
 
-  /** `known` tells the values of a statement's expressions. */
+  /** Returns the estimates for a table. `known` provides the values of the statement's expressions. */
   figures(table: TableInfo, known: PlanValues = constantsOnly): TableFigures {
     const rows = this.#options.catalog.statistics.rows(table.id);
     const collected = this.collected(table);
@@ -155,7 +158,7 @@ export class StatisticsKeeper {
     return new CollectedFigures(table, collected, rows ?? collected.rows, known);
   }
 
-  /** An index that is younger than the statistics makes them be collected anew. */
+  /** Schedules a collection if an index is newer than the statistics. */
   #lookForNewIndexes(table: TableInfo): void {
     const indexes = this.#collected.get(identityOf(table))?.summary?.indexes;
     if (indexes === undefined || this.#suspects.has(table.id)) return;
@@ -166,7 +169,7 @@ export class StatisticsKeeper {
     }
   }
 
-  /** Undefined where nothing was collected, or it is on its way from another process. */
+  /** Returns undefined if nothing was collected, or if the statistics are still loading from a remote store. */
   collected(table: TableInfo): CollectedTable | undefined {
     const identity = identityOf(table);
     this.#lookForNewIndexes(table);
@@ -210,7 +213,7 @@ export class StatisticsKeeper {
     this.#plan(FIRST_ROUND_MS);
   }
 
-  /** What users are shown. */
+  /** Returns the statistics that users see. */
   summary(table: TableInfo): TableSummary {
     this.#lookForNewIndexes(table);
     const last = this.#collected.get(identityOf(table));
@@ -220,12 +223,12 @@ export class StatisticsKeeper {
 
   /* ------------------------------------------------------------------ collections */
 
-  /** ANALYZE TABLE, with buckets by column id for UPDATE HISTOGRAM. */
+  /** Runs ANALYZE TABLE. For UPDATE HISTOGRAM, `histograms` has the bucket counts by column id. */
   analyze(table: TableInfo, checkInterrupted: () => void, histograms?: ReadonlyMap<number, number>): Promise<void> {
     return this.#collect(table, { priority: 'normal', wantedRows: ANALYZED_ROWS, checkInterrupted, histograms });
   }
 
-  /** Answers the ids of the columns that had one. */
+  /** Returns the ids of the columns that had a histogram. */
   async dropHistograms(table: TableInfo, columnIds: readonly number[]): Promise<ReadonlySet<number>> {
     const collected = await this.#loaded(table);
     const there = await this.histograms(table);
@@ -240,7 +243,7 @@ export class StatisticsKeeper {
     return dropped;
   }
 
-  /** By column id, as JSON text. */
+  /** Returns the histograms as JSON text, by column id. */
   async histograms(table: TableInfo): Promise<ReadonlyMap<number, string>> {
     const found = new Map<number, string>();
     if (this.#collected.get(identityOf(table))?.summary?.hasHistograms !== true) return found;
@@ -288,7 +291,7 @@ export class StatisticsKeeper {
     }
   }
 
-  /** Puts what is known of a table into the KV, its count included. */
+  /** Stores a table's statistics and its row count. */
   async save(table: TableInfo, statistics: CollectedTable): Promise<void> {
     const { env, catalog } = this.#options;
     const collected = validateCollected(statistics).value;
@@ -313,7 +316,7 @@ export class StatisticsKeeper {
 
   /* ------------------------------------------------------------------ rounds */
 
-  /** The next round begins that soon, or sooner; while one is under way, some time after its end. */
+  /** Schedules the next round within `delayMs`. If a round is running, the next one is scheduled when it ends. */
   #plan(delayMs: number): void {
     if (this.#isAtWork) {
       this.#isWanted = true;
@@ -330,7 +333,7 @@ export class StatisticsKeeper {
     });
   }
 
-  /** What fails here is tried again in the next round. */
+  /** After a failure, the next round retries. */
   async #runRound(): Promise<void> {
     this.#isAtWork = true;
     this.#isWanted = false;
@@ -374,13 +377,13 @@ export class StatisticsKeeper {
     }
   }
 
-  /** `isOpen`: more changes may come. Answers whether there were any. */
+  /** Stores the changed counts and returns true if there were any. `isOpen` means that more changes may follow. */
   async #writeCounts(isOpen: boolean): Promise<boolean> {
     const { env, catalog, isShared } = this.#options;
     const changes = new Map(catalog.statistics.takeChanges());
     const same = { rows: 0, changed: 0 };
     for (const [id, { open }] of this.#counts) if (!isOpen && open === true && !changes.has(id)) changes.set(id, same);
-    // What hangs on a table follows it to its new place.
+    // A table that got a new key range keeps its statistics, so store a count under the new id.
     for (const { id, identity } of storedTables(catalog)) {
       if (identity !== undefined && this.#collected.has(identity) && !this.#counts.has(id) && !changes.has(id))
         changes.set(id, same);
@@ -417,7 +420,7 @@ export class StatisticsKeeper {
     return written.length > 0;
   }
 
-  /** What is kept of tables that are gone goes, too. */
+  /** Deletes the counts and statistics of dropped tables. */
   async #forgetDropped(): Promise<void> {
     const { env, catalog } = this.#options;
     const tables = new Set<number>();
@@ -446,7 +449,9 @@ export class StatisticsKeeper {
     }
   }
 
-  /** Ids are handed out in their order: one that is younger than the schema known here belongs to a table to come. */
+  /**
+   * Ids are allocated in order, so an id above all known ones may belong to a table that this gateway has not seen yet.
+   */
   #wasThere(tableId: number): boolean {
     if (!this.#options.isShared) return true;
     for (const { id } of storedTables(this.#options.catalog)) if (id > tableId) return true;
@@ -473,7 +478,7 @@ export class StatisticsKeeper {
     }
   }
 
-  /** Reading a table costs its writers more than statistics that are outdated at once are worth. */
+  /** Returns true if the table is being loaded. A collection would then slow down the writers and be stale at once. */
   async #isFilling(tableId: number, nowSeconds: number): Promise<boolean> {
     const { env, catalog } = this.#options;
     const since = this.#fillingSince.get(tableId) ?? nowSeconds;
@@ -487,7 +492,7 @@ export class StatisticsKeeper {
     return isFilling;
   }
 
-  /** Among gateways one collects. */
+  /** Claims the collection, so that only one gateway runs it. */
   async #claim(table: TableInfo, nowSeconds: number): Promise<boolean> {
     const { env, catalog, isShared } = this.#options;
     if (!isShared) return true;
@@ -509,13 +514,13 @@ export class StatisticsKeeper {
     if (this.#isClosed) throw new Error('the server is closing');
   }
 
-  /** Writes the counts down; a collection under way is given up. */
+  /** Aborts a running collection and stores the counts. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.#timer?.cancel();
     this.#options.catalog.statistics.onChange = undefined;
     await this.#work;
-    // What is not written is counted anew after the next start.
+    // If this fails, the tables are counted again after the next start.
     await this.#writeCounts(false).catch(() => undefined);
   }
 }
@@ -530,13 +535,13 @@ function* storedTables(catalog: Catalog): Generator<TableInfo> {
   }
 }
 
-/** A sample knows the rows of a large table to a percent or two, whoever counted them as they came knows them better. */
+/** Prefers the running count unless it is far from the sample's estimate, which is only accurate to a few percent. */
 function trueRows({ rows, sampledRows }: CollectedTable, counted: number | undefined): number {
   const isWhole = sampledRows === rows;
   return isWhole || counted === undefined || Math.abs(counted - rows) > rows * CHANGED_SHARE ? rows : counted;
 }
 
-/** Histograms that users made stay while their columns are what they were. */
+/** Carries over the users' histograms for columns whose type has not changed. */
 function withHistograms(fresh: CollectedTable, before: CollectedTable | undefined, table: TableInfo): CollectedTable {
   if (before === undefined) return fresh;
   const columns = new Map(fresh.columns);

@@ -1,22 +1,22 @@
-/** The row count of a table in the KV: small, so that all of them are read at once. */
+/** The stored row count of a table. It is small, so that the counts of all tables can be read at once. */
 
 import type { CollectedSummary } from './table-summary.ts';
 
 export interface TableCount {
   /** The id of its key range. */
   readonly table: number;
-  /** What its statistics hang on. */
+  /** The table's identity, under which its statistics are stored. */
   readonly identity: number;
-  /** Undefined: never counted. */
+  /** Undefined if the table was never counted. */
   readonly rows?: number | undefined;
   /** Rows that changed since statistics were collected. */
   readonly changed: number;
-  /** When that was, in seconds since the epoch; 0: never. */
+  /** The time of the last collection, in seconds since the epoch, or 0 if there was none. */
   readonly collected: number;
   readonly summary?: CollectedSummary | undefined;
-  /** A server is collecting until then, in seconds since the epoch. */
+  /** When a server's claim to collect expires, in seconds since the epoch. */
   readonly claimed?: number | undefined;
-  /** A server counts changes that it has not written down yet. */
+  /** True if a server may have counted changes that it has not stored yet. */
   readonly open?: boolean | undefined;
 }
 

@@ -1,10 +1,9 @@
 /**
- * What the planner asks about the data of a table. Every answer is an estimate in rows or values, at least 0 and never
- * more than the rows there are; questions are cheap (no storage, no promise), so ask as often as you like.
- *
- * Values are given as expressions. What is a constant, or a parameter whose present value is known, is looked up among
- * the frequent values and in the histogram; what only the execution knows (a column of another table, a subquery) gets
- * the answer for an average value. Comparisons follow the column's type and collation.
+ * The optimizer's interface to the statistics of a table. Every result is an estimate between 0 and the table's row
+ * count. Calls are cheap and synchronous, and do not access the storage.
+ * Values are passed as expressions. A constant, or a parameter with a known value, is looked up in the frequent values
+ * and the histogram. A value that is known only at execution (a column of another table, a subquery) gets the estimate
+ * for an average value. Comparisons follow the column's type and collation.
  */
 
 import type { Datum, Expression } from '../../engine/index.ts';
@@ -14,38 +13,38 @@ export interface TableFigures {
   readonly rows: number;
   /** Average bytes of a row as stored. */
   readonly rowBytes: number;
-  /** False where nothing was collected yet and all answers are guesses. */
+  /** False if nothing was collected yet, so that all estimates use fixed selectivities. */
   readonly isCollected: boolean;
 
-  /** `offset` is that of the column in its table; −1, the hidden row id, is a unique number. */
+  /** `offset` is the column's offset in the table, or −1 for the hidden row id, which is unique. */
   column(offset: number): ColumnFigures;
 
   /**
-   * Different combinations of values that the columns have together; NULL counts as a value. Measured for the leading
-   * columns of each index in any order, for other groups estimated from the single columns.
+   * Returns the number of distinct combinations of the columns' values, with NULL as a value. It is measured for the
+   * leading columns of each index, in any order, and derived from the single columns otherwise.
    */
   distinct(offsets: readonly number[]): number;
 
   /**
-   * Rows in the ranges of a key: alternatives for leading columns, then at most one column with bounds. Knows columns
-   * that depend on each other, which a product of shares does not.
+   * Returns the rows in the ranges of a key: lists of values for leading columns, then at most one column with bounds.
+   * Unlike a product of selectivities, it accounts for correlated columns.
    */
   rowsInKey(offsets: readonly number[], ranges: KeyQuestion): number;
 
-  /** Whether a condition without columns is known to let no row pass, with the present values. */
+  /** Returns true if a condition without columns is known to reject every row with the current values. */
   isFalse(condition: Expression): boolean;
 }
 
 export interface ColumnFigures {
-  /** Different values, NULL not among them. */
+  /** The number of distinct non-NULL values. */
   readonly distinct: number;
   /** Rows that have NULL. */
   readonly nullRows: number;
 
-  /** `= value`; `= NULL` is true for none. */
+  /** Returns the rows that match `= value`. None match `= NULL`. */
   rowsEqual(value: Expression): number;
   rowsIn(values: readonly Expression[]): number;
-  /** Rows between the bounds that are given; NULL lies in no range. */
+  /** Returns the rows within the given bounds. NULL is never in a range. */
   rowsBetween(low: ValueBound | undefined, high: ValueBound | undefined): number;
   /** Rows whose text is LIKE the pattern. */
   rowsLike(pattern: Expression): number;
@@ -57,24 +56,24 @@ export interface ValueBound {
   readonly open: boolean;
 }
 
-/** A `KeyRanges` of the planner is one. */
+/** The optimizer's `KeyRanges` satisfies this interface. */
 export interface KeyQuestion {
   readonly points: readonly {
     readonly values: readonly Expression[];
-    /** NULL is a value to look for. */
+    /** True if NULL matches NULL, as with `<=>`. */
     readonly nullSafe: boolean;
   }[];
   readonly low: ValueBound | undefined;
   readonly high: ValueBound | undefined;
 }
 
-/** The values of expressions while a plan is made. */
+/** The values of expressions during planning. */
 export interface PlanValues {
-  /** Undefined where only the execution knows it. */
+  /** Returns undefined if the value is known only at execution. */
   valueOf(expression: Expression): Datum | undefined;
-  /** An estimate that rests on `values`, for whoever wants to know what it is for others. */
+  /** Records an estimate that depends on `values`. `again` recomputes it for later parameter values. */
   remember(values: readonly Expression[], rows: number, again: () => number): void;
-  /** False or NULL. A plan that has asked serves other values only where the answer is the same. */
+  /** Returns true if the condition is false or NULL. The plan is then reused only for values with the same result. */
   isFalse(condition: Expression): boolean;
 }
 

@@ -1,17 +1,17 @@
-/** The figures of a table that its users are shown: small enough to be known of all tables at once. */
+/** The statistics that users see. They are small enough to keep in memory for all tables. */
 
 import type { IndexInfo, TableInfo } from '../../engine/index.ts';
 import type { CollectedTable, IndexStatistics } from './collected-table.ts';
 
-/** What MySQL calls a page: sizes are told in these. */
+/** InnoDB's page size. Sizes are reported as multiples of it. */
 export const PAGE_BYTES = 16_384;
 
-/** As they were when statistics were collected. */
+/** The values at collection time. */
 export interface CollectedSummary {
   readonly rows: number;
   readonly rowBytes: number;
   readonly sampledRows: number;
-  /** Some column has a histogram that users asked for. */
+  /** True if a column has a histogram from ANALYZE TABLE … UPDATE HISTOGRAM. */
   readonly hasHistograms: boolean;
   /** By index id. */
   readonly indexes: Readonly<Record<number, Pick<IndexStatistics, 'distinct' | 'entryBytes'>>>;
@@ -20,12 +20,12 @@ export interface CollectedSummary {
 export interface TableSummary {
   readonly rows: number;
   readonly dataBytes: number;
-  /** Since the epoch; 0: nothing was collected. */
+  /** Since the epoch, or 0 if nothing was collected. */
   readonly atSeconds: number;
   readonly sampledPages: number;
-  /** Of the index's entries; none where it is the table itself. */
+  /** Returns the size of the index's entries, or 0 for a clustered primary key. */
   indexBytes(index: IndexInfo): number;
-  /** Combinations of values in the first `length` columns. */
+  /** Returns the distinct count of the first `length` columns. */
   distinct(index: IndexInfo, length: number): number;
 }
 
@@ -36,7 +36,7 @@ export function summaryOf({ rows, rowBytes, sampledRows, columns, indexes }: Col
   return { ...summary, indexes: Object.fromEntries(figures) };
 }
 
-/** Of rows that nobody measured. */
+/** The row size assumed without statistics. */
 const UNKNOWN_BYTES = 64;
 
 export function summarize(
@@ -60,7 +60,7 @@ export function summarize(
     distinct: (index, length) => {
       const isWhole = length === index.columns.length && (index.primary || index.unique);
       const measured = isWhole ? undefined : collected?.indexes[index.id]?.distinct[length - 1];
-      // What nearly every row has for itself grows with the rows.
+      // The distinct count of nearly unique columns grows with the table.
       if (measured === undefined) return rows;
       const isGrowing = measured * 10 > (collected?.rows ?? 0);
       return Math.min(rows, Math.round(isGrowing ? measured * growth : measured));

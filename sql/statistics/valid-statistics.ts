@@ -1,7 +1,7 @@
 /**
- * Validation of statistics on their way to and from the KV. Every figure must be a finite number within its range. Earlier versions
- * could store NaN (which JSON turns into null) or absurd row counts. Such a figure is replaced by a plausible one, so that the rest,
- * in particular the histograms that users asked for, stays usable until the table is analyzed again.
+ * Validates statistics when they are stored and loaded. Every number must be finite and within its range. Earlier
+ * versions could store NaN (which JSON turns into null) or absurd row counts. Such a number is replaced by a plausible
+ * one, so that the rest, in particular the users' histograms, stays usable until the table is analyzed again.
  */
 
 import type { CollectedTable } from './collected-table.ts';
@@ -10,7 +10,7 @@ import type { TableCount } from './table-count.ts';
 
 export interface Validated<T> {
   readonly value: T;
-  /** True if a figure had to be replaced. */
+  /** True if a number had to be replaced. */
   readonly wasRepaired: boolean;
 }
 

@@ -1,37 +1,37 @@
 /**
- * Values as short texts of bytes that sort and compare as the column does: what distributions are made of. Long values are
- * cut, so two of them may look alike; nothing but an estimate depends on it.
+ * Encodes values as short byte strings that compare like the column's values. Distributions consist of these keys. Long
+ * values are truncated and may collide, which affects only estimates.
  */
 
 import { type Datum, encodeKeyDatum, type FieldType } from '../../engine/index.ts';
 import { keyBound } from '../table/key-bounds.ts';
 
 const MAX_KEY_BYTES = 64;
-/** Of a long text: nearly all characters have a weight of a byte or more. */
+/** Enough characters to fill a key, because nearly every character has a weight of at least one byte. */
 const MAX_VALUE_UNITS = MAX_KEY_BYTES;
 
-/** Documents have an order, but no key in it. */
+/** JSON values have an order but no key encoding. */
 export function hasKeys(type: FieldType): boolean {
   return type.class !== 'json' && type.class !== 'null';
 }
 
-/** `value` is one of the column's own and not NULL. */
+/** `value` must have the column's type and must not be NULL. */
 export function valueKey(value: Datum, type: FieldType): string {
   let short = value;
   if (typeof value === 'string') short = value.length > MAX_VALUE_UNITS ? value.slice(0, MAX_VALUE_UNITS) : value;
   else if (value instanceof Uint8Array && value.length > MAX_VALUE_UNITS) short = value.subarray(0, MAX_VALUE_UNITS);
   const key = encodeKeyDatum(short, type);
-  // A copy: what V8 slices off a text refers to all of it, and takes several times as long to compare.
+  // Copy the prefix: a V8 slice keeps the whole string alive and is slower to compare.
   return key.length > MAX_KEY_BYTES ? Buffer.from(key, 'latin1').toString('latin1', 0, MAX_KEY_BYTES) : key;
 }
 
-/** Where a value of any type lies in a column: at a key, right behind one, or beyond all that the column can hold. */
+/** The position of a value in a column's order: at a key, just after one, or outside the column's range. */
 export type KeyPlace =
   | { readonly kind: 'at' | 'behind'; readonly key: string }
   | { readonly kind: 'below' }
   | { readonly kind: 'above' };
 
-/** Undefined where the types compare in another way than the column's keys. */
+/** Returns undefined if the two types do not compare in the order of the column's keys. */
 export function placeOf(value: Datum, from: FieldType, column: FieldType): KeyPlace | undefined {
   if (column.class === 'enum' && typeof value === 'string') return placeOfMember(value, column);
   if (!hasKeys(column) || !isComparable(from, column)) return undefined;
@@ -52,10 +52,10 @@ function isComparable(from: FieldType, column: FieldType): boolean {
   return from.class === column.class || (NUMERIC.has(from.class) && NUMERIC.has(column.class));
 }
 
-/** Bytes behind the common start that tell two keys apart. */
+/** The number of bytes after the common prefix that interpolation uses. */
 const COMPARED_BYTES = 6;
 
-/** Where `key` lies between two others, from 0 to 1, as if the bytes were digits. */
+/** Returns the position of `key` between two keys, from 0 to 1, with the bytes read as digits. */
 export function positionBetween(key: string, low: string, high: string): number {
   if (key <= low) return 0;
   if (key >= high) return 1;

@@ -1,8 +1,7 @@
 /**
- * The cluster's storage with a session's own beside it: keys of temporary tables go to the one, all others to the other.
- * Their ids decide, and one call is about one table, so that a list of keys goes where its first one does.
- *
- * A transaction commits in the cluster first: what can fail is over when the session's own writes are kept.
+ * Routes the keys of temporary tables to the session's own storage and all other keys to the cluster's. The table id
+ * decides. Each call concerns one table, so a list of keys is routed by its first key.
+ * A transaction commits in the cluster first, because only that commit can fail.
  */
 
 import { chain, type Key, type KeyRange, type Ts, type ValueOrPromise } from '../../base/index.ts';
@@ -98,12 +97,12 @@ export class RoutedStorage implements Storage {
     return this.join(this.#main.begin(startTs, options));
   }
 
-  /** A transaction of the cluster that had begun before, with the session's own tables from now on. */
+  /** Extends a running cluster transaction to the session's temporary tables. */
   join(transaction: Transaction): Transaction {
     return new RoutedTransaction(transaction, this.#own.begin(transaction.startTs, transaction));
   }
 
-  /** The same for a reader. */
+  /** Extends a reader to the session's temporary tables. */
   joinReader(reader: Reader): Reader {
     return new RoutedReader(reader, this.#own.begin(this.#own.currentTs(), { mode: 'pessimistic' }));
   }
@@ -125,7 +124,7 @@ export class RoutedStorage implements Storage {
   }
 }
 
-/** Marks of joined transactions are numbered from here; smaller ones were made before they were joined. */
+/** Checkpoints of routed transactions are numbered from here. Smaller ones were made before `join`. */
 const FIRST_MARK = 2 ** 48;
 
 interface Mark {
@@ -142,7 +141,7 @@ class RoutedTransaction implements Transaction {
   readonly #main: Transaction;
   readonly #own: TemporaryTransaction;
   #marks: Mark[] = [];
-  /** Marks that were let go of. */
+  /** The number of discarded checkpoints. */
   #forgotten = 0;
 
   constructor(main: Transaction, own: TemporaryTransaction) {

@@ -1,7 +1,7 @@
 /**
- * The memory that holds the temporary tables of one session: a `Storage` with one user. Writes go into the tree at once
- * and leave in their transaction's journal what they replaced, so that it can be undone; there are no locks, no versions
- * and no conflicts. What a scan has not reached yet may change under it: statements read to the end before they write.
+ * An in-memory `Storage` for the temporary tables of one session. Writes change the tree immediately and record the old
+ * value in the transaction's undo journal. There are no locks, versions or conflicts. Scans are not isolated from
+ * writes, so statements must finish reading before they write.
  */
 
 import type { Key, KeyRange, KvPair, Ts, ValueOrPromise } from '../../base/index.ts';
@@ -28,10 +28,10 @@ import {
   type TransactionOptions,
 } from '../../tikv-lite/index.ts';
 
-/** Bytes of a pair beside its key and value, roughly. */
+/** The approximate overhead of a pair in bytes. */
 const PAIR_BYTES = 64;
 
-/** What the temporary tables of all sessions may take together (temptable_max_ram). */
+/** The memory limit for the temporary tables of all sessions together (temptable_max_ram). */
 export interface MemoryQuota {
   usedBytes: number;
   readonly limitBytes: () => number;
@@ -47,7 +47,7 @@ class TreeScanner implements Scanner {
   readonly #tree: Tree;
   readonly #range: KeyRange;
   readonly #reverse: boolean;
-  /** The key that was handed out last. */
+  /** The last key returned. */
   #last: Key | undefined;
   #isClosed = false;
 
@@ -70,7 +70,7 @@ class TreeScanner implements Scanner {
     return pairs;
   }
 
-  /** From the last key on, which itself comes again where it is still there. */
+  /** Returns the entries from the last key on, including that key if it still exists. */
   #rest(): Iterable<[Key, Uint8Array]> {
     if (!this.#reverse) return this.#tree.entries(this.#last ?? this.#range.start);
     return this.#tree.entriesReversed(this.#last ?? endOf(this.#range), undefined, true);
@@ -174,7 +174,7 @@ export class TemporaryStorage implements Storage {
     this.#usedBytes = 0;
   }
 
-  /** Puts `value` at `key`, or nothing; answers what was there. Throws 1114 beyond the quota. */
+  /** Sets or deletes a key and returns its previous value. Throws 1114 if the quota is exceeded. */
   replace(key: Key, value: Uint8Array | undefined): Uint8Array | undefined {
     const before = this.#tree.get(key);
     const grownBytes = sizeOf(key, value) - sizeOf(key, before);
@@ -186,7 +186,7 @@ export class TemporaryStorage implements Storage {
     return before;
   }
 
-  /** Puts back what a write replaced, whatever the quota says. */
+  /** Restores a previous value, regardless of the quota. */
   restore(key: Key, before: Uint8Array | undefined): void {
     this.#count(sizeOf(key, before) - sizeOf(key, this.#tree.get(key)));
     if (before === undefined) this.#tree.delete(key);
@@ -242,7 +242,7 @@ export class TemporaryTransaction implements Transaction {
     return this.#reader.scan(range, options);
   }
 
-  /** Nobody hears of these changes. */
+  /** The order is irrelevant, because these changes are not written to the binlog. */
   beginStatement(): StatementOrder {
     return 0;
   }
@@ -264,7 +264,7 @@ export class TemporaryTransaction implements Transaction {
     this.#journal.push({ key, before: this.#storage.replace(key, undefined) });
   }
 
-  /** Nothing is buffered: what was written is there. */
+  /** Nothing is buffered, because writes are applied immediately. */
   buffered(): undefined {
     return undefined;
   }

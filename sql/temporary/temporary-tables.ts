@@ -1,7 +1,7 @@
 /**
- * The temporary tables of one session: a catalog of its own over memory, so that definition statements work on them as
- * on all others, and a view of the schema in which they come before tables of the same name. They take no part in foreign
- * keys and are not in information_schema.
+ * The temporary tables of one session. They have their own in-memory catalog, so DDL statements work on them as on
+ * other tables. In the session's view of the schema they hide permanent tables of the same name. They do not support
+ * foreign keys and do not appear in information_schema.
  */
 
 import type { Clock, DatabaseId, Key, Timers } from '../../base/index.ts';
@@ -13,7 +13,7 @@ import { nextGlobalIdKey } from '../catalog/meta-keys.ts';
 import { FIRST_TEMPORARY_ID } from '../catalog/temporary-ids.ts';
 import { type MemoryQuota, TemporaryStorage } from './temporary-storage.ts';
 
-/** A schema with temporary tables in front. */
+/** A schema in which temporary tables take precedence. */
 class SessionSchema extends CatalogSnapshot {
   readonly #base: CatalogSnapshot;
   readonly #own: CatalogSnapshot;
@@ -37,7 +37,7 @@ class SessionSchema extends CatalogSnapshot {
   }
 }
 
-/** The same, with a second name for one permanent table that a temporary table hides. */
+/** A session schema with an alias for one permanent table that a temporary table hides. */
 class SchemaWithAlias extends SessionSchema {
   alias = '';
   aliased: TableInfo | undefined;
@@ -50,7 +50,7 @@ class SchemaWithAlias extends SessionSchema {
 export class TemporaryTables {
   readonly storage: TemporaryStorage;
   readonly catalog: Catalog;
-  /** The newest view of each schema: made once, so that its version says whether anything has changed. */
+  /** The cached result of `over`. Its version changes only when one of the two schemas does. */
   #seen: { readonly base: CatalogSnapshot; readonly own: CatalogSnapshot; readonly joined: SessionSchema } | undefined;
   #versions = 0;
 
@@ -90,7 +90,10 @@ export class TemporaryTables {
     return this.catalog.snapshot().table(database, name) !== undefined;
   }
 
-  /** The schema as this session sees it. Its versions are negative: no schema of the cluster has them. */
+  /**
+   * Returns the schema as this session sees it. Its versions are negative, so they never equal a version of the
+   * cluster.
+   */
   over(base: CatalogSnapshot): CatalogSnapshot {
     const own = this.catalog.snapshot();
     if (this.#seen?.base !== base || this.#seen.own !== own) {
@@ -105,13 +108,13 @@ export class TemporaryTables {
     return table === undefined ? 0 : this.storage.count(recordRange(table.id));
   }
 
-  /** Makes room for tables of a database of the cluster. */
+  /** Adds a database of the cluster to the session's catalog, so that it can hold temporary tables. */
   async enter(database: DatabaseInfo): Promise<void> {
     if (this.catalog.snapshot().database(database.name) !== undefined) return;
     await this.catalog.change((schema) => schema.putDatabase({ ...database, id: schema.allocateId() as DatabaseId }));
   }
 
-  /** Gives back the memory of tables that are gone: nobody else could still read them. */
+  /** Frees the memory of dropped tables immediately, because no other session can read them. */
   async sweep(): Promise<void> {
     await this.catalog.discarded.collect();
   }

@@ -18,7 +18,7 @@ interface IgnoredVariables {
   refusal?(): SqlError;
 }
 
-/** For limits that Shoal does not enforce: raising one asks for nothing. */
+/** For limits that Shoal does not enforce, only a lowered value is reported. */
 function isNotLowered(value: Datum, definition: VariableDefinition): boolean {
   return Number(value) >= Number(definition.default);
 }
@@ -149,7 +149,7 @@ export function ignoredSetting(definition: VariableDefinition, value: Datum): Ig
   if (group === undefined) return undefined;
   const holds = group.holds?.(value, definition) ?? (value ?? '') === definition.default;
   if (holds) return undefined;
-  // A text may be a statement with a password in it.
+  // Omit string values, which may be statements that contain a password.
   const what = definition.type === 'str' ? name : `${name} = ${variableText(definition, value)}`;
   return { what, instead: group.instead, refusal: group.refusal?.() };
 }

@@ -1,4 +1,4 @@
-/** The locales of MySQL, which its variables take by name and by number. */
+/** MySQL's locales, which variables accept by name and by number. */
 
 const LOCALES = `
 en_US en_GB ja_JP sv_SE de_DE fr_FR ar_AE ar_BH ar_JO ar_SA ar_SY be_BY bg_BG ca_ES cs_CZ da_DK de_AT es_ES et_EE eu_ES
@@ -10,12 +10,12 @@ fr_BE fr_CA fr_CH fr_LU it_IT nl_BE no_NO sv_FI zh_HK el_GR rm_CH`
   .trim()
   .split(/\s+/);
 
-/** MySQL's number of a locale; 0, en_US, where there is none of the name. */
+/** Returns MySQL's number of a locale, or 0 (en_US) for an unknown name. */
 export function localeNumber(name: string): number {
   return Math.max(0, LOCALES.indexOf(name));
 }
 
-/** Undefined where there is none of the name or number. */
+/** Returns undefined for an unknown name or number. */
 export function findLocale(locale: string | number): string | undefined {
   if (typeof locale === 'number') return LOCALES[locale];
   return LOCALES.find((name) => name.toLowerCase() === locale.toLowerCase());

@@ -14,7 +14,7 @@ function keyFor(name: string): Key {
   return keyOf(`${PREFIX}${name}`);
 }
 
-/** A value of a variable as JSON. */
+/** Encodes a variable's value as JSON. */
 export function variableText(value: Datum): string {
   return JSON.stringify(typeof value === 'bigint' ? String(value) : value);
 }
@@ -42,7 +42,7 @@ export class PersistedVariables {
     return persisted;
   }
 
-  /** Others have written there. */
+  /** Reloads the values after another server has changed them. */
   async reload(globals: GlobalVariables): Promise<void> {
     const storage = this.#storage;
     this.#values.clear();

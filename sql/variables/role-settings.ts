@@ -1,4 +1,4 @@
-/** What the server's variables say about roles. */
+/** Returns the role settings that the global variables define. */
 
 import type { RoleSettings } from '../privilege/roles.ts';
 import { requireVariable } from './variable-definition.ts';

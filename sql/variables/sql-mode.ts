@@ -71,7 +71,9 @@ const FORGOTTEN = new Set([
   'NOT_USED',
 ]);
 
-/** The canonical list: known modes in bit order, combinations expanded. Throws 1231 for an unknown mode. */
+/**
+ * Returns the canonical list: known modes in bit order, with combinations expanded. Throws 1231 for an unknown mode.
+ */
 export function normalizeSqlMode(text: string): string {
   const chosen = new Set<string>();
   for (const word of text.split(',')) {
@@ -91,13 +93,13 @@ export function sqlModeFromNumber(bits: bigint): string {
   return normalizeSqlMode(MODES.filter((mode, i) => mode !== undefined && ((bits >> BigInt(i)) & 1n) === 1n).join(','));
 }
 
-/** The bits of a canonical list. */
+/** Returns the bit mask of a canonical list. */
 export function sqlModeNumber(text: string): bigint {
   const modes = new Set(text.split(','));
   return MODES.reduce((bits, mode, i) => (mode !== undefined && modes.has(mode) ? bits | (1n << BigInt(i)) : bits), 0n);
 }
 
-/** What MySQL remarks when a canonical list becomes the mode. */
+/** Returns MySQL's warnings for setting sql_mode to a canonical list. */
 export function sqlModeWarnings(text: string): readonly SqlError[] {
   const { strict, noZeroDate, noZeroInDate, errorForDivisionByZero, padCharToFullLength } = parseSqlMode(text);
   const ofStrict = [noZeroDate, noZeroInDate, errorForDivisionByZero];
@@ -105,7 +107,7 @@ export function sqlModeWarnings(text: string): readonly SqlError[] {
   return padCharToFullLength ? [...warnings, sqlErrors.warnSqlModeRemoved('PAD_CHAR_TO_FULL_LENGTH')] : warnings;
 }
 
-/** The flags of a canonical list. */
+/** Returns the flags of a canonical list. */
 export function parseSqlMode(text: string): SqlMode {
   const modes = new Set(text.split(','));
   return {

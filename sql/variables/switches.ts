@@ -19,7 +19,9 @@ function switchesOf(text: string): Map<string, string> {
   return new Map(text.split(',').map((item) => item.split('=', 2) as [string, string]));
 }
 
-/** Switches of other versions are passed over. Throws 1231 for what is no switch, and for one that is named twice. */
+/**
+ * Applies an assignment. Switches of other MySQL versions are ignored. Throws 1231 for a malformed or repeated switch.
+ */
 export function changedSwitches({ name, current, defaults }: SwitchList, given: string): string {
   const items = given.split(',').flatMap((item) => item.trim().toLowerCase() || []);
   const initial = switchesOf(defaults);

@@ -10,7 +10,7 @@ const TEXT = fieldTypes.varchar(1024);
 
 export const UNSET_USER_VARIABLE: TypedValue = { value: null, type: fieldTypes.varchar(0) };
 
-/** What a user variable keeps of a program's value: bits and years are numbers from here on. */
+/** Converts a program's value for a user variable. BIT and YEAR values become numbers. */
 export function userVariableOf({ value, type }: TypedValue): TypedValue {
   if (value === null) return UNSET_USER_VARIABLE;
   return { value, type: type.name === 'bit' || type.name === 'year' ? UNSIGNED : type };

@@ -17,11 +17,11 @@ export interface VariableDefinition {
   readonly default: Datum;
   readonly minimum: bigint | undefined;
   readonly maximum: bigint | undefined;
-  /** Members of an enum in their order; empty when any text goes. */
+  /** The members of an enum in order, or empty if any text is accepted. */
   readonly members: readonly string[];
 }
 
-/** Names MySQL 5.7 knew, which old drivers still ask for. They are answered and do not appear in SHOW VARIABLES. */
+/** MySQL 5.7 names that old drivers still use. They can be queried but do not appear in SHOW VARIABLES. */
 const ALIASES: ReadonlyMap<string, string> = new Map([
   ['tx_isolation', 'transaction_isolation'],
   ['tx_read_only', 'transaction_read_only'],
@@ -57,7 +57,7 @@ function parseLine(line: string, index: number): VariableDefinition {
 /** All variables in the order of their names. */
 export const variableDefinitions: readonly VariableDefinition[] = VARIABLE_LINES.trim().split('\n').map(parseLine);
 
-/** By names that were those of an object's properties: V8 has each of these once, and finds them without comparing text. */
+/** The keys pass through an object so that V8 interns them, which lets lookups avoid comparing characters. */
 const byName: ReadonlyMap<string, VariableDefinition> = new Map(
   Object.entries(Object.fromEntries(variableDefinitions.map((definition) => [definition.name, definition]))),
 );

@@ -1,11 +1,9 @@
 /**
- * The system variables of MySQL 8.0 with their defaults, one a line:
- *
+ * The system variables of MySQL 8.0 with their defaults, one per line:
  *     name|scope|type|default[|minimum|maximum] or [|allowed values]
- *
- * Scope: g global only, b global and session, s session only. Type: bool, int, real, str, enum, set; a `!` behind it
- * marks what no SET may change. A default of NULL is SQL NULL. Values that depend on the machine are filled in by the
- * server (`server_uuid`, `port`, `version` …).
+ * The scope is g (global only), b (both) or s (session only). The type is bool, int, real, str, enum or set; a trailing
+ * `!` marks a read-only variable. A default of NULL is SQL NULL. The server fills in values that depend on the machine,
+ * such as `server_uuid`, `port` and `version`.
  */
 export const VARIABLE_LINES = `
 activate_all_roles_on_login|g|bool|OFF

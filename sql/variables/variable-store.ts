@@ -60,12 +60,12 @@ export class SessionVariables {
     this.#computed = computed;
   }
 
-  /** As a new connection has them. */
+  /** Restores the values of a new connection. */
   reset(): void {
     this.#values = this.#globals.copy();
   }
 
-  /** The session's value, or the global one where there is no other. */
+  /** Returns the session value, or the global value for a variable without session scope. */
   get(definition: VariableDefinition): Datum {
     const computed = this.#computed.get(definition.name);
     if (computed !== undefined) return computed();

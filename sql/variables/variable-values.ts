@@ -1,9 +1,9 @@
-/** From the value of an expression to the value of a system variable: MySQL's conversions, limits and errors. */
+/** Converts the value of an expression for a system variable, with MySQL's conversions, limits and errors. */
 
 import { canonicalInt, type Datum, Decimal, type SqlWarning, sqlErrors, type TypedValue } from '../../engine/index.ts';
 import type { VariableDefinition } from './variable-definition.ts';
 
-/** Values shown in messages. */
+/** Formats a value for an error message. */
 function shown(value: Datum): string {
   return value === null ? 'NULL' : value instanceof Uint8Array ? Buffer.from(value).toString('utf8') : String(value);
 }
@@ -13,8 +13,8 @@ function wrongValue(definition: VariableDefinition, value: Datum): Error {
 }
 
 /**
- * The canonical value. Numbers beyond the limits are cut to them with a warning, as outside strict mode; throws 1231
- * (not a value of the variable) and 1232 (not even its type).
+ * Returns the canonical value. Numbers out of range are clamped with a warning, as in non-strict mode. Throws 1231 for
+ * an invalid value and 1232 for a wrong type.
  */
 export function convertForVariable(
   definition: VariableDefinition,

@@ -22,13 +22,13 @@ function takeBuffer(): Buffer {
   return pool.pop() ?? Buffer.allocUnsafeSlow(POOLED_BUFFER_BYTES);
 }
 
-/** Gives a buffer back whose bytes nobody reads any more; only those of the pools' sizes are kept. */
+/** Returns an unused buffer to its pool. Buffers of other sizes are left to the garbage collector. */
 function returnBuffer(buffer: Buffer): void {
   if (buffer.length === POOLED_BUFFER_BYTES && pool.length < POOLED_BUFFERS) pool.push(buffer);
   if (buffer.length === STREAM_BUFFER_BYTES && streamPool.length < POOLED_STREAM_BUFFERS) streamPool.push(buffer);
 }
 
-/** What `lenencInt` takes. */
+/** Returns the number of bytes that `lenencInt` writes. */
 function lenencBytesOf(value: number): number {
   if (value < 0xfb) return 1;
   if (value < 0x10000) return 3;
@@ -59,7 +59,7 @@ export class PacketBuffer {
     this.#header(this.#start, length);
   }
 
-  /** Forgets everything appended since `begin`. */
+  /** Discards everything appended since `begin`. */
   abandon(): void {
     this.position = this.#start;
   }
@@ -73,7 +73,7 @@ export class PacketBuffer {
     this.sequence = (this.sequence + 1) & 0xff;
   }
 
-  /** Moves the payload apart, from its end, to make room for the headers of the further frames. */
+  /** Splits a long payload in place, starting at its end, to insert the headers of the additional frames. */
   #endLong(length: number): void {
     const extraFrames = Math.floor(length / MAX_FRAME_PAYLOAD);
     this.ensure(extraFrames * 4);
@@ -90,12 +90,12 @@ export class PacketBuffer {
     this.position += extraFrames * 4;
   }
 
-  /** Makes room for `bytes` more. */
+  /** Ensures capacity for `bytes` more bytes. */
   ensure(bytes: number): void {
     if (this.position + bytes > this.buffer.length) this.#grow(bytes);
   }
 
-  /** Room for much, where it is known to come. */
+  /** Starts with a large buffer, for a response that is known to be large. */
   ensureStream(): void {
     if (this.buffer.length === 0) this.buffer = streamPool.pop() ?? Buffer.allocUnsafeSlow(STREAM_BUFFER_BYTES);
   }
@@ -117,13 +117,16 @@ export class PacketBuffer {
     return this.buffer.subarray(0, this.position);
   }
 
-  /** After the socket took the bytes: the buffer goes back to the pool. */
+  /** Returns the buffer to the pool. Call it once the socket has copied the bytes. */
   release(): void {
     returnBuffer(this.buffer);
     this.detach();
   }
 
-  /** Whether the buffer is large enough to be given back even after the socket has kept it: call `giveBack` then. */
+  /**
+   * True for a large buffer, which is worth pooling even if the socket holds it for a while. Call `giveBack`
+   * afterwards.
+   */
   get isStream(): boolean {
     return this.buffer.length === STREAM_BUFFER_BYTES;
   }
@@ -132,7 +135,7 @@ export class PacketBuffer {
     returnBuffer(buffer);
   }
 
-  /** After the socket kept a reference: the buffer is its own from now on. */
+  /** Gives up the buffer without pooling it, because the socket still references it. */
   detach(): void {
     this.buffer = NO_BUFFER;
     this.position = 0;
@@ -202,7 +205,7 @@ export class PacketBuffer {
     this.position += bytes.length;
   }
 
-  /** Whole packets that were built elsewhere; they get the next sequence ids. */
+  /** Appends prebuilt packets and assigns them the next sequence ids. */
   packets(packets: Uint8Array): void {
     let at = this.position;
     this.bytes(packets);
@@ -257,7 +260,8 @@ export class PacketBuffer {
       return;
     }
     this.ensure(length * 3 + 9);
-    // Mostly there are as many bytes as characters, so that the text goes where it belongs before it is counted.
+    // Most text has one byte per character, so write it at the likely offset and move it only if the length prefix
+    // differs.
     const start = this.position + lenencBytesOf(length);
     const bytes = writeUtf8(this.buffer, start, text);
     const wanted = this.position + lenencBytesOf(bytes);
@@ -266,7 +270,7 @@ export class PacketBuffer {
     this.position += bytes;
   }
 
-  /** Below two dozen characters a loop over ASCII beats the call into the runtime. */
+  /** For fewer than 24 characters, a loop over ASCII is faster than a call into the runtime. */
   #lenencShortText(text: string, length: number): void {
     this.ensure(length * 3 + 1);
     const { buffer, position } = this;

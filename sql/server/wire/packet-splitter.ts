@@ -10,11 +10,13 @@
 import { MAX_FRAME_PAYLOAD, MAX_PACKET_BYTES } from '../limits.ts';
 
 export type SplitResult =
-  /** `sequence` of the first frame, `lastSequence` of the last: the answer continues from there. */
+  /**
+   * `sequence` belongs to the first frame and `lastSequence` to the last. The response continues from `lastSequence`.
+   */
   | { readonly kind: 'packet'; readonly payload: Buffer; readonly sequence: number; readonly lastSequence: number }
   /** `sequence` of the last frame. */
   | { readonly kind: 'too-large'; readonly sequence: number }
-  /** Frames of one packet whose sequence ids do not follow each other, or a packet beyond every limit. */
+  /** The frames of a packet have non-consecutive sequence ids, or the packet exceeds the protocol's limit. */
   | { readonly kind: 'broken'; readonly sequence: number };
 
 const EMPTY = Buffer.alloc(0);
@@ -35,7 +37,10 @@ export class PacketSplitter {
   #skipping = 0;
   #skippingLast = false;
   #tooLarge = false;
-  /** Inside compressed frames, which are numbered themselves, servers take frames as they are numbered. */
+  /**
+   * False under compression: the compressed frames have their own sequence ids, and MySQL does not check the inner
+   * ones.
+   */
   checksSequence = true;
 
   constructor(maxPacketBytes: number) {
@@ -61,7 +66,7 @@ export class PacketSplitter {
     this.#available += chunk.length;
   }
 
-  /** Takes everything unread out: what follows a request to switch to TLS belongs to TLS. */
+  /** Removes and returns all unread bytes. The bytes after a TLS request belong to the TLS handshake. */
   takeRest(): Buffer {
     return this.#take(this.#available);
   }
@@ -108,7 +113,7 @@ export class PacketSplitter {
     this.#skippingLast = length < MAX_FRAME_PAYLOAD;
   }
 
-  /** Drops input of an oversized packet; true when the frame is through. */
+  /** Discards input of an oversized packet. Returns true at the end of the frame. */
   #skip(): boolean {
     const count = Math.min(this.#skipping, this.#available);
     if (count > 0) this.#drop(count);

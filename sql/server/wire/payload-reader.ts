@@ -1,6 +1,8 @@
-/** Reads the fields of one packet. Every read checks the end: a short packet is the client's fault, never ours. */
+/**
+ * Reads the fields of one packet. Every read is bounds-checked, so a short packet is a protocol error and not a crash.
+ */
 
-/** A packet that does not follow the protocol; the connection answers 1835 and, where it cannot go on, closes. */
+/** A packet that violates the protocol. The connection responds with error 1835, and closes if it cannot continue. */
 export class MalformedPacketError extends Error {
   override readonly name = 'MalformedPacketError';
 }
@@ -64,7 +66,7 @@ export class PayloadReader {
     return this.#bytes.readBigUInt64LE(this.#take(8));
   }
 
-  /** Eight bytes: a number where that is exact. */
+  /** Reads eight bytes. Returns a number if that is exact, otherwise a bigint. */
   int64(unsigned: boolean): number | bigint {
     const at = this.#take(8);
     const high = unsigned ? this.#bytes.readUInt32LE(at + 4) : this.#bytes.readInt32LE(at + 4);
