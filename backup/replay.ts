@@ -10,11 +10,11 @@ import {
   openOwnSession,
   type RestoreOptions,
   type ResultRow,
-  restEvents,
   restoreSettings,
   resultOf,
+  resumeEvents,
   type SqlLayer,
-  wakeEvents,
+  suspendEvents,
   whyTimeIsUnreliable,
 } from '../sql/index.ts';
 import { type LogPlace, type Manifest, manifestsIn } from './layout.ts';
@@ -115,7 +115,7 @@ export interface LogToReplay {
 export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupted: () => void): Promise<void> {
   const session = openOwnSession(sql.sessions);
   const run = (statement: string): Promise<readonly ResultRow[]> => resultOf(session, statement);
-  const resting = await restEvents(sql.catalog);
+  const resting = await suspendEvents(sql.catalog);
   const [before] = await run('SELECT @@GLOBAL.event_scheduler AS scheduler');
   await run('SET GLOBAL event_scheduler = OFF');
   try {
@@ -129,7 +129,7 @@ export async function replayLog(sql: SqlLayer, log: LogToReplay, checkInterrupte
   } finally {
     await run(`SET GLOBAL event_scheduler = ${String(before?.['scheduler'] ?? 'ON')}`);
     await session.close();
-    await wakeEvents(sql.catalog, resting);
+    await resumeEvents(sql.catalog, resting);
   }
 }
 

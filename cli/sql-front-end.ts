@@ -31,7 +31,7 @@ import {
   MySqlServer,
   type Offload,
   openSql,
-  QueryFigures,
+  QueryStatistics,
   type ResourceShare,
   type SqlLayer,
   type SqlOptions,
@@ -204,7 +204,7 @@ function hasFailed({ context }: SqlLayer): boolean {
 
 function registerQueryMetrics(metrics: Metrics, { figures }: MySqlServer): void {
   exportMetric(metrics, 'shoal_sql_query_seconds', () => ({
-    bounds: QueryFigures.boundsSeconds,
+    bounds: QueryStatistics.boundsSeconds,
     counts: figures.counts,
     sum: figures.totalMs / 1000,
   }));

@@ -42,22 +42,22 @@ export {
   sessionKindOfKey,
 } from './catalog/interned-settings.ts';
 export { decodeDatabase, decodeTable } from './catalog/meta-json.ts';
-export { type DefinitionKey, definitionOf } from './catalog/meta-keys.ts';
+export { definitionOf, type SchemaKey } from './catalog/meta-keys.ts';
 export {
   isSchemaKey,
   lastIdIn,
   reserveTables,
-  restEvents,
   restoreSchema,
   restoreSettings,
+  resumeEvents,
   settingRanges,
-  wakeEvents,
+  suspendEvents,
   whyNotEmpty,
 } from './catalog/restored-schema.ts';
 export type { VirtualSchema, VirtualTable } from './catalog/virtual-schema.ts';
 export { type ClockHistory, type SkewedPeriod, whyTimeIsUnreliable } from './cluster/clock-history.ts';
 export { ClockSkew, MAX_SKEW_MS } from './cluster/clock-skew.ts';
-export type { ClusterMembers, LoadFigure, MemberReport } from './cluster/cluster-members.ts';
+export type { ClusterMembers, LoadMetric, MemberReport } from './cluster/cluster-members.ts';
 export type { ColumnarSettings } from './columnar/columnar-replicas.ts';
 export { ColumnarNode } from './columnar/nodes/columnar-node.ts';
 export type { NodeLinks, PartRequest } from './columnar/nodes/node-links.ts';
@@ -84,7 +84,7 @@ export { hashNativePassword } from './server/auth/native-password.ts';
 export { openWithPassword, type PlainCredentials } from './server/auth/plain-password.ts';
 export { MySqlServer } from './server/mysql-server.ts';
 export { boundBytes, boundText } from './server/protocol/bound-parameters.ts';
-export { QueryFigures } from './server/query-statistics.ts';
+export { QueryStatistics } from './server/query-statistics.ts';
 export { makeServerCertificate } from './server/server-certificate.ts';
 export { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server/server-options.ts';
 export type {

@@ -16,11 +16,11 @@ import { SqlSessionFactory } from './dispatch/session-factory.ts';
 import { createVirtualSchemas } from './infoschema/virtual-schemas.ts';
 import type { HelperSettings } from './offload/helper-pool.ts';
 import { Offload } from './offload/offload.ts';
-import { PlacementKeeper } from './placement/placement-keeper.ts';
+import { PlacementSync } from './placement/placement-sync.ts';
 import { SqlPlanner } from './planner/sql-planner.ts';
-import { SlotKeeper } from './replication/slot-keeper.ts';
+import { SlotTracker } from './replication/slot-tracker.ts';
 import type { ServerContext } from './session/server-context.ts';
-import { StatisticsKeeper } from './statistics/statistics-keeper.ts';
+import { StatisticsManager } from './statistics/statistics-manager.ts';
 import { resumeIds } from './table/resume-ids.ts';
 import { loadGcSettings } from './variables/gc-settings.ts';
 
@@ -44,7 +44,7 @@ export interface SqlLayer {
   readonly offload: Offload | undefined;
   readonly columnar: { readonly replicas: ColumnarReplicas; readonly queries: ColumnarQueries } | undefined;
   /** Of the binary log, if there is one. */
-  readonly slots: SlotKeeper | undefined;
+  readonly slots: SlotTracker | undefined;
   /** Takes over what somebody has put into the storage past this layer: tables, accounts, variables, counts. */
   reload(): Promise<void>;
   /** Gives reserved ids back; the storage stays open. */
@@ -66,9 +66,9 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
   const sync = options.isShared === true ? new SchemaSync(env, storage, addressOf(options)) : undefined;
   const catalog = await Catalog.open(storage, { clock: env.clock, timers: env.timers, sync });
   if (sync === undefined) await resumeIds(catalog, env.clock);
-  const placement = new PlacementKeeper(env, catalog, options.isShared === true ? options.cluster : undefined);
+  const placement = new PlacementSync(env, catalog, options.isShared === true ? options.cluster : undefined);
   const shared = { ...options, storage: catalog.storage };
-  const statistics = await StatisticsKeeper.open({
+  const statistics = await StatisticsManager.open({
     env,
     catalog,
     isShared: sync !== undefined,
@@ -109,7 +109,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     },
   });
   if (sync !== undefined) accounts.start();
-  const slots = context.binlog && new SlotKeeper(context, storage, context.binlog);
+  const slots = context.binlog && new SlotTracker(context, storage, context.binlog);
   slots?.start();
   const sessions = new SqlSessionFactory(context);
   const jobs = new JobRunner(env, catalog, sessions);

@@ -7,11 +7,11 @@ import { createHash } from 'node:crypto';
 import { type ForeignKeyInfo, storedIds, type TableInfo, textFunction } from '../../engine/index.ts';
 import {
   type CatalogDatabase,
-  type DefinitionKey,
   decodeDatabase,
   decodeTable,
   definitionOf,
   REPLICA_FORMAT,
+  type SchemaKey,
 } from '../../sql/index.ts';
 import { EventBuffer } from '../format/event-buffer.ts';
 import type { Images } from '../format/rows-event.ts';
@@ -302,7 +302,7 @@ export class FollowedSchema {
 }
 
 export interface DefinitionChange {
-  readonly definition: DefinitionKey;
+  readonly definition: SchemaKey;
   readonly value: Uint8Array | undefined;
   /** True if the record existed before. */
   readonly isKnown: boolean;

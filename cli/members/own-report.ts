@@ -5,7 +5,7 @@
 
 import { cpus, freemem, loadavg, totalmem } from 'node:os';
 import { version } from '../../base/index.ts';
-import type { LoadFigure, MemberReport } from '../../sql/index.ts';
+import type { LoadMetric, MemberReport } from '../../sql/index.ts';
 import type { Config } from '../config.ts';
 
 export interface OwnMember extends Pick<MemberReport, 'type' | 'instance' | 'statusAddress'> {
@@ -34,8 +34,8 @@ function flat(config: Config, tables: readonly (keyof Config)[]): Readonly<Recor
   return Object.fromEntries(entries);
 }
 
-function load(): readonly LoadFigure[] {
-  const figures = (device: string, deviceName: string, values: Readonly<Record<string, number>>): LoadFigure[] =>
+function load(): readonly LoadMetric[] {
+  const figures = (device: string, deviceName: string, values: Readonly<Record<string, number>>): LoadMetric[] =>
     Object.entries(values).map(([name, value]) => ({ device, deviceName, name, value: String(value) }));
   const [load1 = 0, load5 = 0, load15 = 0] = loadavg();
   const [total, free] = [totalmem(), freemem()];

@@ -10,7 +10,7 @@ import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { type DdlJob, decodeJob, encodeJob } from '../catalog/ddl-job.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
-import { JobLost, JobNote } from '../catalog/job-recorder.ts';
+import { JobLost, JobRecorder } from '../catalog/job-recorder.ts';
 import { runningJobKey } from '../catalog/meta-keys.ts';
 import { takeBack } from '../ddl/online-job.ts';
 import type { ClientSession } from '../dispatch/client-session.ts';
@@ -91,7 +91,7 @@ export class JobRunner {
       }
       if (!this.#catalog.resumed.delete(job.id) || this.#catalog.isClosing) return;
     }
-    const note = new JobNote(job);
+    const note = new JobRecorder(job);
     note.adopt(job);
     await takeBack(this.#catalog, note, failure).catch((error: unknown) => {
       if (!(error instanceof JobLost)) throw error;

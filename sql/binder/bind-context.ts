@@ -22,7 +22,7 @@ import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { Expansion } from '../plan/expansion-limit.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { type GuardedTable, type Need, needColumn, type ViewNeed } from '../statement/required-privileges.ts';
-import type { TableFigures } from '../statistics/table-figures.ts';
+import type { TableEstimates } from '../statistics/table-estimates.ts';
 import { containsNode } from './ast-walk.ts';
 import type { Block, BoundQuery } from './block.ts';
 import type { MergedView } from './merged-view.ts';
@@ -66,13 +66,13 @@ export interface PlanEnvironment {
   /** The privileges that the statement requires. Binding adds those for columns and views. */
   readonly needs: Need[];
   /** Returns the statistics of a table. */
-  figures(table: TableInfo): TableFigures;
+  figures(table: TableInfo): TableEstimates;
   /** Receives the plan after each logical optimizer rule. */
   trace?(rule: string, plan: LogicalPlan): void;
 }
 
 /** Returns the table's name for privilege checks, or undefined for a temporary table, which needs no privileges. */
-export function guardOf(database: string, table: TableInfo): GuardedTable | undefined {
+export function privilegeTargetOf(database: string, table: TableInfo): GuardedTable | undefined {
   return isTemporaryTable(table) ? undefined : { database, table: table.name };
 }
 

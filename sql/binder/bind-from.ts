@@ -18,20 +18,20 @@ import {
 import { apply, applyPending, join, keep, oneRow, type PendingApply, select } from '../plan/plan-builders.ts';
 import { type CompatibilityHost, reportIgnored } from '../statement/compatibility.ts';
 import { arrayText } from '../table/array-index.ts';
-import { type BindContext, guardOf } from './bind-context.ts';
+import { type BindContext, privilegeTargetOf } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { bindJsonTable } from './bind-json-table.ts';
 import {
   type Block,
   type BoundQuery,
-  besides,
   type CteBinding,
   findCte,
   newBlock,
   type OutputColumn,
+  siblingBlock,
 } from './block.ts';
 import { columnsOfApply } from './block-expressions.ts';
-import { isKeptQuery } from './materialized-derived-table.ts';
+import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
 import { originOf, valueType } from './result-columns.ts';
 import { checkLockedNames, lockSources, rowLock } from './row-locks.ts';
@@ -139,7 +139,7 @@ function bindTable(context: BindContext, block: Block, reference: ast.BaseTable)
   }
   refuseMerged(table);
   if (table.view === undefined) context.mention(table, alias);
-  const relation = { alias, database, guarded: guardOf(database, table) };
+  const relation = { alias, database, guarded: privilegeTargetOf(database, table) };
   const lock = rowLock(alias, block.locking);
   context.needsTable(relation.guarded);
   if (lock?.kind === 'update') context.needsLock(relation.guarded);
@@ -276,7 +276,7 @@ function bindDerived(
 ): BoundFrom {
   const inner = reference.lateral
     ? newBlock({ ...block, scope: left?.scope ?? FromScope.empty }, block.ctes)
-    : besides(block, block.ctes);
+    : siblingBlock(block, block.ctes);
   const query = roundMaterialized(context, reference.query, context.bindQuery(reference.query, inner));
   const bound = keptRows(context, reference, query);
   for (const uid of inner.correlated) block.correlated.add(uid);
@@ -288,7 +288,7 @@ function bindDerived(
 }
 
 function keptRows(context: BindContext, { query, alias }: ast.DerivedTable, bound: BoundQuery): BoundQuery {
-  if (!isKeptQuery(query, bound)) return bound;
+  if (!isMaterializedQuery(query, bound)) return bound;
   const definition: CteDefinition = { name: alias.name, plan: bound.plan, references: 1, isKept: true };
   const output = withOwnUids(context, bound.output);
   const columns = output.map((item) => item.column);

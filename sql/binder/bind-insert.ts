@@ -9,12 +9,12 @@ import type * as ast from '../../parser/index.ts';
 import { queryOf } from '../../parser/index.ts';
 import type { LogicalPlan } from '../plan/logical-plan.ts';
 import { oneRow, type PendingApply } from '../plan/plan-builders.ts';
-import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
+import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
 import { ExpressionBinder, type SpecialReferences } from './bind-expression.ts';
 import { bareLiteralTypes } from './bind-literal.ts';
 import { newBlock } from './block.ts';
 import { columnDefault } from './column-default.ts';
-import { type InsertTarget, insertTarget, needBelowView, type WriteTarget } from './insert-target.ts';
+import { type InsertTarget, insertTarget, requireBaseTablePrivileges, type WriteTarget } from './insert-target.ts';
 import type { ViewCheck } from './merged-view.ts';
 import { valueFor } from './parameter-types.ts';
 import { newBindContext, type PreparedPlan, planLogical } from './prepare-query.ts';
@@ -126,10 +126,13 @@ export function* bindInsert(node: ast.Insert, environment: PlanEnvironment): Ste
   const onDuplicate = node.onDuplicateKeyUpdate.map((assignment) => {
     const bound = bindDuplicate(context, node, target, read, assignment);
     const changed = named.table.columns[bound.offset]?.name ?? '';
-    context.needsNamed(guardOf(named.database, named.table), changed, 'UPDATE');
+    context.needsNamed(privilegeTargetOf(named.database, named.table), changed, 'UPDATE');
     return bound;
   });
-  needBelowView(target, offsets, { replace: node.replace, changed: onDuplicate.map(({ offset }) => offset) });
+  requireBaseTablePrivileges(target, offsets, {
+    replace: node.replace,
+    changed: onDuplicate.map(({ offset }) => offset),
+  });
   // Planning comes last, because it includes the subqueries of the assignments.
   const planned = yield* planLogical(logical ?? oneRow, context);
   return {
@@ -216,7 +219,7 @@ export function bindLoad(node: ast.LoadData, environment: PlanEnvironment, optio
     return { offset, value: bindItem(binder, assignment.value, table, offset) };
   });
   const replace = node.duplicates === 'replace';
-  needBelowView(target, [...offsets, ...sets.map(({ offset }) => offset)], { replace, changed: [] });
+  requireBaseTablePrivileges(target, [...offsets, ...sets.map(({ offset }) => offset)], { replace, changed: [] });
   return {
     database,
     table,
@@ -249,7 +252,7 @@ function needsWritten(context: BindContext, { database, table }: WriteTarget, of
   const isWildcard = offsets.length === 0;
   for (const { name, offset } of table.columns) {
     if (isWildcard || offsets.includes(offset)) {
-      context.needsNamed(guardOf(database, table), name, 'INSERT', isWildcard);
+      context.needsNamed(privilegeTargetOf(database, table), name, 'INSERT', isWildcard);
     }
   }
 }
@@ -374,7 +377,7 @@ function tableScope(
   base: number,
   names?: readonly string[],
 ): FromScope {
-  const guarded = names === undefined ? guardOf(database, table) : undefined;
+  const guarded = names === undefined ? privilegeTargetOf(database, table) : undefined;
   const relation = { alias, database: '', guarded };
   const columns = table.columns.flatMap((column, i): ScopeColumn[] => {
     if (column.isIndexExpression === true) return [];
@@ -397,7 +400,7 @@ export function defaultsOf(
 ): SpecialReferences {
   const reads = (reference: ast.ColumnReference): number => {
     const offset = columnOffset(table, reference);
-    context.needsNamed(guardOf(database, table), table.columns[offset]?.name ?? '', 'SELECT');
+    context.needsNamed(privilegeTargetOf(database, table), table.columns[offset]?.name ?? '', 'SELECT');
     return offset;
   };
   return {

@@ -8,7 +8,7 @@ import type { Select } from '../../parser/index.ts';
 import { columnOf } from '../plan/expressions.ts';
 import type { LogicalPlan, PlanColumn } from '../plan/logical-plan.ts';
 import { applyPending, type PendingApply, select } from '../plan/plan-builders.ts';
-import { readingNeeds } from '../privilege/read-tables.ts';
+import { readPrivileges } from '../privilege/read-tables.ts';
 import type { BindContext } from './bind-context.ts';
 import { ExpressionBinder } from './bind-expression.ts';
 import { type BoundFrom, bindFrom } from './bind-from.ts';
@@ -33,7 +33,7 @@ export function bindMergedView(
   const { database } = relation;
   const settings = settingsOf(view, database);
   return context.inView({ database, view: view.name, definer: definerOf(view) }, settings, () => {
-    context.environment.needs.push(...readingNeeds(node, settings.currentDatabase));
+    context.environment.needs.push(...readPrivileges(node, settings.currentDatabase));
     const bound = bindSelect(context, node);
     merged.set(relation, mergedView(view, database, bound, merged, context));
     const names = view.view?.columns ?? [];

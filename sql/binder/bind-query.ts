@@ -17,8 +17,15 @@ import { ExpressionBinder } from './bind-expression.ts';
 import { bindLimit } from './bind-limit.ts';
 import { bindSelect, type QueryTail } from './bind-select.ts';
 import { bindStoredTableQuery } from './bind-table-query.ts';
-import { type Block, type BoundQuery, besides, type CteBinding, type CteScope, type OutputColumn } from './block.ts';
-import { isKeptQuery } from './materialized-derived-table.ts';
+import {
+  type Block,
+  type BoundQuery,
+  type CteBinding,
+  type CteScope,
+  type OutputColumn,
+  siblingBlock,
+} from './block.ts';
+import { isMaterializedQuery } from './materialized-derived-table.ts';
 import { roundMaterialized } from './materialized-digits.ts';
 import { checkRecursiveStep, mentionsOf } from './recursive-step.ts';
 import { FromScope, type ScopeColumn } from './scope.ts';
@@ -58,7 +65,7 @@ function bindBody(context: BindContext, body: ast.QueryBody, block: Block, tail:
 
 /** Returns a block for one branch of a set operation. Its outer references are recorded on the whole operation. */
 function branchBlock(block: Block): Block {
-  return { ...besides(block, block.ctes), correlated: block.correlated, isBranch: true };
+  return { ...siblingBlock(block, block.ctes), correlated: block.correlated, isBranch: true };
 }
 
 /**
@@ -226,7 +233,7 @@ export function bindWith(context: BindContext, clause: ast.WithClause, block: Bl
 }
 
 function cteBinding(table: ast.CommonTableExpression, bound: BoundQuery): CteBinding {
-  const isKept = isKeptQuery(table.query, bound);
+  const isKept = isMaterializedQuery(table.query, bound);
   const definition: CteDefinition = { name: table.name.name, plan: bound.plan, references: 0, isKept };
   return { definition, output: renamed(bound.output, table) };
 }
@@ -239,7 +246,7 @@ function isOneTable(plan: LogicalPlan): boolean {
 }
 
 function cteBlock(block: Block, ctes: CteScope | undefined): Block {
-  return { ...besides(block, ctes), correlated: block.correlated };
+  return { ...siblingBlock(block, ctes), correlated: block.correlated };
 }
 
 function renamed(output: readonly OutputColumn[], table: ast.CommonTableExpression): readonly OutputColumn[] {

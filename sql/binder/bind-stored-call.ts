@@ -16,7 +16,7 @@ import type * as ast from '../../parser/index.ts';
 import { KEYWORD_FUNCTIONS } from '../../parser/index.ts';
 import { columnOf, columnUids, sameExpression } from '../plan/expressions.ts';
 import type { PlanColumn, StoredCall, WaitingFunction } from '../plan/logical-plan.ts';
-import { routineNeed } from '../privilege/program-needs.ts';
+import { routinePrivilege } from '../privilege/program-privileges.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { ExpressionBinder } from './bind-expression.ts';
 import { columnType } from './column-type.ts';
@@ -50,7 +50,7 @@ export function bindStoredCall(binder: ExpressionBinder, node: ast.FunctionCall)
   if (database === null) throw sqlErrors.noDb();
   const name = `${database}.${node.name}`;
   const program = catalog.program('function', database, node.name);
-  needs.push(routineNeed({ type: 'function', database, name: node.name }, 'EXECUTE', program));
+  needs.push(routinePrivilege({ type: 'function', database, name: node.name }, 'EXECUTE', program));
   if (program === undefined) {
     const isKeyword = KEYWORD_FUNCTIONS.has(node.name.toUpperCase());
     throw isKeyword ? sqlErrors.funcInexistentNameCollision(name) : sqlErrors.spDoesNotExist('FUNCTION', name);

@@ -4,7 +4,7 @@
 
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
-import { readingNeeds } from '../privilege/read-tables.ts';
+import { readPrivileges } from '../privilege/read-tables.ts';
 import { literalCollation } from '../statement/literal-collation.ts';
 import type { BindContext, ViewSettings } from './bind-context.ts';
 import { type BoundQuery, newBlock } from './block.ts';
@@ -37,7 +37,7 @@ export function bindView(context: BindContext, view: TableInfo, database: string
   const settings = settingsOf(view, database);
   try {
     return context.inView({ database, view: view.name, definer: definerOf(view) }, settings, () => {
-      context.environment.needs.push(...readingNeeds(statement, settings.currentDatabase));
+      context.environment.needs.push(...readPrivileges(statement, settings.currentDatabase));
       return roundMaterialized(context, statement, context.bindQuery(statement, newBlock(undefined, undefined)));
     });
   } catch (error) {

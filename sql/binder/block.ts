@@ -70,7 +70,7 @@ export function newBlock(outer: Block | undefined, ctes: CteScope | undefined, s
 }
 
 /** Returns a sibling block, for a branch of a set operation, a common table expression or a derived table. */
-export function besides(block: Block, ctes: CteScope | undefined): Block {
+export function siblingBlock(block: Block, ctes: CteScope | undefined): Block {
   return { ...newBlock(block.outer, ctes), enclosing: block.enclosing };
 }
 

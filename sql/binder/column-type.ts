@@ -123,7 +123,7 @@ const KEPT_AS_BYTES: ReadonlySet<DataType['name']> = new Set([
   'vector',
 ]);
 
-export function isKeptAsBytes({ name }: DataType): boolean {
+export function isStoredAsBytes({ name }: DataType): boolean {
   return KEPT_AS_BYTES.has(name);
 }
 

@@ -5,7 +5,7 @@ import type * as ast from '../../parser/index.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { namedPartitions } from '../optimizer/partition-access.ts';
 import { type Need, needColumn } from '../statement/required-privileges.ts';
-import { type BindContext, guardOf, type PlanEnvironment } from './bind-context.ts';
+import { type BindContext, type PlanEnvironment, privilegeTargetOf } from './bind-context.ts';
 import { columnIn, type MergedView, type ViewCheck, viewChecks, type WrittenColumn } from './merged-view.ts';
 import { newBindContext } from './prepare-query.ts';
 import type { Relation, ScopeColumn } from './scope.ts';
@@ -32,7 +32,7 @@ export interface InsertTarget extends WriteTarget {
  * Adds the privileges required on the base table of a view. `changed` lists the columns that ON DUPLICATE KEY UPDATE
  * assigns.
  */
-export function needBelowView(
+export function requireBaseTablePrivileges(
   { below, database, table }: InsertTarget,
   given: readonly number[],
   { replace, changed }: { readonly replace: boolean; readonly changed: readonly number[] },
@@ -87,7 +87,7 @@ function viewTarget(
   given: readonly ast.ColumnReference[],
 ): InsertTarget {
   const { database, table: view } = named;
-  const relation: Relation = { alias: view.name, database, guarded: guardOf(database, view) };
+  const relation: Relation = { alias: view.name, database, guarded: privilegeTargetOf(database, view) };
   // The view's own plan is not run.
   const context = newBindContext(environment);
   context.mergedViews = new Map();

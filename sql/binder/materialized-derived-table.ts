@@ -9,7 +9,7 @@ import { hasSideEffects } from '../plan/plan-walk.ts';
 import { containsNode } from './ast-walk.ts';
 import type { BoundQuery } from './block.ts';
 
-export function isKeptQuery(query: ast.QueryExpression, bound: BoundQuery): boolean {
+export function isMaterializedQuery(query: ast.QueryExpression, bound: BoundQuery): boolean {
   return hasSideEffects(bound.plan) && !isMergeable(query);
 }
 

@@ -196,7 +196,7 @@ export function writeBinlogNote(transaction: Transaction, order: StatementOrder,
  * Returns a function that logs `text` as the only content of a transaction, or undefined if the transaction is not
  * logged.
  */
-export function tellText(
+export function statementLogger(
   notes: ChangeNotes | undefined,
   text: TextNote,
 ): ((transaction: Transaction) => void) | undefined {

@@ -75,7 +75,7 @@ export function fileNumber(name: string): number {
 }
 
 /** Returns the number of binlog bytes after the position. */
-export function bytesBehind({ file, position }: LogPosition, files: readonly LogFile[]): number {
+export function bytesAfter({ file, position }: LogPosition, files: readonly LogFile[]): number {
   const left = files.filter(({ name }) => fileNumber(name) >= fileNumber(file));
   const read = left[0]?.name === file ? position : 0;
   return Math.max(

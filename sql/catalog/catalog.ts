@@ -25,9 +25,9 @@ import { BoundedStorage } from './bounded-storage.ts';
 import { type CatalogDatabase, CatalogSnapshot } from './catalog-snapshot.ts';
 import type { DdlJob, JobWork } from './ddl-job.ts';
 import { DiscardedRanges, recordDiscarded } from './discarded-ranges.ts';
+import { type LocalLocks, LockKeeper } from './explicit-locks.ts';
 import { encodeCounter, IdAllocator, parseCounter } from './id-allocator.ts';
-import type { JobNote, PendingChange } from './job-recorder.ts';
-import { type LocalLocks, LockKeeper } from './lock-keeper.ts';
+import type { JobRecorder, PendingChange } from './job-recorder.ts';
 import { decodeDatabase, decodeTable, encodeDatabase, encodeTable } from './meta-json.ts';
 import {
   autoIncrementKey,
@@ -265,7 +265,7 @@ export class SchemaEdit {
  * Keeps placement rules in step with the schema. It is called before a change commits and may reject it by throwing.
  * The callback that it returns runs after the commit.
  */
-export interface PlacementFollower {
+export interface PlacementHook {
   readonly isEffective: boolean;
   follow(schema: SchemaEdit): Promise<(() => Promise<void>) | undefined>;
   /** Like `follow`, for unchanged tables (given by identity) whose placement policies change. */
@@ -321,7 +321,7 @@ export class Catalog {
   /** Called after the schema has changed, before any statement is planned with it. */
   onChange: (() => void) | undefined;
   /** Derives placement rules from the schema. */
-  placement: PlacementFollower | undefined;
+  placement: PlacementHook | undefined;
 
   private constructor(storage: Storage, snapshot: CatalogSnapshot, options: CatalogOptions) {
     const { sync } = options;
@@ -511,7 +511,7 @@ export class Catalog {
    * must have no effects outside the SchemaEdit. If it throws, nothing is changed. `note` records the DDL job that the
    * change belongs to.
    */
-  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobNote): Promise<T> {
+  change<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     const turn = this.#lastChange.then(() => this.#changeWithRetry(edit, note));
     this.#lastChange = turn.catch(() => undefined);
     return this.#sync === undefined ? turn : this.#published(turn, this.#sync);
@@ -524,7 +524,7 @@ export class Catalog {
     return answer;
   }
 
-  async #changeWithRetry<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobNote): Promise<T> {
+  async #changeWithRetry<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     for (let attempt = 1; ; attempt++) {
       try {
         return await this.#changeOnce(edit, note);
@@ -535,7 +535,7 @@ export class Catalog {
     }
   }
 
-  async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobNote): Promise<T> {
+  async #changeOnce<T>(edit: (schema: SchemaEdit) => ValueOrPromise<T>, note?: JobRecorder): Promise<T> {
     const base = await this.reload();
     const ts = await this.#storage.currentTs();
     const transaction = this.storage.begin(ts, { mode: 'optimistic', maxMemoryBytes: CHANGE_BYTES });

@@ -39,7 +39,7 @@ export function decodeQuestion(value: Uint8Array): Question {
 }
 
 /** Deletes the requests from and to a removed gateway, and the responses addressed to it. */
-export async function forgetMail(
+export async function deleteGatewayRpcs(
   transaction: Transaction,
   gatewayId: string,
   questions: readonly Question[],
@@ -56,7 +56,7 @@ export async function forgetMail(
   }
 }
 
-export class GatewayMail {
+export class GatewayRpc {
   readonly #env: Env;
   readonly #storage: Storage;
   readonly #gatewayId: string;

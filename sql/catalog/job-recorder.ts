@@ -31,7 +31,7 @@ export interface PendingChange {
   allocateId(): number;
 }
 
-export class JobNote {
+export class JobRecorder {
   readonly #statement: Statement;
   #job: DdlJob | undefined;
   #pending: DdlJob | undefined;
@@ -68,8 +68,8 @@ export class JobNote {
   }
 
   /** Returns a recorder for a follow-up statement of this one. */
-  leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobNote {
-    return new JobNote({ ...this.#statement, ...statement });
+  leadingTo(statement: Pick<Statement, 'type' | 'query'>): JobRecorder {
+    return new JobRecorder({ ...this.#statement, ...statement });
   }
 
   /** The job as last committed. */

@@ -136,7 +136,7 @@ export function runningJobKey(id: number): Key {
 }
 
 /** A decoded schema metadata key, for CDC subscribers. */
-export type DefinitionKey =
+export type SchemaKey =
   | { readonly kind: 'database'; readonly id: number }
   | { readonly kind: 'table'; readonly databaseId: number; readonly id: number }
   /** A finished DDL job. */
@@ -147,7 +147,7 @@ const ENDED_JOBS = hashPrefix('DDLJobHistory');
 const DATABASE_HASH = `${META_PREFIX}DB:`;
 
 /** Decodes the key of a database, a table or a finished job. Returns undefined for any other key. */
-export function definitionOf(key: Key): DefinitionKey | undefined {
+export function definitionOf(key: Key): SchemaKey | undefined {
   if (key.startsWith(DATABASES)) return { kind: 'database', id: numberBehind('DB:', fieldAt(key, DATABASES.length)) };
   if (key.startsWith(ENDED_JOBS)) return { kind: 'job', id: Number(fieldAt(key, ENDED_JOBS.length)) };
   if (!key.startsWith(DATABASE_HASH)) return undefined;

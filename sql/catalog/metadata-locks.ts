@@ -15,7 +15,7 @@
 
 import { type Clock, PassingMap, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
-import type { Patience } from './server-locks.ts';
+import type { LockWaitOptions } from './server-locks.ts';
 
 /** The maximum timer delay. lock_wait_timeout can be as long as a year. */
 const MAX_TIMER_MS = 2 ** 31 - 1;
@@ -249,7 +249,7 @@ export class MetadataLocks {
   }
 
   /** Resolves when the tables are readable. Rejects with 1205 on timeout. */
-  async untilReadable(tableIds: readonly number[], own: string | undefined, patience: Patience): Promise<void> {
+  async untilReadable(tableIds: readonly number[], own: string | undefined, patience: LockWaitOptions): Promise<void> {
     const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
     for (const tableId of tableIds) {
       for (;;) {

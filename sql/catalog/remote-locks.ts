@@ -1,10 +1,10 @@
 /** Enforces on this gateway the explicit locks that sessions of other gateways hold. See `lock-keeper.ts`. */
 
-import { claimAll, type LocalLocks } from './lock-keeper.ts';
+import { claimAll, type LocalLocks } from './explicit-locks.ts';
 import type { ExclusiveClaim } from './metadata-locks.ts';
 import type { GatewayRecord } from './schema-records.ts';
 
-export class ForeignLocks {
+export class RemoteLocks {
   readonly #claims = new Map<string, ExclusiveClaim>();
 
   /** Requests newly listed locks, and releases those that are no longer listed. */

@@ -83,11 +83,11 @@ export function restoreSchema(catalog: Catalog, pairs: readonly KvPair[]): Promi
  * Disables all enabled events, as on a replica, because the binlog to be replayed already contains their effects.
  * Returns their ids.
  */
-export async function restEvents(catalog: Catalog): Promise<readonly number[]> {
+export async function suspendEvents(catalog: Catalog): Promise<readonly number[]> {
   return changeEvents(catalog, ({ status }) => (status === 'ENABLED' ? 'REPLICA_SIDE_DISABLED' : status));
 }
 
-export async function wakeEvents(catalog: Catalog, ids: readonly number[]): Promise<void> {
+export async function resumeEvents(catalog: Catalog, ids: readonly number[]): Promise<void> {
   const asleep = new Set(ids);
   await changeEvents(catalog, ({ status }, id) => (asleep.has(id) ? 'ENABLED' : status));
 }

@@ -59,9 +59,9 @@ export interface LockRecord {
 }
 
 /** The feature level of this release. */
-export const KNOWN_WAYS = 9;
+export const FEATURE_LEVEL = 9;
 /** From this level on, a gateway enforces the locks of other gateways. */
-export const HEEDS_LOCKS = 3;
+export const ENFORCES_LOCKS = 3;
 /** From this level on, a gateway runs stored programs. */
 export const KNOWS_PROGRAMS = 4;
 /** From this level on, a gateway maintains FULLTEXT index entries. */

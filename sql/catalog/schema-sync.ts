@@ -26,22 +26,22 @@ import {
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { type CommitBound, type Storage, type Transaction, TransactionError } from '../../tikv-lite/index.ts';
 import type { SchemaLease } from './bounded-storage.ts';
-import { forgetMail, GatewayMail } from './gateway-rpc.ts';
+import type { SharedLocks } from './explicit-locks.ts';
+import { deleteGatewayRpcs, GatewayRpc } from './gateway-rpc.ts';
 import { encodeCounter, parseCounter } from './id-allocator.ts';
-import type { SharedLocks } from './lock-keeper.ts';
 import { schemaVersionKey } from './meta-keys.ts';
 import type { ExclusiveClaim, MetadataLocks, TableWait } from './metadata-locks.ts';
-import { ForeignLocks } from './remote-locks.ts';
+import { RemoteLocks } from './remote-locks.ts';
 import {
   claimKey,
   claimNewsKey,
   decodeGateway,
+  ENFORCES_LOCKS,
   encodeClaim,
   encodeGateway,
+  FEATURE_LEVEL,
   type GatewayRecord,
   gatewayKey,
-  HEEDS_LOCKS,
-  KNOWN_WAYS,
   type LockRecord,
   MAX_SERVER_ID,
   readSchemaRecords,
@@ -120,7 +120,7 @@ const NO_LOCKS: readonly LockRecord[] = [];
 
 export class SchemaSync implements SchemaLease, SharedLocks {
   readonly gatewayId: string;
-  readonly mail: GatewayMail;
+  readonly mail: GatewayRpc;
   readonly #address: string;
   readonly #hasClients: boolean;
   #serverId = 0;
@@ -133,7 +133,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   readonly #madeWay = new Map<string, MadeWay>();
   /** The explicit locks of this gateway's sessions. `#foreignLocks` has those of other gateways. */
   #locks = NO_LOCKS;
-  readonly #foreignLocks = new ForeignLocks();
+  readonly #foreignLocks = new RemoteLocks();
   /** This gateway's record as last written. */
   #told: GatewayRecord | undefined;
   #turn: Promise<void> = Promise.resolve();
@@ -160,7 +160,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.#address = address;
     this.#hasClients = hasClients;
     this.gatewayId = Buffer.from(env.random.bytes(8)).toString('hex');
-    this.mail = new GatewayMail(env, storage, this.gatewayId);
+    this.mail = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
     this.#looks = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
@@ -315,13 +315,13 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   }
 
   async heedless(): Promise<readonly string[]> {
-    return (await this.gateways()).filter(({ ways = 0 }) => ways < HEEDS_LOCKS).map(({ address }) => address);
+    return (await this.gateways()).filter(({ ways = 0 }) => ways < ENFORCES_LOCKS).map(({ address }) => address);
   }
 
   /** Gateways that are too old to enforce locks are not waited for. */
   untilHeeded(name: string, untilMs: number, keepWaiting: () => void): Promise<void> {
     const isDone = ({ acknowledged, ways = 0 }: GatewayRecord): boolean =>
-      ways < HEEDS_LOCKS || acknowledged.includes(name);
+      ways < ENFORCES_LOCKS || acknowledged.includes(name);
     return this.#untilOthers(isDone, untilMs, () => {
       if (!this.#locks.some((lock) => lock.name === name)) {
         throw new TransactionError('schema-changed', 'the schema lease was lost');
@@ -507,7 +507,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       leaseUntil: composeTs(physicalMsOf(nowTs) + SCHEMA_LEASE_MS, 0),
       schemaVersion: this.#requireHost().version(),
       acknowledged: this.#acknowledged(),
-      ways: KNOWN_WAYS,
+      ways: FEATURE_LEVEL,
       olderWrites: this.#requireHost().metadataLocks.olderWrites(),
       locks: this.#locks === NO_LOCKS ? undefined : this.#locks,
     };
@@ -586,7 +586,7 @@ export class SchemaSync implements SchemaLease, SharedLocks {
       transaction.delete(key);
       const { claims, questions } = await readSchemaRecords(transaction);
       for (const claim of claims) if (claim.gatewayId === gatewayId) transaction.delete(claimKey(claim.tableId));
-      await forgetMail(transaction, gatewayId, questions);
+      await deleteGatewayRpcs(transaction, gatewayId, questions);
     });
   }
 

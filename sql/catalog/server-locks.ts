@@ -16,7 +16,7 @@ const LOOK_MS = 100;
 export type ServerLockMode = 'read' | 'backup';
 
 /** Options for a lock wait. */
-export interface Patience {
+export interface LockWaitOptions {
   readonly timeoutMs: number;
   /** Aborts the wait by throwing. */
   checkInterrupted(): void;
@@ -70,12 +70,12 @@ export class ServerLocks {
    * Resolves when commits are allowed, and rejects with 1205 on timeout. `stage` is the process list state while
    * waiting.
    */
-  async untilOpen(patience: Patience, stage = WAITING_FOR.read): Promise<void> {
+  async untilOpen(patience: LockWaitOptions, stage = WAITING_FOR.read): Promise<void> {
     await this.#untilFree(() => !this.isClosed, patience, stage);
   }
 
   /** Runs DDL or an account change. Rejects with 1205 if it cannot start in time. */
-  async define<T>(patience: Patience, change: () => Promise<T>): Promise<T> {
+  async define<T>(patience: LockWaitOptions, change: () => Promise<T>): Promise<T> {
     const { own } = patience;
     const isInTheWay = (mode: ServerLockMode): boolean => {
       const locks = this.#locks[mode];
@@ -114,7 +114,7 @@ export class ServerLocks {
     };
   }
 
-  async #untilFree(isFree: () => boolean, patience: Patience, stage: string): Promise<void> {
+  async #untilFree(isFree: () => boolean, patience: LockWaitOptions, stage: string): Promise<void> {
     if (isFree()) return;
     const deadlineMs = this.#clock.monotonicMs() + patience.timeoutMs;
     patience.waitsFor(stage);

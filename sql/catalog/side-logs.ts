@@ -6,19 +6,19 @@ import type { GtidSet } from '../../engine/index.ts';
 import { type BinlogSettings, MARIADB_LOG, type SideLog } from './binlog-records.ts';
 
 /** The starting point for a new side log: the timestamp `after`, and the main log's GTID set at that time. */
-export interface SidePlace {
+export interface SideLogOrigin {
   readonly uuid: string;
   readonly after: Ts;
   readonly executed: GtidSet;
 }
 
 /** Derives a deterministic GTID source UUID for a side log. */
-function uuidOf({ uuid, after }: SidePlace, name: string): string {
+function uuidOf({ uuid, after }: SideLogOrigin, name: string): string {
   const hex = createHash('sha256').update(`${uuid} ${after} ${name}`).digest('hex');
   return `${hex.slice(0, 8)}-${hex.slice(8, 12)}-4${hex.slice(13, 16)}-a${hex.slice(17, 20)}-${hex.slice(20, 32)}`;
 }
 
-function sideLog(place: SidePlace, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
+function sideLog(place: SideLogOrigin, { sides: _, ...settings }: BinlogSettings, name: string): SideLog {
   // One purged GTID represents all older data.
   const purged = place.executed.isEmpty ? 0 : 1;
   return {
@@ -27,7 +27,7 @@ function sideLog(place: SidePlace, { sides: _, ...settings }: BinlogSettings, na
   };
 }
 
-export function withMariaDbLog(settings: BinlogSettings, place: SidePlace, isOn: boolean): BinlogSettings {
+export function withMariaDbLog(settings: BinlogSettings, place: SideLogOrigin, isOn: boolean): BinlogSettings {
   const { sides = [] } = settings;
   const others = sides.filter(({ name }) => name !== MARIADB_LOG);
   if (!isOn) return { ...settings, sides: others };
@@ -41,7 +41,7 @@ export function streamsOf({ sides = [] }: BinlogSettings): readonly SideLog[] {
 }
 
 /** Configures the logs `stream1` to `stream<count>`. Changing the count restarts all of them. */
-export function withStreams(settings: BinlogSettings, place: SidePlace, count: number): BinlogSettings {
+export function withStreams(settings: BinlogSettings, place: SideLogOrigin, count: number): BinlogSettings {
   if (streamsOf(settings).length === count) return settings;
   const others = (settings.sides ?? []).filter(({ part }) => part === undefined);
   const syncUuid = uuidOf(place, 'streams');

@@ -9,7 +9,7 @@ import type { StatementContext } from '../statement/statement-context.ts';
  * A pushed-down filter. It returns false if no row with this value in the column (named in upper case) can match, so
  * the row need not be built.
  */
-export type MayWant = (column: string, value: string) => boolean;
+export type RowPrefilter = (column: string, value: string) => boolean;
 
 export interface VirtualTable {
   readonly info: TableInfo;
@@ -17,7 +17,7 @@ export interface VirtualTable {
   rows(
     context: StatementContext,
     offsets: readonly number[],
-    mayWant: MayWant,
+    mayWant: RowPrefilter,
   ): ValueOrPromise<Iterable<readonly Datum[]>>;
 }
 

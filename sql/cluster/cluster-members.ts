@@ -3,7 +3,7 @@
  * TiDB's names: `tidb` is a SQL gateway and `tikv` is a store.
  */
 
-export interface LoadFigure {
+export interface LoadMetric {
   /** 'cpu', 'memory' or 'process'. */
   readonly device: string;
   readonly deviceName: string;
@@ -21,7 +21,7 @@ export interface MemberReport {
   /** 0 if the process did not respond. */
   readonly startedAtMs: number;
   readonly config: Readonly<Record<string, string>>;
-  readonly load: readonly LoadFigure[];
+  readonly load: readonly LoadMetric[];
 }
 
 /** Collects the reports of the cluster's processes. */

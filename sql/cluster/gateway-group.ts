@@ -7,7 +7,7 @@
 import { type Timers, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { SchemaSync } from '../catalog/schema-sync.ts';
-import { MAX_TOLD_SLOW_STATEMENTS } from '../monitoring/limits.ts';
+import { MAX_SENT_SLOW_STATEMENTS } from '../monitoring/limits.ts';
 import type { ServerLogs } from '../monitoring/logs/server-logs.ts';
 import type { SlowStatement } from '../monitoring/logs/slow-log.ts';
 import type { Process, ProcessList } from '../monitoring/process-list.ts';
@@ -230,7 +230,7 @@ export class GatewayGroup {
   }
 
   async #slowStatements(): Promise<readonly SlowStatement[]> {
-    const newest = (await this.#logs.slow.statements()).slice(-MAX_TOLD_SLOW_STATEMENTS);
+    const newest = (await this.#logs.slow.statements()).slice(-MAX_SENT_SLOW_STATEMENTS);
     return newest.map((entry) => ({ ...entry, text: entry.text.slice(0, MAX_LISTED_CHARACTERS) }));
   }
 

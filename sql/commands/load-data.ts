@@ -22,7 +22,7 @@ import { type DelimitedFormat, DelimitedReader, type RowReader } from '../files/
 import { asBytes, type FileFormat, fileFormat, hasNonAsciiSeparator } from '../files/file-format.ts';
 import { FileText } from '../files/file-text.ts';
 import { FixedReader } from '../files/fixed-rows.ts';
-import { clientFile, FilePieces } from '../files/input-file.ts';
+import { clientFile, InputFile } from '../files/input-file.ts';
 import { wideCharacters } from '../files/multibyte-characters.ts';
 import { type RowSource, type SourceRow, TextSource } from '../files/row-source.ts';
 import { requireFiles } from '../files/server-files.ts';
@@ -54,7 +54,7 @@ async function loadText(session: Session, statement: LoadData): Promise<LoadTota
   const reader = loader.textReader();
   const file = await openFile(session, statement);
   try {
-    await loader.load(new TextSource(new FilePieces(file), reader));
+    await loader.load(new TextSource(new InputFile(file), reader));
   } finally {
     await file.close();
   }

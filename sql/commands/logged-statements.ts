@@ -2,7 +2,7 @@
 
 import { DefinitionEditor, type Statement, statementSource } from '../../parser/index.ts';
 import type { Transaction } from '../../tikv-lite/index.ts';
-import { type TextNote, tellText } from '../catalog/binlog-records.ts';
+import { statementLogger, type TextNote } from '../catalog/binlog-records.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
 import { settingsOf } from '../ddl/statement-job.ts';
 import type { Session } from '../session/session.ts';
@@ -22,7 +22,7 @@ export function tellStatement(
   const micros = fixed > 0 ? Math.round(fixed * 1_000_000) : env.clock.nowMicros();
   const variable = (name: string) => functions.systemVariable(undefined, name).value;
   const variables = settingsOf(variable, state.database, micros);
-  return tellText(state.changeNotes, {
+  return statementLogger(state.changeNotes, {
     kind: 'query',
     text,
     database: state.database ?? undefined,

@@ -13,7 +13,7 @@ import {
 import type { VariableScope } from '../../parser/index.ts';
 import { areReadEngines } from '../plan/read-engines.ts';
 import { contradictsLog } from '../replication/binlog-variables.ts';
-import { mayClientSpeak } from '../server/protocol/client-charset.ts';
+import { isClientCharset } from '../server/protocol/client-charset.ts';
 import type { Session } from '../session/session.ts';
 import { snapshotTimestamp } from '../session/stale-reads.ts';
 import { reportIgnored } from '../statement/compatibility.ts';
@@ -165,7 +165,7 @@ function charsetName(definition: VariableDefinition, value: Datum): Datum {
   const charset =
     typeof value === 'number' ? findCharset(findCollation(value)?.charset ?? '') : findCharset(charsetAlias(value));
   if (charset === undefined) throw sqlErrors.unknownCharacterSet(String(value));
-  if (name === 'character_set_client' && !mayClientSpeak(charset.name)) {
+  if (name === 'character_set_client' && !isClientCharset(charset.name)) {
     throw sqlErrors.wrongValueForVariable(name, charset.name);
   }
   return charset.name;

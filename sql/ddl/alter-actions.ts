@@ -21,7 +21,7 @@ import { withColumnarReplicas } from '../catalog/columnar-replicas.ts';
 import { type BuiltColumn, buildColumn, checkName, defaultValue, takesNoConstant } from './column-definition.ts';
 import { checkNoDependents, columnsOfText } from './column-dependents.ts';
 import { byName, ConstraintNames } from './constraint-names.ts';
-import { charsetCollation, columnCollation, type DefinitionContext } from './definition-context.ts';
+import { charsetCollation, columnCollation, type DdlContext } from './ddl-context.ts';
 import {
   buildForeignKey,
   type ForeignKeyRequest,
@@ -32,13 +32,13 @@ import {
 import { expressionColumn, refreshedExpression } from './functional-index.ts';
 import { buildIndex, checkKeyColumn, type IndexedTable, type IndexRequest } from './index-definition.ts';
 import { optionsPlaced, partitionPlaced } from './placement-options.ts';
-import { sameForm } from './stored-form.ts';
+import { sameStoredFormat } from './stored-form.ts';
 import { buildCheck, type CheckRequest, columnChecks, ownPart } from './table-definition.ts';
 import type { DraftIndex, TableDraft } from './table-draft.ts';
 import { readOptions } from './table-options.ts';
 
 export interface AlterEnvironment {
-  readonly context: DefinitionContext;
+  readonly context: DdlContext;
   readonly database: string;
 }
 
@@ -89,7 +89,7 @@ function skip(draft: TableDraft, action: ddl.AlterTableAction): undefined {
 }
 
 /** Applies the actions that affect neither columns nor indexes. */
-function applyOption(context: DefinitionContext, draft: TableDraft, action: ddl.AlterTableAction): void {
+function applyOption(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): void {
   switch (action.kind) {
     case 'convert-charset':
       convertCharset(context, draft, action);
@@ -131,11 +131,7 @@ function applyOption(context: DefinitionContext, draft: TableDraft, action: ddl.
 
 /* ------------------------------------------------------------------ columns */
 
-function addColumn(
-  context: DefinitionContext,
-  draft: TableDraft,
-  action: ActionOf<'add-column'>,
-): BuiltColumn | undefined {
+function addColumn(context: DdlContext, draft: TableDraft, action: ActionOf<'add-column'>): BuiltColumn | undefined {
   const name = action.column.name.name;
   if (draft.find(name) !== undefined) {
     if (action.ifNotExists) return skip(draft, action);
@@ -163,11 +159,7 @@ function dropColumn(draft: TableDraft, action: ActionOf<'drop-column'>): void {
 }
 
 /** Changes a column's definition but not its position. Returns the new definition for MODIFY and CHANGE. */
-function changeColumn(
-  context: DefinitionContext,
-  draft: TableDraft,
-  action: ddl.AlterTableAction,
-): BuiltColumn | undefined {
+function changeColumn(context: DdlContext, draft: TableDraft, action: ddl.AlterTableAction): BuiltColumn | undefined {
   switch (action.kind) {
     case 'modify-column':
       return defineAnew(context, draft, action.column.name.name, action);
@@ -205,7 +197,7 @@ function namedNow(draft: TableDraft, name: string): ColumnInfo {
 }
 
 function defineAnew(
-  context: DefinitionContext,
+  context: DdlContext,
   draft: TableDraft,
   from: string,
   action: ActionOf<'modify-column' | 'change-column'>,
@@ -219,7 +211,7 @@ function defineAnew(
   );
   const type = inPrimary ? { ...built.column.type, nullable: false } : built.column.type;
   // If the storage format changes, all rows are rewritten with the value, so no origin default is needed.
-  const originDefault = sameForm(old.type, type) ? old.originDefault : undefined;
+  const originDefault = sameStoredFormat(old.type, type) ? old.originDefault : undefined;
   const column = { ...built.column, type, originDefault };
   for (const { info, parts } of draft.indexes) {
     const part = parts.find((candidate) => candidate.columnId === old.id);
@@ -245,7 +237,7 @@ function checkDependents(draft: TableDraft): void {
   }
 }
 
-function convertCharset(context: DefinitionContext, draft: TableDraft, action: ActionOf<'convert-charset'>): void {
+function convertCharset(context: DdlContext, draft: TableDraft, action: ActionOf<'convert-charset'>): void {
   const collation =
     action.collation === undefined
       ? charsetCollation(context, action.charset ?? draft.table.charset)
@@ -405,7 +397,7 @@ function addKeys(
   draft.dropRedundantIndexes();
 }
 
-function addIndex(context: DefinitionContext, draft: TableDraft, request: IndexRequest): void {
+function addIndex(context: DdlContext, draft: TableDraft, request: IndexRequest): void {
   if (request.type === 'primary') makeNotNull(draft, request.parts);
   const serving = request.implied === true ? draft.servingIndex(request) : undefined;
   const isTwin = serving?.info.implied === true && serving.parts.length === request.parts.length;

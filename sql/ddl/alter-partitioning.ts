@@ -4,7 +4,7 @@ import { type ColumnInfo, sqlErrors, type TableInfo } from '../../engine/index.t
 import type * as ddl from '../../parser/index.ts';
 import { columnarReplicasOf } from '../catalog/columnar-replicas.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { buildPartitioning, checkPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
 
@@ -13,7 +13,7 @@ const NO_ID = 0;
 
 /** `after`: the table with all other changes of the statement. */
 export async function withPartitioning(
-  context: DefinitionContext,
+  context: DdlContext,
   after: TableInfo,
   actions: readonly ddl.AlterTableAction[],
 ): Promise<TableInfo> {

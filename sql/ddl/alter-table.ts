@@ -38,10 +38,10 @@ import { withInstantChange, withoutInstantChanges } from './compatibility/instan
 import { type AlteredTable, logAlteredTable, logPartitionChange } from './compatibility/logged-table.ts';
 import { inspectRows } from './compatibility/row-differences.ts';
 import { checkAlgorithm, checkedForReplicas } from './compatibility/table-checks.ts';
-import { changeSchema, type DefinitionContext, databaseFor, qualify } from './definition-context.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { exchangePartition } from './exchange-partition.ts';
 import { checkExistingRows } from './existing-rows.ts';
-import { warnOfTwins } from './index-definition.ts';
+import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { isPartitionAction, managePartitions } from './manage-partitions.ts';
 import { onlineChange } from './online-change.ts';
 import { dropIndexes, isSmall, mayDropOnline, requireUnchanged } from './online-index.ts';
@@ -60,7 +60,7 @@ import {
 import { TableDraft } from './table-draft.ts';
 import { checkNewName, forgetAllocators, renameTables } from './table-statements.ts';
 
-export async function alterTable(context: DefinitionContext, node: ddl.AlterTable): Promise<number> {
+export async function alterTable(context: DdlContext, node: ddl.AlterTable): Promise<number> {
   const { database, name } = qualify(context, node.table);
   const current = currentTable(context, database, name);
   const resumed = resumedJob(context, current);
@@ -93,7 +93,7 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
   log();
   if (resumed?.logged !== undefined) context.job?.logAs(resumed.logged);
   const rows = await apply(context, database, before, after, log).catch(explainLostJob);
-  warnOfTwins(context, database, after, before.indexes);
+  warnOfDuplicateIndexes(context, database, after, before.indexes);
   if (node.actions.some((action) => action.kind === 'options' && startsAutoIncrement(action))) {
     await restartAutoIncrement(context, currentTable(context, database, name));
   }
@@ -102,7 +102,7 @@ export async function alterTable(context: DefinitionContext, node: ddl.AlterTabl
 }
 
 async function checkAltered(
-  context: DefinitionContext,
+  context: DdlContext,
   node: ddl.AlterTable,
   before: TableInfo,
   after: TableInfo,
@@ -128,7 +128,7 @@ function isOfPartitions(action: ddl.AlterTableAction): boolean {
 
 /** Runs a partition management action, which must be the only action of the statement. */
 async function changePartitions(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   name: string,
   actions: readonly ddl.AlterTableAction[],
@@ -156,7 +156,7 @@ async function changePartitions(
  * If this statement is the replay of the table's orphaned job, adopts and returns that job. Throws TableIsChanging if
  * the table has any other job.
  */
-function resumedJob({ catalog, job }: DefinitionContext, { job: id }: TableInfo): DdlJob | undefined {
+function resumedJob({ catalog, job }: DdlContext, { job: id }: TableInfo): DdlJob | undefined {
   if (id === undefined) return undefined;
   const found = catalog.resumed.get(id);
   if (found === undefined || job === undefined || found.query !== job.query) throw new TableIsChanging(id);
@@ -167,7 +167,7 @@ function resumedJob({ catalog, job }: DefinitionContext, { job: id }: TableInfo)
 
 /** Applies the change online where that is worthwhile, and otherwise while writers are blocked. */
 async function apply(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
@@ -198,7 +198,7 @@ async function apply(
  * Rejects columnar replicas on TiKV, recognized by its lack of pushdown, because it lacks the change feed that they
  * need.
  */
-function checkColumnarReplicas({ catalog }: DefinitionContext, before: TableInfo, after: TableInfo): void {
+function checkColumnarReplicas({ catalog }: DdlContext, before: TableInfo, after: TableInfo): void {
   if (catalog.storage.isTikv !== true || columnarReplicasOf(after) <= columnarReplicasOf(before)) return;
   throw sqlErrors.unknownError('columnar replicas are not available because this cluster runs on TiKV');
 }
@@ -206,7 +206,7 @@ function checkColumnarReplicas({ catalog }: DefinitionContext, before: TableInfo
 /**
  * A new NOT NULL date column without a default would fill rows with 0000-00-00. Throws 1292 if sql_mode forbids that.
  */
-async function checkZeroDates(context: DefinitionContext, before: TableInfo, after: TableInfo): Promise<void> {
+async function checkZeroDates(context: DdlContext, before: TableInfo, after: TableInfo): Promise<void> {
   const { sqlMode } = context.statement.evaluation;
   if (!sqlMode.strict || !sqlMode.noZeroDate) return;
   const column = after.columns.find(
@@ -219,7 +219,7 @@ async function checkZeroDates(context: DefinitionContext, before: TableInfo, aft
   throw sqlErrors.incorrectTemporalForColumn(type.name === 'date' ? 'date' : 'datetime', shown, name, 1);
 }
 
-async function isEmpty(context: DefinitionContext, table: TableInfo): Promise<boolean> {
+async function isEmpty(context: DdlContext, table: TableInfo): Promise<boolean> {
   const { storage } = context.catalog;
   const reader = storage.snapshot(await storage.currentTs());
   const scanner = scanRecords(reader, table, { limit: 1 });
@@ -232,7 +232,7 @@ function startsAutoIncrement(action: Extract<ddl.AlterTableAction, { kind: 'opti
   return action.options.some((option) => option.kind === 'auto-increment');
 }
 
-function currentTable(context: DefinitionContext, database: string, name: string): TableInfo {
+function currentTable(context: DdlContext, database: string, name: string): TableInfo {
   const snapshot = context.catalog.snapshot();
   const table = snapshot.table(database, name);
   if (table === undefined) {
@@ -246,7 +246,7 @@ function currentTable(context: DefinitionContext, database: string, name: string
 
 /** Replaces the table definition. The statement is retried if the table has changed since the draft was made. */
 function replaceUnchanged(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   database: string,
   before: TableInfo,
@@ -258,7 +258,7 @@ function replaceUnchanged(
 
 /** Replaces the table definition. Fails if the table was dropped or replaced. */
 function replaceTable(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   database: string,
   before: TableInfo,
@@ -275,7 +275,7 @@ function replaceTable(
 /* ------------------------------------------------------------------ in place */
 
 async function alterInPlace(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
@@ -300,7 +300,7 @@ async function alterInPlace(
 
 /** Indexes a small table in the same transaction as the schema change. Returns false if the table is too large. */
 async function addIndexesAtOnce(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
@@ -319,7 +319,7 @@ async function addIndexesAtOnce(
  * them back.
  */
 async function addIndexes(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
@@ -353,7 +353,7 @@ async function addIndexes(
 /* ------------------------------------------------------------------ copy */
 
 async function copyAltered(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   draft: TableInfo,
@@ -402,12 +402,7 @@ async function copyAltered(
 }
 
 /** Advances the new table's row id allocator past the ids that the copy used. */
-async function bumpRowIds(
-  context: DefinitionContext,
-  before: TableInfo,
-  after: TableInfo,
-  rows: number,
-): Promise<void> {
+async function bumpRowIds(context: DdlContext, before: TableInfo, after: TableInfo, rows: number): Promise<void> {
   const { ids } = context.catalog;
   const last = (await ids.peek(rowIdKey(before.databaseId, before.id))) - 1n;
   const used = last > BigInt(rows) ? last : BigInt(rows);
@@ -420,7 +415,7 @@ async function bumpRowIds(
  * Sets the origin default of new columns: the value that existing rows show, evaluated now. A TIMESTAMP is kept in UTC,
  * like stored values.
  */
-function withOriginDefaults(context: DefinitionContext, before: TableInfo, after: TableInfo): TableInfo {
+function withOriginDefaults(context: DdlContext, before: TableInfo, after: TableInfo): TableInfo {
   const old = new Set(before.columns.map((column) => column.id));
   if (after.columns.every((column) => old.has(column.id))) return after;
   const evaluation = strictInsert(context.statement.evaluation);
@@ -432,7 +427,7 @@ function withOriginDefaults(context: DefinitionContext, before: TableInfo, after
 }
 
 function originDefault(
-  context: DefinitionContext,
+  context: DdlContext,
   table: TableInfo,
   column: ColumnInfo,
   evaluation: EvaluationContext,

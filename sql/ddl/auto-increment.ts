@@ -5,7 +5,7 @@ import { encodeCounter } from '../catalog/id-allocator.ts';
 import { autoIncrementKey } from '../catalog/meta-keys.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
-import { changeSchema, type DefinitionContext } from './definition-context.ts';
+import { changeSchema, type DdlContext } from './ddl-context.ts';
 
 /** Numbers the rows of a column that becomes AUTO_INCREMENT, as inserting them one after the other would. */
 export class RowNumbering {
@@ -18,7 +18,7 @@ export class RowNumbering {
   readonly #offset: bigint;
   #last: bigint;
 
-  constructor({ statement }: DefinitionContext, before: TableInfo, after: TableInfo) {
+  constructor({ statement }: DdlContext, before: TableInfo, after: TableInfo) {
     const column = after.columns.find(({ autoIncrement }) => autoIncrement);
     const isOld = before.columns.some(({ id, autoIncrement }) => autoIncrement && id === column?.id);
     this.column = isOld ? undefined : column;
@@ -56,7 +56,7 @@ function wholeNumber(value: Datum): bigint {
 }
 
 /** Applies AUTO_INCREMENT = n. The next value is n, or one more than the table's largest value if that is greater. */
-export async function restartAutoIncrement(context: DefinitionContext, table: TableInfo): Promise<void> {
+export async function restartAutoIncrement(context: DdlContext, table: TableInfo): Promise<void> {
   const column = table.columns.find(({ autoIncrement }) => autoIncrement);
   if (column === undefined) return;
   const asked = BigInt(Math.max(table.autoIncrementStart, 1)) - 1n;
@@ -70,7 +70,7 @@ export async function restartAutoIncrement(context: DefinitionContext, table: Ta
   ids.forget(key);
 }
 
-async function largestNumber(context: DefinitionContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
+async function largestNumber(context: DdlContext, table: TableInfo, column: ColumnInfo): Promise<bigint> {
   const { storage } = context.catalog;
   const scanner = scanRecords(storage.snapshot(await storage.currentTs()), table, {});
   const codec = tableCodec(table);

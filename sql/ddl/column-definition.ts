@@ -18,10 +18,10 @@ import {
 } from '../../engine/index.ts';
 import type * as ast from '../../parser/index.ts';
 import type * as ddl from '../../parser/index.ts';
-import { type CharsetDefaults, columnType, isKeptAsBytes } from '../binder/column-type.ts';
+import { type CharsetDefaults, columnType, isStoredAsBytes } from '../binder/column-type.ts';
 import { expressionText } from '../binder/expression-text.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
-import { charsetCollation, type DefinitionContext, evaluateConstant } from './definition-context.ts';
+import { charsetCollation, type DdlContext, evaluateConstant } from './ddl-context.ts';
 import type { ForeignKeyRequest } from './foreign-key.ts';
 
 export interface BuiltColumn {
@@ -51,7 +51,7 @@ const MAX_NAME = 64;
 const MAX_COMMENT = 1024;
 
 export function buildColumn(
-  context: DefinitionContext,
+  context: DdlContext,
   definition: ddl.ColumnDefinition,
   defaults: CharsetDefaults,
   place: ColumnPlace,
@@ -91,7 +91,7 @@ export function buildColumn(
     onUpdateNow: onUpdate !== undefined,
     comment,
     ...((definition.type.collation ?? definition.type.charset) === undefined ? {} : { namesCollation: true }),
-    ...(isKeptAsBytes(definition.type) ? { declaredType: definition.type.name } : {}),
+    ...(isStoredAsBytes(definition.type) ? { declaredType: definition.type.name } : {}),
     invisible: definition.options.findLast((o) => o.kind === 'visible' || o.kind === 'invisible')?.kind === 'invisible',
     state: 'public',
     ...(generated === undefined
@@ -110,7 +110,7 @@ export function buildColumn(
 }
 
 /** Applies default_collation_for_utf8mb4. */
-function withCollation(context: DefinitionContext, type: ast.DataType): ast.DataType {
+function withCollation(context: DdlContext, type: ast.DataType): ast.DataType {
   if (type.charset?.toLowerCase() !== 'utf8mb4' || type.collation !== undefined || type.binaryCollation) return type;
   return { ...type, collation: charsetCollation(context, type.charset).name };
 }
@@ -119,7 +119,7 @@ function withCollation(context: DefinitionContext, type: ast.DataType): ast.Data
  * Returns the column comment. One that is too long throws 1629 in strict mode, and is otherwise truncated with a
  * warning.
  */
-function commentOf({ statement }: DefinitionContext, definition: ddl.ColumnDefinition): string {
+function commentOf({ statement }: DdlContext, definition: ddl.ColumnDefinition): string {
   const characters = [...(optionOf(definition, 'comment')?.text ?? '')];
   if (characters.length > MAX_COMMENT) {
     const error = sqlErrors.tooLongFieldComment(definition.name.name, MAX_COMMENT);
@@ -169,7 +169,7 @@ function nullability(definition: ddl.ColumnDefinition, type: FieldType, implied:
 }
 
 function columnDefault(
-  context: DefinitionContext,
+  context: DdlContext,
   definition: ddl.ColumnDefinition,
   type: FieldType,
   autoIncrement: boolean,
@@ -183,7 +183,7 @@ function columnDefault(
 
 /** Throws 1067 for a value that the column cannot hold. */
 export function defaultValue(
-  context: DefinitionContext,
+  context: DdlContext,
   name: string,
   type: FieldType,
   value: ast.Expression,

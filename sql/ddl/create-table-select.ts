@@ -11,7 +11,7 @@ import { prepareQuery } from '../binder/prepare-query.ts';
 import { binlogSettingsKey, decodeBinlogSettings, EXACT_FORMAT } from '../catalog/binlog-records.ts';
 import type { WrittenRow } from '../dml/written-rows.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
-import { type DefinitionContext, qualify } from './definition-context.ts';
+import { type DdlContext, qualify } from './ddl-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { createFilledTable, createTable, dropTables, type FilledWith } from './table-statements.ts';
 
@@ -32,7 +32,7 @@ export type RowCopier = (
 ) => Promise<number>;
 
 export async function createTableAsSelect(
-  context: DefinitionContext,
+  context: DdlContext,
   node: ddl.CreateTable,
   select: ddl.CreateTableSelect,
   copy: RowCopier,
@@ -85,7 +85,7 @@ export async function createTableAsSelect(
  * Returns whether the table can be published atomically with its rows. The binlog format must support that, and foreign
  * keys rule it out because they resolve tables by name.
  */
-async function comesWithRows({ catalog, job }: DefinitionContext, node: ddl.CreateTable): Promise<boolean> {
+async function comesWithRows({ catalog, job }: DdlContext, node: ddl.CreateTable): Promise<boolean> {
   const hasForeignKeys =
     node.constraints.some(({ kind }) => kind === 'foreign-key') ||
     node.columns.some(({ options }) => options.some(({ kind }) => kind === 'references'));
@@ -95,7 +95,7 @@ async function comesWithRows({ catalog, job }: DefinitionContext, node: ddl.Crea
 }
 
 /** Drops the table after a failure. Its creation was visible and logged, so the drop is a DDL job too. */
-async function dropAgain(context: DefinitionContext, { table, start, end }: ddl.CreateTable, name: string) {
+async function dropAgain(context: DdlContext, { table, start, end }: ddl.CreateTable, name: string) {
   const job = context.job?.leadingTo({ type: 'drop table', query: `DROP TABLE ${name}` });
   const tables = [table];
   await dropTables({ ...context, job }, { kind: 'drop-table', tables, temporary: false, ifExists: true, start, end });

@@ -5,10 +5,10 @@ import { type Collation, type DatabaseInfo, defaultCollation, findCollation, sql
 import type * as ddl from '../../parser/index.ts';
 import { checkedCollation } from '../binder/column-type.ts';
 import { logDatabaseChange } from './compatibility/logged-table.ts';
-import { changeSchema, charsetCollation, type DefinitionContext, databaseFor } from './definition-context.ts';
+import { changeSchema, charsetCollation, type DdlContext, databaseFor } from './ddl-context.ts';
 import { chosenPolicy } from './placement-options.ts';
 
-export async function createDatabase(context: DefinitionContext, node: ddl.CreateDatabase): Promise<number> {
+export async function createDatabase(context: DdlContext, node: ddl.CreateDatabase): Promise<number> {
   const name = node.name.name;
   checkDatabaseName(name);
   logDatabaseChange(context);
@@ -37,17 +37,17 @@ function checkDatabaseName(name: string): void {
   if (name.length > 64) throw sqlErrors.tooLongIdent(name);
 }
 
-function serverCollation(context: DefinitionContext): Collation {
+function serverCollation(context: DdlContext): Collation {
   const { value } = context.statement.variable('collation_server');
   return findCollation(String(value)) ?? defaultCollation;
 }
 
-function databaseCollation(context: DefinitionContext, options: ddl.DatabaseOptions, inherited: Collation): Collation {
+function databaseCollation(context: DdlContext, options: ddl.DatabaseOptions, inherited: Collation): Collation {
   if (options.collation !== undefined) return checkedCollation(options.collation, options.charset);
   return options.charset === undefined ? inherited : charsetCollation(context, options.charset);
 }
 
-export async function alterDatabase(context: DefinitionContext, node: ddl.AlterDatabase): Promise<number> {
+export async function alterDatabase(context: DdlContext, node: ddl.AlterDatabase): Promise<number> {
   const name = node.name?.name ?? context.statement.currentDatabase();
   if (name === null || name === undefined) throw sqlErrors.noDb();
   checkDatabaseName(name);
@@ -66,7 +66,7 @@ export async function alterDatabase(context: DefinitionContext, node: ddl.AlterD
 }
 
 /** Returns the number of dropped tables, as MySQL does. */
-export async function dropDatabase(context: DefinitionContext, node: ddl.DropDatabase): Promise<number> {
+export async function dropDatabase(context: DdlContext, node: ddl.DropDatabase): Promise<number> {
   const name = node.name.name;
   return changeSchema(context, async (schema): Promise<number> => {
     if (!schema.snapshot.hasDatabase(name)) {

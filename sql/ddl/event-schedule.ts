@@ -12,18 +12,18 @@ import {
 import type * as ast from '../../parser/index.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
 import type { EventInfo } from '../statement/program-info.ts';
-import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
+import { type DdlContext, evaluateConstant } from './ddl-context.ts';
 
 const MICROS = 1_000_000;
 /** The exclusive upper bound for event times: 3001-01-19. */
 const END_OF_TIME = 32_536_771_200;
 
-function bound(context: DefinitionContext, node: ast.Expression): Expression {
+function bound(context: DdlContext, node: ast.Expression): Expression {
   return bindRowExpression(node, '', [], context.environment);
 }
 
 /** Evaluates a time to Unix seconds. Throws 1525 or 1543. */
-function instant(context: DefinitionContext, node: ast.Expression, part: string): number {
+function instant(context: DdlContext, node: ast.Expression, part: string): number {
   const expression = bound(context, node);
   const value: Datum = evaluateConstant(context, resolveCast(expression, fieldTypes.datetime(0)));
   if (value instanceof DateTime) {
@@ -36,7 +36,7 @@ function instant(context: DefinitionContext, node: ast.Expression, part: string)
 }
 
 /** Throws 1542. */
-function amountText(context: DefinitionContext, node: ast.Expression, unit: ast.IntervalUnit): string {
+function amountText(context: DdlContext, node: ast.Expression, unit: ast.IntervalUnit): string {
   const expression = bound(context, node);
   const value = evaluateConstant(context, expression);
   const text = value === null ? '' : String(textFunction(expression.type)(value));
@@ -52,11 +52,7 @@ function amountText(context: DefinitionContext, node: ast.Expression, unit: ast.
  * Builds an event's schedule. For ALTER EVENT, `before` supplies what the statement omits. Returns undefined if a new
  * event has already expired. Altering an existing event in that way throws 1589.
  */
-export function eventInfo(
-  context: DefinitionContext,
-  node: ast.EventDefinition,
-  before?: EventInfo,
-): EventInfo | undefined {
+export function eventInfo(context: DdlContext, node: ast.EventDefinition, before?: EventInfo): EventInfo | undefined {
   const { schedule, preserve, status } = node;
   const { evaluation } = context.statement;
   const nowSeconds = Math.floor(evaluation.statementMicros / MICROS);
@@ -86,7 +82,7 @@ export function eventInfo(
   return (ends ?? nowSeconds) >= nowSeconds ? event : pastEvent(context, event, before !== undefined);
 }
 
-function pastEvent({ statement }: DefinitionContext, event: EventInfo, exists: boolean): EventInfo | undefined {
+function pastEvent({ statement }: DdlContext, event: EventInfo, exists: boolean): EventInfo | undefined {
   if (!event.isPreserved && exists) throw sqlErrors.eventCannotAlterInThePast();
   if (event.isPreserved && event.status !== 'ENABLED') return event;
   const { errno, message } = event.isPreserved

@@ -25,7 +25,7 @@ import { partitionFunction } from '../partition/partition-function.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
 import { copyTable } from './backfill.ts';
-import { changeSchema, type DefinitionContext, databaseFor, type QualifiedName } from './definition-context.ts';
+import { changeSchema, type DdlContext, databaseFor, type QualifiedName } from './ddl-context.ts';
 import { showCreateTable } from './show-create.ts';
 import { forgetAllocators } from './table-statements.ts';
 
@@ -33,7 +33,7 @@ type Exchange = Extract<ddl.AlterTableAction, { readonly kind: 'exchange-partiti
 
 /** Both definitions must be current, and both tables must have no writers. Throws 1505, 1526, 1732 to 1737, or 1740. */
 export async function exchangePartition(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   table: TableInfo,
   action: Exchange,
@@ -112,7 +112,7 @@ function withLeafId(partitioning: PartitioningInfo, at: number, id: TableId): Pa
 /* ---- compatibility checks ---- */
 
 function checkPair(
-  { environment }: DefinitionContext,
+  { environment }: DdlContext,
   table: TableInfo,
   { place, table: other }: { readonly place: QualifiedName; readonly table: TableInfo },
 ): void {
@@ -144,7 +144,7 @@ function hasSameIds(table: TableInfo, other: TableInfo): boolean {
   return table.columns.every(isSameColumn) && table.indexes.every(isSameIndex);
 }
 
-async function checkRows(context: DefinitionContext, table: TableInfo, at: number, other: TableInfo): Promise<void> {
+async function checkRows(context: DdlContext, table: TableInfo, at: number, other: TableInfo): Promise<void> {
   const { storage } = context.catalog;
   const { timeZone } = context.statement.evaluation;
   const place = partitionFunction(table);
@@ -165,7 +165,7 @@ async function checkRows(context: DefinitionContext, table: TableInfo, at: numbe
 
 /** Returns the new ids of the partition and of the table. */
 async function copyBoth(
-  context: DefinitionContext,
+  context: DdlContext,
   table: TableInfo,
   partitioning: PartitioningInfo,
   at: number,

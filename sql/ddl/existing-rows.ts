@@ -14,7 +14,7 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { tableCodec } from '../table/table-codec.ts';
 import { tableRules } from '../table/table-rules.ts';
 import { eachPage, scanRecords } from '../table/table-scan.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { findIndex, foreignKeyChecks } from './reference-check.ts';
 
 /** The size limit of the cache of parent keys that were found. */
@@ -26,7 +26,7 @@ const MAX_KNOWN = 10_000;
  * as stored.
  */
 export async function checkExistingRows(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   before: TableInfo,
   table: TableInfo,
@@ -52,7 +52,7 @@ export async function checkExistingRows(
 
 type RowTest = (row: readonly Datum[], reader: Reader) => Promise<void> | undefined;
 
-function newChecks(context: DefinitionContext, before: TableInfo, table: TableInfo): RowTest[] {
+function newChecks(context: DdlContext, before: TableInfo, table: TableInfo): RowTest[] {
   const { evaluation } = context.statement;
   const old = new Set(before.checks.filter(({ enforced }) => enforced).map(({ name, text }) => `${name}\0${text}`));
   const added = new Set(table.checks.filter(({ name, text }) => !old.has(`${name}\0${text}`)).map(({ name }) => name));
@@ -65,14 +65,14 @@ function newChecks(context: DefinitionContext, before: TableInfo, table: TableIn
     });
 }
 
-function newReferences(context: DefinitionContext, database: string, before: TableInfo, table: TableInfo): RowTest[] {
+function newReferences(context: DdlContext, database: string, before: TableInfo, table: TableInfo): RowTest[] {
   if (!foreignKeyChecks(context)) return [];
   return table.foreignKeys
     .filter(({ name }) => before.foreignKeys.every((old) => old.name !== name))
     .map((key) => referenceTest(context, database, table, key));
 }
 
-function referenceTest(context: DefinitionContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {
+function referenceTest(context: DdlContext, database: string, table: TableInfo, key: ForeignKeyInfo): RowTest {
   const isSelf = key.referencedTable === table.name && key.referencedDatabase === database;
   const parent = isSelf ? table : context.catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
   const own = offsetsOf(table, key.columns);
@@ -96,7 +96,7 @@ function offsetsOf(table: TableInfo, names: readonly string[]): number[] {
 
 /** Returns the key range of the parent's rows or index entries with these values. */
 function parentRange(
-  context: DefinitionContext,
+  context: DdlContext,
   parent: TableInfo,
   key: ForeignKeyInfo,
   wanted: readonly Datum[],

@@ -12,7 +12,7 @@ import {
 import { type CastType, type Expression, parseExpression } from '../../parser/index.ts';
 import { expressionText } from '../binder/expression-text.ts';
 import { bindRowExpression } from '../binder/table-expression.ts';
-import { columnCollation, type DefinitionContext } from './definition-context.ts';
+import { columnCollation, type DdlContext } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 
 /** The default name of an index whose first part is an expression. */
@@ -35,7 +35,7 @@ export interface ExpressionPlace {
 
 /** Builds the hidden column. Throws MySQL's errors for invalid functional indexes (3753 to 3762, 3800). */
 export function expressionColumn(
-  context: DefinitionContext,
+  context: DdlContext,
   expression: Expression,
   columns: readonly ColumnInfo[],
   { index, position, id, offset }: ExpressionPlace,
@@ -57,7 +57,7 @@ export function expressionColumn(
 }
 
 /** Throws 1235. */
-function checkElements({ knowsArrays }: DefinitionContext, { name, length, charset }: CastType): void {
+function checkElements({ knowsArrays }: DdlContext, { name, length, charset }: CastType): void {
   if (!ELEMENT_TYPES.has(name)) throw sqlErrors.notSupportedYet(`CAST-ing data to array of ${name.toUpperCase()}`);
   if ((name === 'char' || name === 'binary') && (length === undefined || length > MAX_CHARACTERS))
     throw sqlErrors.notSupportedYet('CAST-ing data to array of char/binary BLOBs');
@@ -76,7 +76,7 @@ function freeName(name: string, columns: readonly ColumnInfo[]): string {
 
 /** Recomputes the hidden column's type after other columns have changed. Returns the same object if it is unchanged. */
 export function refreshedExpression(
-  context: DefinitionContext,
+  context: DdlContext,
   column: ColumnInfo,
   columns: readonly ColumnInfo[],
 ): ColumnInfo {
@@ -93,7 +93,7 @@ export function refreshedExpression(
   return isSame ? column : { ...column, type };
 }
 
-function expressionType(context: DefinitionContext, expression: Expression, columns: readonly ColumnInfo[]): FieldType {
+function expressionType(context: DdlContext, expression: Expression, columns: readonly ColumnInfo[]): FieldType {
   const { type } = bindRowExpression(expression, '', columns, context.environment);
   if (type.class === 'json') throw sqlErrors.functionalIndexOnJsonOrGeometry();
   if (type.class === 'string' || type.class === 'bytes') {

@@ -11,7 +11,7 @@ import {
 } from '../../engine/index.ts';
 import type * as ddl from '../../parser/index.ts';
 import type { Expression } from '../../parser/index.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { FUNCTIONAL_INDEX } from './functional-index.ts';
 
 const MAX_KEY_BYTES = 3072;
@@ -196,8 +196,8 @@ function indexName(request: IndexRequest, existing: readonly IndexInfo[]): strin
 }
 
 /** Raises warning 1831 for each new index (one not in `old`) that duplicates an earlier one. */
-export function warnOfTwins(
-  { statement }: DefinitionContext,
+export function warnOfDuplicateIndexes(
+  { statement }: DdlContext,
   database: string,
   { name, indexes, columns }: TableInfo,
   old: readonly IndexInfo[] = [],

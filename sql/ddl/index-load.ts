@@ -1,11 +1,11 @@
 /**
- * Online index backfill by bulk ingestion. All rows are read at one timestamp, sorted in index order (spilling to disk
- * if needed), and ingested as versions older than any concurrent write (`Storage.ingest`). Writers already maintain the
- * index ('write-only'), so an entry that exists or was deleted is correct, and a missing one belongs to a row that has
- * not changed since.
+ * Index backfill: writes the entries of a new index for the rows that already exist, without locking any row. Writers of the table
+ * have maintained the index since it became write-only.
  *
- * In a unique index, two rows may need the same key. If a writer has written or locked that key, the row is rechecked
- * individually (`index-fill.ts`).
+ * The rows are read in windows, whose size the storage suggests. Each window is read at one timestamp, sorted in index order and
+ * written as one `BulkWrite`. If a row has changed since, its writer has also written or deleted the entry, and the bulk write either
+ * leaves that entry alone or fails with a conflict; then the window is read again. A writer that comes later commits later
+ * (`Transaction.shareKeys`). An entry that the bulk write rejects is checked and written by a transaction of its own.
  */
 
 import { type Key, type KeyRange, type KvPair, nextKey, readBinary, type ValueOrPromise } from '../../base/index.ts';

@@ -2,15 +2,15 @@
 
 import type { AlterTableAction, CreateIndex, DropIndex } from '../../parser/index.ts';
 import { alterTable } from './alter-table.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 
-export function createIndex(context: DefinitionContext, node: CreateIndex): Promise<number> {
+export function createIndex(context: DdlContext, node: CreateIndex): Promise<number> {
   const { type, name, ifNotExists, parts, options } = node;
   const constraint = { kind: 'index', type, name, ifNotExists, parts, options } as const;
   return alter(context, node, { kind: 'add-constraint', constraint });
 }
 
-export function dropIndex(context: DefinitionContext, node: DropIndex): Promise<number> {
+export function dropIndex(context: DdlContext, node: DropIndex): Promise<number> {
   const isPrimary = node.name.name.toLowerCase() === 'primary';
   const action: AlterTableAction = isPrimary
     ? { kind: 'drop-primary-key' }
@@ -18,7 +18,7 @@ export function dropIndex(context: DefinitionContext, node: DropIndex): Promise<
   return alter(context, node, action);
 }
 
-function alter(context: DefinitionContext, node: CreateIndex | DropIndex, action: AlterTableAction): Promise<number> {
+function alter(context: DdlContext, node: CreateIndex | DropIndex, action: AlterTableAction): Promise<number> {
   const { table, algorithm, lock, start, end } = node;
   return alterTable(context, {
     kind: 'alter-table',

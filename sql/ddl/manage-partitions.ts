@@ -20,7 +20,7 @@ import { beginCopy, endCopy } from '../catalog/unfinished-changes.ts';
 import { emptyPartitions } from '../partition/new-ranges.ts';
 import { boundKey, partitionFunction } from '../partition/partition-function.ts';
 import { copyTable } from './backfill.ts';
-import { changeSchema, type DefinitionContext, databaseFor } from './definition-context.ts';
+import { changeSchema, type DdlContext, databaseFor } from './ddl-context.ts';
 import { checkPartitioning, MAX_PARTITIONS, PartitionBuilder } from './partition-definition.ts';
 
 type Action = ddl.AlterTableAction;
@@ -56,7 +56,7 @@ interface Managed {
 
 /** `table` must be current and have no writers. Throws MySQL's errors for invalid actions. */
 export async function managePartitions(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   table: TableInfo,
   action: PartitionAction,
@@ -114,7 +114,7 @@ function leafIds(partition: PartitionInfo): readonly TableId[] {
 
 /** Computes the new partitioning, or returns undefined if nothing changes. */
 function manage(
-  context: DefinitionContext,
+  context: DdlContext,
   table: TableInfo,
   before: PartitioningInfo,
   action: PartitionAction,

@@ -1,16 +1,16 @@
 /** Decides whether an ALTER TABLE runs online, and whether as an index backfill or a table copy. */
 
 import type { JobWork } from '../catalog/ddl-job.ts';
-import type { JobNote } from '../catalog/job-recorder.ts';
+import type { JobRecorder } from '../catalog/job-recorder.ts';
 import { RowNumbering } from './auto-increment.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { copyChange, copyWork } from './online-copy.ts';
 import { addedIndexes, addIndexChange, changesIndexesOnly, type IndexChange, isSmall } from './online-index.ts';
 import { type OnlineChange, workOf } from './online-job.ts';
 import { needsCopy } from './stored-form.ts';
 
 export interface Online {
-  readonly job: JobNote;
+  readonly job: JobRecorder;
   readonly change: OnlineChange;
   readonly work: JobWork;
 }
@@ -19,7 +19,7 @@ export interface Online {
  * Returns undefined if the change must block writers instead: it touches no rows, the table is small, or it needs all
  * rows at once.
  */
-export async function onlineChange(context: DefinitionContext, change: IndexChange): Promise<Online | undefined> {
+export async function onlineChange(context: DdlContext, change: IndexChange): Promise<Online | undefined> {
   const { catalog, job } = context;
   const { before, after } = change;
   // Partitioned tables are always altered with writers blocked.
@@ -35,7 +35,7 @@ export async function onlineChange(context: DefinitionContext, change: IndexChan
   return { job, change: copyChange({ ...context, job }, change, work, underWay !== undefined), work };
 }
 
-function kindOf(context: DefinitionContext, { before, after }: IndexChange): JobWork['kind'] | undefined {
+function kindOf(context: DdlContext, { before, after }: IndexChange): JobWork['kind'] | undefined {
   const addsIndexes = addedIndexes(before, after).length > 0;
   if (changesIndexesOnly(before, after)) {
     // Other gateways keep reading a dropped index until they load the new schema, so it cannot be dropped in the same

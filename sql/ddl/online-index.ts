@@ -8,7 +8,7 @@ import { NO_JOB, type SchemaEdit, TableIsChanging } from '../catalog/catalog.ts'
 import type { JobWork } from '../catalog/ddl-job.ts';
 import { encodeTable } from '../catalog/meta-json.ts';
 import { scanRecords } from '../table/table-scan.ts';
-import { changeSchema, type DefinitionContext } from './definition-context.ts';
+import { changeSchema, type DdlContext } from './ddl-context.ts';
 import { loadIndexes } from './index-load.ts';
 import { isSameTable, type OnlineChange, type OnlineContext } from './online-job.ts';
 
@@ -67,7 +67,7 @@ export function addIndexChange(context: OnlineContext, { before, after, replace 
 /** Tables with fewer rows are altered quickly, so the online protocol is not worthwhile. */
 const SMALL_ROWS = 1000;
 
-export async function isSmall({ catalog: { storage } }: DefinitionContext, table: TableInfo): Promise<boolean> {
+export async function isSmall({ catalog: { storage } }: DdlContext, table: TableInfo): Promise<boolean> {
   const reader = storage.snapshot(await storage.currentTs());
   const scanner = scanRecords(reader, table, { limit: SMALL_ROWS });
   let rows = 0;
@@ -88,7 +88,7 @@ export async function isSmall({ catalog: { storage } }: DefinitionContext, table
  * it is no longer maintained.
  */
 export async function mayDropOnline(
-  { catalog, job }: DefinitionContext,
+  { catalog, job }: DdlContext,
   before: TableInfo,
   after: TableInfo,
 ): Promise<boolean> {
@@ -100,7 +100,7 @@ export async function mayDropOnline(
  * Drops indexes. With several gateways, a first schema change makes them write-only, and from then on they count as
  * dropped. If the second change, which removes them, fails, `UnfinishedChanges` completes it.
  */
-export async function dropIndexes(context: DefinitionContext, change: IndexChange): Promise<number> {
+export async function dropIndexes(context: DdlContext, change: IndexChange): Promise<number> {
   const { catalog, statement } = context;
   if (!catalog.isShared) {
     await forgetIndexes(context, change);
@@ -131,7 +131,7 @@ function changedIndexes({ before, after }: IndexChange): ReadonlyMap<number, Ind
   return new Map(after.indexes.filter(isNew).map((index) => [index.id, index]));
 }
 
-async function forgetIndexes(context: DefinitionContext, change: IndexChange): Promise<void> {
+async function forgetIndexes(context: DdlContext, change: IndexChange): Promise<void> {
   const { before, after, replace } = change;
   const dropped = addedIndexes(after, before);
   const ids = new Set(dropped.map(({ id }) => id));

@@ -8,9 +8,9 @@ import { indexRange, type SchemaState, SqlError, sqlErrors, type TableInfo, tabl
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
 import type { DdlJob, JobWork } from '../catalog/ddl-job.ts';
-import { JobLost, type JobNote } from '../catalog/job-recorder.ts';
+import { JobLost, type JobRecorder } from '../catalog/job-recorder.ts';
 import { decodeTable, encodeTable } from '../catalog/meta-json.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { type JobPosition, nextStep } from './job-steps.ts';
 
 /** How often a running job persists its progress and checks for cancellation. */
@@ -30,8 +30,8 @@ export interface OnlineChange {
   publish(change: (edit: (schema: SchemaEdit) => void | Promise<void>) => Promise<void>): Promise<void>;
 }
 
-export interface OnlineContext extends DefinitionContext {
-  readonly job: JobNote;
+export interface OnlineContext extends DdlContext {
+  readonly job: JobRecorder;
 }
 
 export class OnlineJob {
@@ -173,7 +173,7 @@ export function errorOf(cause: unknown): { readonly errno: number; readonly mess
 }
 
 /** Rolls back a job, whichever gateway started it. Its data is deleted later. */
-export async function takeBack(catalog: Catalog, note: JobNote, cause: unknown): Promise<void> {
+export async function takeBack(catalog: Catalog, note: JobRecorder, cause: unknown): Promise<void> {
   const { job } = note;
   if (job === undefined) return;
   note.reach({ state: 'rollback done', schemaState: 'none', error: errorOf(cause) });

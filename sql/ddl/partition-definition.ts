@@ -25,7 +25,7 @@ import { bindRowExpression } from '../binder/table-expression.ts';
 import { bindPartitionExpression } from '../partition/partition-expression.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { MAXVALUE, valueText } from '../partition/partition-value.ts';
-import { type DefinitionContext, evaluateConstant } from './definition-context.ts';
+import { type DdlContext, evaluateConstant } from './ddl-context.ts';
 import { partitionOptions } from './partition-options.ts';
 import { checkPartitionColumns, checkPartitionFunction } from './partition-rules.ts';
 import { optionsPlaced } from './placement-options.ts';
@@ -36,7 +36,7 @@ type Partitioned = Pick<TableInfo, 'name' | 'columns' | 'indexes'>;
 
 /** `nextId` allocates the id of a key range. Throws MySQL's errors for invalid definitions. */
 export function buildPartitioning(
-  context: DefinitionContext,
+  context: DdlContext,
   node: ddl.Partitioning,
   table: TableInfo,
   nextId: () => number,
@@ -92,11 +92,11 @@ export function checkPartitioning(table: Partitioned, partitioning: Partitioning
 }
 
 export class PartitionBuilder {
-  readonly #context: DefinitionContext;
+  readonly #context: DdlContext;
   readonly #table: TableInfo;
   readonly #nextId: () => number;
 
-  constructor(context: DefinitionContext, table: TableInfo, nextId: () => number) {
+  constructor(context: DdlContext, table: TableInfo, nextId: () => number) {
     this.#context = context;
     this.#table = table;
     this.#nextId = nextId;
@@ -279,7 +279,7 @@ export function checkUniqueKeys(table: Partitioned, partitioning: PartitioningIn
  * then not partitioned.
  */
 export async function knownPartitioning(
-  { catalog, statement }: DefinitionContext,
+  { catalog, statement }: DdlContext,
   node: ddl.Partitioning,
 ): Promise<ddl.Partitioning | undefined> {
   if (await catalog.allKnowPartitions()) return node;

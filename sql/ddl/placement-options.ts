@@ -4,7 +4,7 @@ import { type DatabaseInfo, type PartitioningInfo, sqlErrors, type TableInfo } f
 import type * as ddl from '../../parser/index.ts';
 import { newestPolicies, policyNamed } from '../catalog/policy-store.ts';
 import { withPolicy } from '../placement/placed-table.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 
 /** The policy that a statement sets. Undefined removes the current policy. */
 export interface ChosenPolicy {
@@ -12,13 +12,13 @@ export interface ChosenPolicy {
 }
 
 /** Loads the policies into the context if the statement may name one. */
-export async function withPolicies(context: DefinitionContext): Promise<DefinitionContext> {
+export async function withPolicies(context: DdlContext): Promise<DdlContext> {
   if (!/placement/i.test(Buffer.from(context.source).toString('latin1'))) return context;
   return { ...context, policies: await newestPolicies(context.catalog.storage) };
 }
 
 /** Returns undefined if the option is to be ignored. Throws 8239 for an unknown policy. */
-export function chosenPolicy(context: DefinitionContext, reference: ddl.PolicyReference): ChosenPolicy | undefined {
+export function chosenPolicy(context: DdlContext, reference: ddl.PolicyReference): ChosenPolicy | undefined {
   const { statement, policies = new Map(), catalog } = context;
   const { name, isInComment } = reference;
   if (isIgnored(context)) {
@@ -39,11 +39,11 @@ export function chosenPolicy(context: DefinitionContext, reference: ddl.PolicyRe
   return { policy };
 }
 
-function isIgnored({ statement }: DefinitionContext): boolean {
+function isIgnored({ statement }: DdlContext): boolean {
   return String(statement.variable('tidb_placement_mode').value) === 'IGNORE';
 }
 
-export function notePlacementIgnored(statement: Pick<DefinitionContext['statement'], 'warn'>): void {
+export function notePlacementIgnored(statement: Pick<DdlContext['statement'], 'warn'>): void {
   const message = "Placement is ignored when TIDB_PLACEMENT_MODE is 'IGNORE'";
   statement.warn({ level: 'Note', errno: 1105, message });
 }
@@ -54,7 +54,7 @@ function lastReference(options: readonly ddl.TableOption[]): ddl.PolicyReference
 
 /** Returns `options` with the policy that `given` names, if any. */
 export function optionsPlaced(
-  context: DefinitionContext,
+  context: DdlContext,
   options: TableInfo['options'],
   given: readonly ddl.TableOption[],
 ): TableInfo['options'] {
@@ -65,7 +65,7 @@ export function optionsPlaced(
 
 /** A new table inherits the policy of its database unless it names one. Throws 8006 if a temporary table names one. */
 export function newOptionsPlaced(
-  context: DefinitionContext,
+  context: DdlContext,
   options: TableInfo['options'],
   given: readonly ddl.TableOption[],
   database: Pick<DatabaseInfo, 'placement'>,
@@ -82,7 +82,7 @@ export function newOptionsPlaced(
 
 /** Throws 1735. */
 export function partitionPlaced(
-  context: DefinitionContext,
+  context: DdlContext,
   { name: table, partitioning }: Pick<TableInfo, 'name' | 'partitioning'>,
   { partition: { name }, policy }: Extract<ddl.AlterTableAction, { readonly kind: 'partition-placement' }>,
 ): PartitioningInfo {

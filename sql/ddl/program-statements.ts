@@ -14,7 +14,7 @@ import {
   type TriggerInfo,
 } from '../statement/program-info.ts';
 import { checkBodyForReplicas, logEvent } from './compatibility/logged-program.ts';
-import { changeSchema, type DefinitionContext, databaseFor, qualify } from './definition-context.ts';
+import { changeSchema, type DdlContext, databaseFor, qualify } from './ddl-context.ts';
 import { eventInfo } from './event-schedule.ts';
 import { returnsText } from './program-text.ts';
 
@@ -52,7 +52,7 @@ function existing(kind: ProgramKind, name: string): ReturnType<typeof sqlErrors.
 
 /* ------------------------------------------------------------------ CREATE */
 
-export async function createProgram(context: DefinitionContext, node: ast.CreateProgram): Promise<void> {
+export async function createProgram(context: DdlContext, node: ast.CreateProgram): Promise<void> {
   const { type: kind, definition } = node;
   if (definition.kind === 'loadable') throw sqlErrors.notSupportedYet('CREATE FUNCTION … SONAME');
   if (!(await context.catalog.allKnowPrograms())) {
@@ -144,7 +144,7 @@ export function routineInfo(definition: ast.RoutineDefinition, name: string, col
  * Rejects routines that are unsafe for statement-based logging. MySQL checks this for every binlog format. Throws 1418
  * or 1419.
  */
-function checkLogging({ statement }: DefinitionContext, definition: ast.ProgramDefinition): void {
+function checkLogging({ statement }: DdlContext, definition: ast.ProgramDefinition): void {
   const isOn = (name: string): boolean => [1, 'ON'].includes(statement.variable(name).value as number | string);
   if (!isOn('log_bin') || isOn('log_bin_trust_function_creators')) return;
   if (definition.kind === 'routine') {
@@ -158,7 +158,7 @@ function checkLogging({ statement }: DefinitionContext, definition: ast.ProgramD
 /* ------------------------------------------------------------------ triggers */
 
 /** Throws 1146, 1361, 1435 and 1465. */
-function tableOf(context: DefinitionContext, { table }: ast.TriggerDefinition, database: string): TableInfo {
+function tableOf(context: DdlContext, { table }: ast.TriggerDefinition, database: string): TableInfo {
   const place = { database: table.schema?.name ?? database, name: table.name.name };
   const { catalog } = context.environment;
   if (catalog.database(place.database) === undefined && catalog.hasDatabase(place.database)) {
@@ -220,7 +220,7 @@ export function dropTriggersOf(schema: SchemaEdit, table: TableInfo): void {
 
 /* ------------------------------------------------------------------ ALTER and DROP */
 
-export async function alterProgram(context: DefinitionContext, node: ast.AlterProgram): Promise<void> {
+export async function alterProgram(context: DdlContext, node: ast.AlterProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { changes, type: kind } = node;
   checkBodyForReplicas(context);
@@ -249,7 +249,7 @@ export async function alterProgram(context: DefinitionContext, node: ast.AlterPr
 }
 
 function alterEvent(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   database: Parameters<SchemaEdit['putProgram']>[0],
   program: ProgramInfo,
@@ -283,7 +283,7 @@ function alterEvent(
   schema.putProgram(target, { ...altered, name: to.name, databaseId: target.id, database: to.database });
 }
 
-export async function dropProgram(context: DefinitionContext, node: ast.DropProgram): Promise<void> {
+export async function dropProgram(context: DdlContext, node: ast.DropProgram): Promise<void> {
   const { database, name } = qualify(context, node.name);
   const { type: kind } = node;
   await changeSchema(context, (schema) => {
@@ -304,11 +304,7 @@ export async function dropProgram(context: DefinitionContext, node: ast.DropProg
 }
 
 /** Checks the TRIGGER privilege. The table is known only after the trigger has been looked up. */
-function checkTriggerRight(
-  { statement }: DefinitionContext,
-  schema: SchemaEdit,
-  { database, trigger }: ProgramInfo,
-): void {
+function checkTriggerRight({ statement }: DdlContext, schema: SchemaEdit, { database, trigger }: ProgramInfo): void {
   for (const table of schema.snapshot.database(database)?.tables.values() ?? []) {
     if (identityOf(table) !== trigger?.table) continue;
     statement.access.check([{ kind: 'table', database, table: table.name, privileges: ['TRIGGER'] }]);

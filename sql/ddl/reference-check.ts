@@ -13,10 +13,10 @@ import type { SchemaEdit } from '../catalog/catalog.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { columnsOfText } from './column-dependents.ts';
 import { byName } from './constraint-names.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { withReferencedColumns } from './foreign-key.ts';
 
-export function foreignKeyChecks(context: DefinitionContext): boolean {
+export function foreignKeyChecks(context: DdlContext): boolean {
   const { value } = context.statement.variable('foreign_key_checks');
   return value !== 0 && value !== 'OFF';
 }
@@ -27,7 +27,7 @@ export function foreignKeyChecks(context: DefinitionContext): boolean {
  * for an incompatible one.
  */
 export function checkReferences(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   database: string,
   table: TableInfo,

@@ -18,15 +18,15 @@ import { rowBinder } from '../binder/table-expression.ts';
 import { finishRow, type RowValue, tableRules } from '../table/table-rules.ts';
 import { RowNumbering } from './auto-increment.ts';
 import type { RowMapping } from './backfill.ts';
-import type { DefinitionContext } from './definition-context.ts';
-import { isCopyInMysql, sameForm } from './stored-form.ts';
+import type { DdlContext } from './ddl-context.ts';
+import { isCopyInMysql, sameStoredFormat } from './stored-form.ts';
 
 export function strictInsert(evaluation: EvaluationContext): EvaluationContext {
   return deriveEvaluation(evaluation, { statementKind: 'insert' });
 }
 
 export function rowMapping(
-  context: DefinitionContext,
+  context: DdlContext,
   before: TableInfo,
   after: TableInfo,
   evaluation: EvaluationContext,
@@ -37,7 +37,10 @@ export function rowMapping(
     const old = before.columns.find((candidate) => candidate.id === column.id);
     if (old === undefined) return undefined;
     const assign = assignerOf(old.type, column);
-    return { offset: old.offset, assign: sameForm(old.type, column.type) && column.type.nullable ? undefined : assign };
+    return {
+      offset: old.offset,
+      assign: sameStoredFormat(old.type, column.type) && column.type.nullable ? undefined : assign,
+    };
   });
   const isCopy = isCopyInMysql(before, after);
   const map: RowMapping = (row, number) => {

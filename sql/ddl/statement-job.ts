@@ -3,9 +3,9 @@
 import type { Datum } from '../../engine/index.ts';
 import { statementSource, withoutVersionedComments } from '../../parser/index.ts';
 import { CLIENT_COLLATION } from '../catalog/interned-settings.ts';
-import { JobNote } from '../catalog/job-recorder.ts';
+import { JobRecorder } from '../catalog/job-recorder.ts';
 import type { SchemaChange } from '../statement/traits.ts';
-import type { DefinitionContext } from './definition-context.ts';
+import type { DdlContext } from './ddl-context.ts';
 import { jobTypeOf } from './job-types.ts';
 
 /** The system variables that affect the meaning of DDL. */
@@ -48,12 +48,12 @@ export function settingsOf(
   return settings;
 }
 
-export function noteOf(
+export function jobRecorderOf(
   statement: SchemaChange,
-  { source, statement: context }: Pick<DefinitionContext, 'source' | 'statement'>,
+  { source, statement: context }: Pick<DdlContext, 'source' | 'statement'>,
   owner: string,
   usesOwnTables = false,
-): JobNote {
+): JobRecorder {
   const micros = context.evaluation.statementMicros;
   const client = context.changeNotes?.session?.noted(false)?.settings[CLIENT_COLLATION];
   const session = {
@@ -66,7 +66,7 @@ export function noteOf(
   const written = statementSource(source, statement, sqlMode);
   // The binlog rewrites the header of CREATE VIEW, which would break versioned comments.
   const query = statement.kind === 'create-view' ? withoutVersionedComments(written, sqlMode) : written;
-  return new JobNote({
+  return new JobRecorder({
     type: jobTypeOf(statement),
     query,
     session,

@@ -4,7 +4,7 @@ import type { ColumnInfo, FieldType, TableInfo } from '../../engine/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 
 /** Returns whether existing values are valid for the new type without conversion, in rows and in indexes. */
-export function sameForm(old: FieldType, next: FieldType): boolean {
+export function sameStoredFormat(old: FieldType, next: FieldType): boolean {
   if (old.class !== next.class || old.collation !== next.collation) return false;
   if (old.name === 'varchar' && next.name === 'char') return false;
   if (next.geometry !== undefined && !isKept(old.geometry, next.geometry)) return false;
@@ -46,7 +46,7 @@ export function needsCopy(before: TableInfo, after: TableInfo): boolean {
     if (old.type.nullable && !column.type.nullable) return true;
     if (column.autoIncrement && !old.autoIncrement) return true;
     if ((old.generated?.text ?? '') !== (column.generated?.text ?? '')) return true;
-    return !sameForm(old.type, column.type);
+    return !sameStoredFormat(old.type, column.type);
   });
 }
 
@@ -72,7 +72,7 @@ export function isCopyInMysql(before: TableInfo, after: TableInfo): boolean {
     const isSecond =
       column.isIndexExpression === true && before.columns.some(({ generated }) => generated !== undefined);
     if (old === undefined) return column.generated?.stored === true || isSecond;
-    const isOtherType = old.type.name !== column.type.name || !sameForm(old.type, column.type);
+    const isOtherType = old.type.name !== column.type.name || !sameStoredFormat(old.type, column.type);
     return isOtherType || (column.autoIncrement && !old.autoIncrement);
   });
 }
@@ -101,7 +101,7 @@ export function keepsHandles(before: TableInfo, after: TableInfo): boolean {
       return (
         column.id === other?.column.id &&
         prefixLength === other.prefixLength &&
-        sameForm(column.type, other.column.type)
+        sameStoredFormat(column.type, other.column.type)
       );
     })
   );

@@ -20,7 +20,7 @@ import { expressionText } from '../binder/expression-text.ts';
 import { bindRowExpression, bindRowText } from '../binder/table-expression.ts';
 import { type BuiltColumn, buildColumn, checkName } from './column-definition.ts';
 import { ConstraintNames } from './constraint-names.ts';
-import { type DefinitionContext, nowSeconds } from './definition-context.ts';
+import { type DdlContext, nowSeconds } from './ddl-context.ts';
 import { checkExpression } from './expression-rules.ts';
 import { buildForeignKey, foreignKeyRequest, impliedIndex, withoutRedundant } from './foreign-key.ts';
 import { expressionColumn } from './functional-index.ts';
@@ -40,7 +40,7 @@ const MAX_COLUMNS = 4096;
 const MAX_INDEXES = 64;
 
 export function buildTable(
-  context: DefinitionContext,
+  context: DdlContext,
   definition: Pick<ddl.CreateTable, 'columns' | 'constraints' | 'options'>,
   place: TablePlace,
 ): TableInfo {
@@ -83,7 +83,7 @@ export function buildTable(
 }
 
 /** Throws 3750 for a table without a primary key under sql_require_primary_key. */
-export function checkRequiredKey({ statement }: DefinitionContext, table: TableInfo): void {
+export function checkRequiredKey({ statement }: DdlContext, table: TableInfo): void {
   if (table.indexes.some(({ primary }) => primary)) return;
   if ([1, 'ON'].includes(statement.variable('sql_require_primary_key').value as number | string)) {
     throw sqlErrors.tableWithoutPrimaryKey();
@@ -130,7 +130,7 @@ export function checkColumns(columns: readonly ColumnInfo[]): void {
 
 /** Builds the indexes. The hidden columns of functional indexes are appended to `columns`. */
 function buildIndexes(
-  context: DefinitionContext,
+  context: DdlContext,
   definition: Pick<ddl.CreateTable, 'constraints'>,
   built: readonly BuiltColumn[],
   columns: ColumnInfo[],
@@ -227,7 +227,7 @@ export function checkAutoIncrement(table: Keyed): void {
 /* ------------------------------------------------------------------ constraints */
 
 function buildChecks(
-  context: DefinitionContext,
+  context: DdlContext,
   definition: Pick<ddl.CreateTable, 'constraints'>,
   built: readonly BuiltColumn[],
   columns: readonly ColumnInfo[],
@@ -258,7 +258,7 @@ export function columnChecks({ column, checks }: BuiltColumn): readonly CheckReq
 }
 
 export function buildCheck(
-  context: DefinitionContext,
+  context: DdlContext,
   { definition, column, isAdded }: CheckRequest,
   columns: readonly ColumnInfo[],
   table: string,
@@ -288,7 +288,7 @@ function buildForeignKeys(
  * Validates generated columns and expression defaults. Expressions that `before` already had are not fully checked
  * again.
  */
-export function checkColumnExpressions(context: DefinitionContext, table: TableInfo, before?: TableInfo): void {
+export function checkColumnExpressions(context: DdlContext, table: TableInfo, before?: TableInfo): void {
   for (const column of table.columns) {
     const old = before?.columns.find(({ id }) => id === column.id);
     if (column.isIndexExpression === true) continue;

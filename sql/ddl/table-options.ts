@@ -4,7 +4,7 @@ import { type Collation, sqlErrors, type TableInfo } from '../../engine/index.ts
 import type * as ddl from '../../parser/index.ts';
 import { checkedCollation, collationForCharset } from '../binder/column-type.ts';
 import { UNION_OPTION } from '../catalog/merged-tables.ts';
-import { charsetCollation, type DefinitionContext } from './definition-context.ts';
+import { charsetCollation, type DdlContext } from './ddl-context.ts';
 
 export interface TableOptions {
   readonly collation: Collation;
@@ -16,7 +16,7 @@ export interface TableOptions {
 const MAX_COMMENT = 2048;
 
 export function readOptions(
-  context: DefinitionContext,
+  context: DdlContext,
   options: readonly ddl.TableOption[],
   inherited: Collation,
   table: string,
@@ -94,7 +94,7 @@ const ROW_FORMATS: Readonly<Record<string, string>> = { InnoDB: 'Dynamic', ARCHI
  * Resolves an engine name. An unknown one throws 1286 under NO_ENGINE_SUBSTITUTION, and otherwise gives the default
  * engine with a warning.
  */
-function knownEngine({ statement }: DefinitionContext, name: string, table: string): string {
+function knownEngine({ statement }: DdlContext, name: string, table: string): string {
   const known = ENGINES.get(name.toLowerCase());
   if (known !== undefined) return known;
   const unknown = sqlErrors.unknownStorageEngine(name);

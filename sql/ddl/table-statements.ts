@@ -24,15 +24,8 @@ import { countFromEmpty } from '../table/table-scan.ts';
 import { logCreatedTable } from './compatibility/logged-table.ts';
 import { checkedForReplicas } from './compatibility/table-checks.ts';
 import { ConstraintNames, renamedConstraints } from './constraint-names.ts';
-import {
-  changeSchema,
-  type DefinitionContext,
-  databaseFor,
-  nowSeconds,
-  type QualifiedName,
-  qualify,
-} from './definition-context.ts';
-import { warnOfTwins } from './index-definition.ts';
+import { changeSchema, type DdlContext, databaseFor, nowSeconds, type QualifiedName, qualify } from './ddl-context.ts';
+import { warnOfDuplicateIndexes } from './index-definition.ts';
 import { buildPartitioning, knownPartitioning } from './partition-definition.ts';
 import { checkMayHavePartitions } from './partition-rules.ts';
 import { newOptionsPlaced } from './placement-options.ts';
@@ -44,7 +37,7 @@ type Complete = (table: TableInfo) => TableInfo;
 
 /** `complete` adds attributes that the syntax cannot express. */
 export async function createTable(
-  context: DefinitionContext,
+  context: DdlContext,
   node: ddl.CreateTable,
   complete: Complete = (table) => table,
 ): Promise<TableInfo | undefined> {
@@ -56,14 +49,14 @@ export async function createTable(
     return table;
   });
   if (created === undefined) return undefined;
-  warnOfTwins(context, database, created);
+  warnOfDuplicateIndexes(context, database, created);
   await countFromEmpty(context.catalog.storage, created);
   return created;
 }
 
 /** Builds the new table. Returns undefined if it exists and IF NOT EXISTS was given. */
 function newTable(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   node: ddl.CreateTable,
   complete: Complete,
@@ -85,7 +78,7 @@ function newTable(
 }
 
 function withPartitions(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   node: ddl.Partitioning | undefined,
   table: TableInfo,
@@ -95,7 +88,7 @@ function withPartitions(
   return { ...table, partitioning: buildPartitioning(context, node, table, () => schema.allocateId()) };
 }
 
-function isTaken(context: DefinitionContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
+function isTaken(context: DdlContext, schema: SchemaEdit, node: ddl.CreateTable): boolean {
   const { database, name } = qualify(context, node.table);
   const found = schema.table(database, name);
   if (found === undefined) return false;
@@ -130,7 +123,7 @@ export interface FilledWith<T> {
  * `fill`, or undefined if the table exists and IF NOT EXISTS was given.
  */
 export async function createFilledTable<T>(
-  context: DefinitionContext,
+  context: DdlContext,
   node: ddl.CreateTable,
   complete: Complete,
   fill: (table: TableInfo) => Promise<FilledWith<T>>,
@@ -162,7 +155,7 @@ export async function createFilledTable<T>(
       return true;
     });
     if (!isPublic) await forgetRows(context, table);
-    else warnOfTwins(context, database, table);
+    else warnOfDuplicateIndexes(context, database, table);
     return isPublic ? filled.answer : undefined;
   } catch (error) {
     await forgetRows(context, table);
@@ -173,7 +166,7 @@ export async function createFilledTable<T>(
 /** The value of `filledFrom` for a table that replaces none. */
 const NOTHING = 0 as TableId;
 
-async function forgetRows(context: DefinitionContext, table: TableInfo): Promise<void> {
+async function forgetRows(context: DdlContext, table: TableInfo): Promise<void> {
   const { storage } = context.catalog;
   forgetAllocators(context, table);
   await changeKeys(
@@ -183,7 +176,7 @@ async function forgetRows(context: DefinitionContext, table: TableInfo): Promise
   for (const range of tableRanges(table)) await storage.destroyRange(range);
 }
 
-export async function createTableLike(context: DefinitionContext, node: ddl.CreateTableLike): Promise<void> {
+export async function createTableLike(context: DdlContext, node: ddl.CreateTableLike): Promise<void> {
   const { database, name } = qualify(context, node.table);
   const source = qualify(context, node.like);
   await changeSchema(context, (schema) => {
@@ -222,7 +215,7 @@ export async function createTableLike(context: DefinitionContext, node: ddl.Crea
 
 /* ------------------------------------------------------------------ DROP */
 
-export async function dropTables(context: DefinitionContext, node: ddl.DropTable | ddl.DropView): Promise<void> {
+export async function dropTables(context: DdlContext, node: ddl.DropTable | ddl.DropView): Promise<void> {
   const isView = node.kind === 'drop-view';
   const names = (isView ? node.views : node.tables).map((table) => qualify(context, table));
   const twice = names.find(({ database, name }, i) =>
@@ -257,12 +250,7 @@ export async function dropTables(context: DefinitionContext, node: ddl.DropTable
   for (const table of dropped) if (table.view === undefined) forgetAllocators(context, table);
 }
 
-function dropOne(
-  context: DefinitionContext,
-  schema: SchemaEdit,
-  table: TableInfo,
-  together: readonly TableInfo[],
-): void {
+function dropOne(context: DdlContext, schema: SchemaEdit, table: TableInfo, together: readonly TableInfo[]): void {
   const database = schema.snapshot.databaseOf(table);
   if (database === undefined) return;
   if (foreignKeyChecks(context)) {
@@ -280,14 +268,14 @@ function allocatorKeys(table: TableInfo): Key[] {
   return [rowIdKey(table.databaseId, table.id), autoIncrementKey(table.databaseId, table.id)];
 }
 
-export function forgetAllocators(context: DefinitionContext, table: TableInfo): void {
+export function forgetAllocators(context: DdlContext, table: TableInfo): void {
   for (const key of allocatorKeys(table)) context.catalog.ids.forget(key);
 }
 
 /* ------------------------------------------------------------------ RENAME and TRUNCATE */
 
 /** Throws if the rename would fail. ALTER TABLE calls it before it changes anything else. */
-export function checkNewName(context: DefinitionContext, table: TableInfo, to: QualifiedName): void {
+export function checkNewName(context: DdlContext, table: TableInfo, to: QualifiedName): void {
   const snapshot = context.catalog.snapshot();
   if (snapshot.table(to.database, to.name) !== undefined) throw sqlErrors.tableExists(to.name);
   const { info } = databaseFor({ snapshot }, context, to.database);
@@ -296,7 +284,7 @@ export function checkNewName(context: DefinitionContext, table: TableInfo, to: Q
 }
 
 export async function renameTables(
-  context: DefinitionContext,
+  context: DdlContext,
   pairs: readonly { readonly from: QualifiedName; readonly to: QualifiedName }[],
 ): Promise<void> {
   await changeSchema(context, async (schema) => {
@@ -345,7 +333,7 @@ function renameReferences(
 }
 
 async function moveAllocators(
-  context: DefinitionContext,
+  context: DdlContext,
   schema: SchemaEdit,
   table: TableInfo,
   databaseId: number,
@@ -364,7 +352,7 @@ async function moveAllocators(
 }
 
 /** Truncates a table by giving it a new key range. The old range is deleted later. */
-export async function truncateTable(context: DefinitionContext, node: ddl.TruncateTable): Promise<void> {
+export async function truncateTable(context: DdlContext, node: ddl.TruncateTable): Promise<void> {
   const { database, name } = qualify(context, node.table);
   const [old, emptied] = await changeSchema(context, (schema) => {
     const { info } = databaseFor(schema, context, database);

@@ -9,7 +9,7 @@ import { settingsOf } from '../binder/bind-view.ts';
 import type { OutputColumn } from '../binder/block.ts';
 import { prepareQuery } from '../binder/prepare-query.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import { changeSchema, type DefinitionContext, type QualifiedName } from './definition-context.ts';
+import { changeSchema, type DdlContext, type QualifiedName } from './ddl-context.ts';
 import { storedType, withSource } from './query-column.ts';
 import { readsTable } from './view-references.ts';
 
@@ -24,7 +24,7 @@ export function viewColumns(
 }
 
 /** Recomputes the columns of the views that depend on `changed`. An invalid view keeps its old columns. */
-export async function refreshViews(context: DefinitionContext, changed: readonly QualifiedName[]): Promise<void> {
+export async function refreshViews(context: DdlContext, changed: readonly QualifiedName[]): Promise<void> {
   const catalog = context.catalog.snapshot();
   const refreshed = new Map<number, readonly ColumnInfo[]>();
   for (const [database, { tables }] of catalog.databases) {
@@ -47,7 +47,7 @@ export async function refreshViews(context: DefinitionContext, changed: readonly
 }
 
 function columnsNow(
-  context: DefinitionContext,
+  context: DdlContext,
   catalog: CatalogSnapshot,
   database: string,
   table: TableInfo,

@@ -3,7 +3,7 @@
 import type { TableInfo } from '../../engine/index.ts';
 import { parse } from '../../parser/index.ts';
 import { viewDatabase } from '../binder/bind-view.ts';
-import type { QualifiedName } from './definition-context.ts';
+import type { QualifiedName } from './ddl-context.ts';
 
 /** The maximum nesting depth of views. A deeper view counts as invalid. */
 const MAX_DEPTH = 64;

@@ -12,13 +12,13 @@ import { isUpdatable } from '../binder/updatable-view.ts';
 import { checkViewCreator } from '../privilege/view-creator.ts';
 import { checkName } from './column-definition.ts';
 import { checkBodyForReplicas } from './compatibility/logged-program.ts';
-import { changeSchema, type DefinitionContext, databaseFor, nowSeconds, qualify } from './definition-context.ts';
+import { changeSchema, type DdlContext, databaseFor, nowSeconds, qualify } from './ddl-context.ts';
 import { viewColumns } from './view-columns.ts';
 import { nameColumns } from './view-names.ts';
 import { readsTable } from './view-references.ts';
 import { checkViewQuery, type ViewTables, viewText } from './view-text.ts';
 
-export async function createView(context: DefinitionContext, node: ddl.CreateView): Promise<void> {
+export async function createView(context: DdlContext, node: ddl.CreateView): Promise<void> {
   const { database, name } = qualify(context, node.view);
   checkViewQuery(node.query);
   const { output, context: bound } = prepareQuery(node.query, context.environment);
@@ -92,7 +92,7 @@ export async function createView(context: DefinitionContext, node: ddl.CreateVie
 }
 
 function viewTexts(
-  { environment }: DefinitionContext,
+  { environment }: DdlContext,
   query: ddl.CreateView['query'],
   database: string,
 ): Pick<ViewInfo, 'select' | 'shown'> {
@@ -109,7 +109,7 @@ function viewTexts(
 }
 
 /** ALTER VIEW without DEFINER keeps the old definer. Only that account or an administrator may do so (error 1227). */
-function definerOf(context: DefinitionContext, node: ddl.CreateView, altered: ViewInfo | undefined): string {
+function definerOf(context: DdlContext, node: ddl.CreateView, altered: ViewInfo | undefined): string {
   if (node.definer?.kind === 'account') return `${node.definer.user}@${node.definer.host}`;
   if (node.definer === undefined && altered !== undefined) {
     context.statement.access.check([{ kind: 'definer', account: altered.definer }]);

@@ -8,7 +8,7 @@ import { type Datum, type FieldType, type HeldRows, SqlError } from '../../engin
 import { SessionPrograms } from '../commands/programs/session-programs.ts';
 import type { ProcessCommand } from '../monitoring/process-list.ts';
 import { summaryOf } from '../plan-cache/prepared-statements.ts';
-import { seeingNeed } from '../privilege/show-needs.ts';
+import { describePrivilege } from '../privilege/show-privileges.ts';
 import type {
   BoundParameter,
   DumpCommand,
@@ -101,7 +101,7 @@ export class ClientSession implements SqlSession {
     const { access, login, planner, state } = this.session;
     login.limits?.checkPassword();
     const columns = planner.fieldList(state.database, table);
-    if (state.database !== null) access.check([seeingNeed(state.database, table)]);
+    if (state.database !== null) access.check([describePrivilege(state.database, table)]);
     return columns;
   }
 

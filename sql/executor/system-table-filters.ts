@@ -4,7 +4,7 @@
  */
 
 import { compilePredicate, type EvaluationContext, type Expression } from '../../engine/index.ts';
-import type { MayWant } from '../catalog/virtual-schema.ts';
+import type { RowPrefilter } from '../catalog/virtual-schema.ts';
 import type { PhysicalVirtualScan } from '../plan/physical-plan.ts';
 
 interface EarlyTest {
@@ -32,7 +32,7 @@ export function compileEarlyTests({ columns, conditions = [] }: PhysicalVirtualS
   });
 }
 
-export function mayWant(tests: EarlyTests, context: EvaluationContext): MayWant {
+export function mayWant(tests: EarlyTests, context: EvaluationContext): RowPrefilter {
   return (name, value) => tests.every((test) => test.name !== name || test.passes(value, context));
 }
 

@@ -2,7 +2,7 @@
 
 import type { SourceFile } from '../../base/index.ts';
 
-export class FilePieces {
+export class InputFile {
   readonly #source: SourceFile;
   readonly #known: Uint8Array[] = [];
 

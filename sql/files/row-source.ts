@@ -2,7 +2,7 @@
 
 import { sqlErrors } from '../../engine/index.ts';
 import type { RowReader } from './delimited-rows.ts';
-import type { FilePieces } from './input-file.ts';
+import type { InputFile } from './input-file.ts';
 import { MAX_FILE_ROW_BYTES } from './limits.ts';
 
 export interface SourceRow {
@@ -19,10 +19,10 @@ export interface RowSource {
 }
 
 export class TextSource implements RowSource {
-  readonly #file: FilePieces;
+  readonly #file: InputFile;
   readonly #reader: RowReader;
 
-  constructor(file: FilePieces, reader: RowReader) {
+  constructor(file: InputFile, reader: RowReader) {
     this.#file = file;
     this.#reader = reader;
   }

@@ -16,12 +16,12 @@ import { actionOf, actions } from './actions.ts';
 import type { Arrow } from './arrow-columns.ts';
 import { type ArrowMessage, BatchWriter, openingMessage, schemaMessage, schemaOf } from './arrow-messages.ts';
 import { parameterRows, readArrow } from './arrow-parameters.ts';
-import { answerSchema, answersOf } from './catalog-answers.ts';
 import { type Command, commandIn, commandOf } from './commands.ts';
 import type { FlightLogin, Kinds } from './flight-login.ts';
 import { ingest } from './ingest.ts';
 import { MAX_PARAMETER_ROWS } from './limits.ts';
 import type { Caller, Logins } from './logins.ts';
+import { metadataMessages, metadataSchema } from './metadata-commands.ts';
 import { asRpcError } from './rpc-errors.ts';
 
 export interface FlightContext {
@@ -90,7 +90,7 @@ export class FlightService {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
     const command = commandIn(descriptor.cmd);
-    let schema = answerSchema(arrow, command);
+    let schema = metadataSchema(arrow, command);
     let ticket = descriptor.cmd;
     if (schema === undefined) {
       const begun = await this.#begin(login, command);
@@ -112,7 +112,7 @@ export class FlightService {
     const { arrow, logins } = this.#context;
     const login = await logins.of(caller);
     const command = commandIn(descriptor.cmd);
-    const known = answerSchema(arrow, command);
+    const known = metadataSchema(arrow, command);
     if (known !== undefined) return { schema: schemaMessage(arrow, known) };
     if (command.name !== 'CommandStatementQuery') {
       throw new RpcError('unimplemented', `${command.name} is not supported by GetSchema`);
@@ -128,9 +128,9 @@ export class FlightService {
     const { arrow, logins, version } = this.#context;
     const login = await logins.of(stream);
     if (command.name !== 'TicketStatementQuery') {
-      const isKnown = answerSchema(arrow, command) !== undefined;
+      const isKnown = metadataSchema(arrow, command) !== undefined;
       if (!isKnown) throw new RpcError('invalid-argument', 'the ticket is not known');
-      await sendAll(stream, answersOf(arrow, login, command, version));
+      await sendAll(stream, metadataMessages(arrow, login, command, version));
       return;
     }
     const { statementHandle } = flightSql.TicketStatementQuery.decode(command.value);

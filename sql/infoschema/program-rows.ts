@@ -4,7 +4,7 @@ import { DateTime, type FieldType, findTimeZone, identityOf, type TimeZone } fro
 import { declaredType } from '../binder/bind-stored-call.ts';
 import { parsedProgram } from '../binder/parsed-program.ts';
 import { returnsText } from '../ddl/program-text.ts';
-import { readsRoutine, seesRoutine } from '../privilege/program-needs.ts';
+import { readsRoutine, seesRoutine } from '../privilege/program-privileges.ts';
 import type { ProgramInfo, ProgramKind, TriggerInfo } from '../statement/program-info.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { characterLengths, numericPrecision } from './column-text.ts';

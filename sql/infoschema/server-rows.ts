@@ -2,7 +2,7 @@
 
 import { allCharsets, allCollations } from '../../engine/index.ts';
 import { NONRESERVED_WORDS, RESERVED_WORDS } from '../../parser/index.ts';
-import { bytesBehind, fileNumber, readSlots } from '../catalog/binlog-slots.ts';
+import { bytesAfter, fileNumber, readSlots } from '../catalog/binlog-slots.ts';
 import { runningJobsOf } from '../catalog/job-list.ts';
 import { type ProcessEntry, processEntry } from '../cluster/gateway-group.ts';
 import { mayKnow, type RowProviders, type VirtualContext, type VirtualRow } from './virtual-rows.ts';
@@ -186,7 +186,7 @@ async function binlogSlots(context: VirtualContext): Promise<VirtualRow[]> {
   return [...slots]
     .filter(([user]) => mayRead({ user }))
     .map(([name, slot]) => {
-      const behindBytes = bytesBehind(slot, files);
+      const behindBytes = bytesAfter(slot, files);
       return {
         SLOT: name,
         STATE: fileNumber(slot.keptFrom) < oldest ? 'lost' : 'kept',

@@ -2,10 +2,10 @@
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { Datum, TableInfo } from '../../engine/index.ts';
-import type { MayWant } from '../catalog/virtual-schema.ts';
+import type { RowPrefilter } from '../catalog/virtual-schema.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
-import type { StatisticsKeeper } from '../statistics/statistics-keeper.ts';
+import type { StatisticsManager } from '../statistics/statistics-manager.ts';
 import type { CatalogView } from './catalog-view.ts';
 
 /** What a provider may read. */
@@ -13,11 +13,11 @@ export interface VirtualContext {
   readonly server: ServerContext;
   readonly catalog: CatalogView;
   readonly statement: StatementContext;
-  readonly mayWant: MayWant;
+  readonly mayWant: RowPrefilter;
   /** The next AUTO_INCREMENT value of a stored table. */
   nextId(table: TableInfo): ValueOrPromise<bigint>;
   /** What is known of the tables' data. */
-  readonly statistics: Pick<StatisticsKeeper, 'summary' | 'histograms'>;
+  readonly statistics: Pick<StatisticsManager, 'summary' | 'histograms'>;
 }
 
 /** Others' connections are for those with PROCESS. */

@@ -2,7 +2,7 @@
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
 import { type Datum, STOPWORDS, type TableInfo } from '../../engine/index.ts';
-import type { MayWant } from '../catalog/virtual-schema.ts';
+import type { RowPrefilter } from '../catalog/virtual-schema.ts';
 import type { ServerContext } from '../session/server-context.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
@@ -38,7 +38,7 @@ export interface ComputedTable {
   rows(
     context: StatementContext,
     offsets: readonly number[],
-    mayWant: MayWant,
+    mayWant: RowPrefilter,
   ): ValueOrPromise<Iterable<readonly Datum[]>>;
 }
 

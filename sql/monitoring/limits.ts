@@ -24,4 +24,4 @@ export const MAX_LOG_TABLE_BYTES = 8 * 1024 * 1024;
 export const MAX_AUDIT_TABLE_BYTES = 16 * 1024 * 1024;
 
 /** The maximum number of slow statements that a gateway sends to another. */
-export const MAX_TOLD_SLOW_STATEMENTS = 512;
+export const MAX_SENT_SLOW_STATEMENTS = 512;

@@ -32,7 +32,7 @@ import {
 import { arrayPosition } from '../table/array-index.ts';
 import { type KeyFact, keyFacts } from './column-conditions.ts';
 import { COLUMNAR_ROW, LOOKUP_COST, SEEK_COST, scannedRowCost } from './cost-units.ts';
-import { MAX_RANGES, rangeCount, rangesBehind } from './index-conditions.ts';
+import { MAX_RANGES, rangeCount, rangesAfterPoints } from './index-conditions.ts';
 import { rowsInRanges } from './key-cardinality.ts';
 
 export interface AccessPath {
@@ -316,7 +316,7 @@ function pathOver(source: DataSource, index: IndexInfo | undefined, conjuncts: r
     alternatives *= values.length;
     if (!part.prefix) answered.add(equal.conjunct);
   }
-  const rest = rangesBehind(parts, points.length, conjuncts, alternatives);
+  const rest = rangesAfterPoints(parts, points.length, conjuncts, alternatives);
   for (const conjunct of rest.answered) answered.add(conjunct);
   const ranges: KeyRanges = { points, low: rest.low, high: rest.high, condition: rest.condition };
   const isUnique = index === undefined ? hasOwnHandle(source.table) : index.unique;

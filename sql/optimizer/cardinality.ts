@@ -7,7 +7,7 @@ import { type ColumnOrigin, type ColumnOrigins, columnOrigins } from '../plan/co
 import { columnUids } from '../plan/expressions.ts';
 import { uniqueKeys } from '../plan/functional-dependency.ts';
 import type { CteDefinition, DataSource, Join, LogicalPlan } from '../plan/logical-plan.ts';
-import { originOf, shareOf, shareOfAll } from './selectivity.ts';
+import { originOf, selectivityOfAll, shareOf } from './selectivity.ts';
 
 const GROUPS = 0.3;
 const MATCHING = 0.5;
@@ -42,7 +42,7 @@ function estimate(plan: LogicalPlan): number {
     case 'text-search':
       return 1;
     case 'selection':
-      return Math.max(1, estimateRows(plan.child) * shareOfAll(plan.conditions, columnOrigins(plan.child)));
+      return Math.max(1, estimateRows(plan.child) * selectivityOfAll(plan.conditions, columnOrigins(plan.child)));
     case 'join':
       return estimateJoin(plan);
     case 'apply':
@@ -90,7 +90,7 @@ function estimateSource(source: DataSource): number {
     }
   }
   if (uniqueKeys(source.table).some((key) => key.every((offset) => fixed.has(offset)))) return 1;
-  return Math.max(1, figures.rows * shareOfAll(conditions, columnOrigins(source)));
+  return Math.max(1, figures.rows * selectivityOfAll(conditions, columnOrigins(source)));
 }
 
 /* ------------------------------------------------------------------ joins */

@@ -26,7 +26,7 @@ interface Part {
 }
 
 /** `alternatives` is the number of point combinations in the prefix, which multiplies the number of ranges. */
-export function rangesBehind<C extends { readonly condition: KeyCondition }>(
+export function rangesAfterPoints<C extends { readonly condition: KeyCondition }>(
   parts: readonly Part[],
   first: number,
   conjuncts: readonly C[],

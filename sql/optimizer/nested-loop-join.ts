@@ -9,7 +9,7 @@ import type { PhysicalPlan } from '../plan/physical-plan.ts';
 import { select } from '../plan/plan-builders.ts';
 import { choosePath } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { askedSource, type BuildStep, joinRowByRow } from './physical-index-join.ts';
+import { type BuildStep, joinRowByRow, lookupSource } from './physical-index-join.ts';
 import { type BuildContext, buildInner } from './physical-inner.ts';
 import { pushDownPredicates } from './rules/predicate-pushdown.ts';
 
@@ -19,13 +19,13 @@ export const APPLIED_ROW = 12;
 /** Returns the total cost of finding each left row's matches by index merge, as in `ON b.x = a.id OR b.y = a.id`. */
 export function mergedLookupCost(plan: Join): number | undefined {
   const hasAlternatives = plan.conditions.some((condition) => condition.kind === 'call' && condition.name === 'or');
-  const asked = hasAlternatives ? askedSource(plan) : undefined;
+  const asked = hasAlternatives ? lookupSource(plan) : undefined;
   const path = asked && asked.lock === undefined ? choosePath(asked, undefined) : undefined;
   return path?.merged && estimateRows(plan.left) * (APPLIED_ROW + path.cost);
 }
 
 /** Builds the join over an already built left side, and preserves its order. */
-export function buildAppliedJoin(
+export function buildNestedLoopJoin(
   plan: Join,
   left: PhysicalPlan,
   context: BuildContext,

@@ -13,7 +13,7 @@ import {
 import type { PlanColumn } from '../plan/logical-plan.ts';
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 
-export interface AggregateHalves {
+export interface SplitAggregation {
   /** The grouping expressions of the partial phase. */
   readonly groupBy: readonly Expression[];
   readonly aggregates: readonly AggregateDescriptor[];
@@ -23,7 +23,7 @@ export interface AggregateHalves {
 }
 
 /** The capabilities of the node that runs the partial phase. */
-export interface FarSide {
+export interface PartialAggregationTarget {
   readonly resolve: ResolveOptions;
   /** Rewrites expressions for that node. Returns undefined if it cannot evaluate one of them. */
   all(expressions: readonly Expression[]): Expression[] | undefined;
@@ -31,7 +31,7 @@ export interface FarSide {
 }
 
 /** Returns undefined if an aggregate cannot be split. */
-export function aggregateHalves(plan: PhysicalAggregate, far: FarSide): AggregateHalves | undefined {
+export function splitAggregation(plan: PhysicalAggregate, far: PartialAggregationTarget): SplitAggregation | undefined {
   const groupBy = far.all(plan.groupBy);
   if (groupBy === undefined) return undefined;
   if (plan.aggregates.some(({ descriptor }) => descriptor.distinct)) return distinctValues(plan, groupBy, far);
@@ -81,8 +81,8 @@ const IDEMPOTENT: ReadonlySet<string> = new Set(['min', 'max', 'any_value', 'bit
 function distinctValues(
   plan: PhysicalAggregate,
   groupBy: readonly Expression[],
-  far: FarSide,
-): AggregateHalves | undefined {
+  far: PartialAggregationTarget,
+): SplitAggregation | undefined {
   const keys = [...groupBy];
   const calls: PhysicalAggregate['aggregates'][number][] = [];
   for (const call of plan.aggregates) {

@@ -18,7 +18,7 @@ import type {
 import type { PhysicalAggregate, PhysicalPlan } from '../plan/physical-plan.ts';
 import { type AccessPath, choosePath, providesOrder, readsAnyColumns, readsColumns } from './access-path.ts';
 import { estimateRows } from './cardinality.ts';
-import { buildAppliedJoin } from './nested-loop-join.ts';
+import { buildNestedLoopJoin } from './nested-loop-join.ts';
 import { firstRowsOf, groupedPath, isOrderWorth } from './order-paths.ts';
 import { joinedInOrder } from './ordered-join.ts';
 import { partitionAccess } from './partition-access.ts';
@@ -320,7 +320,7 @@ function buildOrdered(
     }
     case 'join': {
       const left = isJoined ? buildOrdered(plan.left, order, context, true) : undefined;
-      return left && buildAppliedJoin(plan, left, context, buildPhysical);
+      return left && buildNestedLoopJoin(plan, left, context, buildPhysical);
     }
     case 'aggregation':
       return buildOrderedGroups(plan, order, context);

@@ -37,7 +37,7 @@ export function outputColumns(plan: Join, left: PhysicalPlan, right: PhysicalPla
 /** Returns the cheapest index lookup of the right side by left columns, or undefined if there is none. */
 export function findLookup(plan: Join): KeyLookup | undefined {
   const source = sourceOf(plan.right);
-  const asked = askedSource(plan);
+  const asked = lookupSource(plan);
   if (source === undefined || asked === undefined) return undefined;
   const left = uidsOf(plan.left.columns);
   const named = accessPaths(asked).filter(
@@ -50,7 +50,7 @@ export function findLookup(plan: Join): KeyLookup | undefined {
 }
 
 /** Returns the right side's single table, with the join conditions pushed into it. */
-export function askedSource({ type, right, conditions }: Join): DataSource | undefined {
+export function lookupSource({ type, right, conditions }: Join): DataSource | undefined {
   if (sourceOf(right) === undefined || type === 'null-aware-anti' || conditions.length === 0) return undefined;
   return sourceOf(pushDownPredicates(select(right, conditions)));
 }

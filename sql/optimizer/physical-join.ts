@@ -10,7 +10,7 @@ import { estimateRows } from './cardinality.ts';
 import { readCost } from './cost.ts';
 import { COMPARED_PAIR, HASHED_ROW } from './cost-units.ts';
 import { equiKeys } from './equi-keys.ts';
-import { APPLIED_ROW, buildAppliedJoin, mergedLookupCost } from './nested-loop-join.ts';
+import { APPLIED_ROW, buildNestedLoopJoin, mergedLookupCost } from './nested-loop-join.ts';
 import { type BuildStep, buildIndexJoin, buildLockedLookup, findLookup, outputColumns } from './physical-index-join.ts';
 import type { BuildContext } from './physical-inner.ts';
 import { decidingRows, extremeRows } from './quantified-subquery.ts';
@@ -33,7 +33,7 @@ export function buildJoin(plan: Join, context: BuildContext, build: BuildStep): 
   for (const join of joins) {
     const applied = (cost: number): Candidate => ({
       cost: readCost(join.left) + cost,
-      build: () => buildAppliedJoin(join, build(join.left, context), context, build),
+      build: () => buildNestedLoopJoin(join, build(join.left, context), context, build),
     });
     const merged = mergedLookupCost(join);
     if (merged !== undefined) candidates.push(applied(merged));
@@ -60,7 +60,7 @@ function buildNarrowed(plan: Join, context: BuildContext, build: BuildStep): Phy
   }
   const deciding = decidingRows(plan.left, plan.right, comparison);
   const anti = deciding && ({ ...plan, type: 'anti', conditions: [deciding, ...others] } as const);
-  return anti && buildAppliedJoin(anti, build(plan.left, context), context, build);
+  return anti && buildNestedLoopJoin(anti, build(plan.left, context), context, build);
 }
 
 /** The same join with its sides exchanged; the columns stay in the plan's order. */

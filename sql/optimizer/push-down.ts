@@ -22,7 +22,7 @@ import {
   type PhysicalScan,
 } from '../plan/physical-plan.ts';
 import type { OptimizerContext } from './optimizer-context.ts';
-import { aggregateHalves } from './partial-aggregation.ts';
+import { splitAggregation } from './partial-aggregation.ts';
 import { handleColumn, isForIndex, isLookup, lookupReader, withConditions, withLimit } from './push-down-lookup.ts';
 
 /** Functions with branches that may never be taken, so their arguments are not precomputed. */
@@ -154,7 +154,7 @@ class PushDown {
 
   #aggregate(plan: PhysicalAggregate, reader: PhysicalReader): PhysicalAggregate | undefined {
     const parts = new Parts(this.#context);
-    const halves = aggregateHalves(plan, {
+    const halves = splitAggregation(plan, {
       resolve: this.#context.resolveOptions,
       all: (expressions) => parts.all(expressions),
       computes: isPushableAggregate,

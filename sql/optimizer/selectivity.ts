@@ -4,7 +4,7 @@ import type { CallExpression, Expression } from '../../engine/index.ts';
 import type { ColumnOrigin, ColumnOrigins } from '../plan/column-origins.ts';
 import { conjuncts, isExecutionConstant } from '../plan/expressions.ts';
 import type { DataSource } from '../plan/logical-plan.ts';
-import type { ColumnFigures, TableFigures, ValueBound } from '../statistics/table-figures.ts';
+import type { ColumnEstimates, TableEstimates, ValueBound } from '../statistics/table-estimates.ts';
 
 const EQUALITY = 0.05;
 const RANGE = 0.33;
@@ -12,7 +12,7 @@ const OTHER = 0.5;
 const LIKE = 0.1;
 
 /** Returns the selectivity of a conjunction. */
-export function shareOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
+export function selectivityOfAll(conditions: readonly Expression[], origins: ColumnOrigins): number {
   const facts = new Facts();
   let share = 1;
   for (const condition of conditions) {
@@ -26,7 +26,7 @@ export function shareOfAll(conditions: readonly Expression[], origins: ColumnOri
  * together.
  */
 class Facts {
-  readonly #bounds = new Map<ColumnFigures, { rows: number; low?: ValueBound; high?: ValueBound }>();
+  readonly #bounds = new Map<ColumnEstimates, { rows: number; low?: ValueBound; high?: ValueBound }>();
   readonly #equal = new Map<DataSource, Map<number, readonly Expression[]>>();
 
   /** Returns false if the condition is not a comparison that this class handles. */
@@ -63,7 +63,7 @@ class Facts {
   }
 }
 
-function shareOfEqual(figures: TableFigures, columns: ReadonlyMap<number, readonly Expression[]>): number {
+function shareOfEqual(figures: TableEstimates, columns: ReadonlyMap<number, readonly Expression[]>): number {
   if (figures.rows === 0) return 0;
   if (!figures.isCollected || columns.size === 1) {
     let share = 1;
@@ -132,7 +132,7 @@ export function shareOf(condition: Expression, origins: ColumnOrigins): number {
   const { args } = condition;
   switch (condition.name) {
     case 'and':
-      return shareOfAll(args, origins);
+      return selectivityOfAll(args, origins);
     case 'or':
       return 1 - args.reduce((none, arg) => none * (1 - shareOf(arg, origins)), 1);
     case 'not':

@@ -1,7 +1,7 @@
 /** Label constraints of placement policies: YAML lists `[+region=a, -disk=hdd]` and dictionaries `{+region=a: 2}`. */
 
 import { sqlErrors } from '../../engine/index.ts';
-import { flowOf } from './flow-text.ts';
+import { flowOf } from './yaml-flow.ts';
 
 export interface LabelConstraint {
   readonly key: string;

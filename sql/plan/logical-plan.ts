@@ -19,7 +19,7 @@ import type {
 } from '../../engine/index.ts';
 import type { VirtualTable } from '../catalog/virtual-schema.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
-import type { TableFigures } from '../statistics/table-figures.ts';
+import type { TableEstimates } from '../statistics/table-estimates.ts';
 
 export interface PlanColumn {
   readonly uid: number;
@@ -66,7 +66,7 @@ export interface DataSource {
   readonly conditions: readonly Expression[];
   readonly estimatedRows: number;
   /** The table's statistics. */
-  readonly figures: TableFigures;
+  readonly figures: TableEstimates;
   readonly indexHints: IndexHints;
   /** Rows it reads are locked: it is the target of a write or of FOR UPDATE / FOR SHARE. */
   readonly lock: RowLock | undefined;

@@ -12,18 +12,18 @@ import {
   statementSource,
   type TableName,
 } from '../../parser/index.ts';
-import { tellText } from '../catalog/binlog-records.ts';
+import { statementLogger } from '../catalog/binlog-records.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { changeKeys } from '../catalog/change-keys.ts';
 import { reportIgnoredClauses } from '../ddl/compatibility/ignored-clauses.ts';
 import type { FilledTable, RowCopier } from '../ddl/create-table-select.ts';
-import { type DefinitionContext, databaseFor, qualify } from '../ddl/definition-context.ts';
-import { withDefinitionLocks } from '../ddl/definition-locks.ts';
-import { countingOutcome, executeDefinition } from '../ddl/execute-definition.ts';
+import { type DdlContext, databaseFor, qualify } from '../ddl/ddl-context.ts';
+import { withDdlLocks } from '../ddl/ddl-locks.ts';
+import { countingOutcome, executeDdl } from '../ddl/execute-ddl.ts';
 import { definerOf, routineInfo } from '../ddl/program-statements.ts';
 import { loggedDefinition } from '../ddl/program-text.ts';
 import { showTableLike } from '../ddl/show-create.ts';
-import { noteOf } from '../ddl/statement-job.ts';
+import { jobRecorderOf } from '../ddl/statement-job.ts';
 import { copyIntoTable, copyWithStatement, type SessionView } from '../dml/copy-into-table.ts';
 import { okOutcome } from '../dml/write-outcome.ts';
 import { quoteIdentifier } from '../plan/quoting.ts';
@@ -39,7 +39,7 @@ export interface DefinitionRun {
   readonly temporary: TemporaryTables | undefined;
   /** Makes room for the first temporary table. */
   openTemporary(): Promise<TemporaryTables>;
-  readonly definition: Omit<DefinitionContext, 'catalog'>;
+  readonly definition: Omit<DdlContext, 'catalog'>;
 }
 
 export async function runDefinition(statement: SchemaChange, run: DefinitionRun): Promise<StatementOutcome> {
@@ -51,10 +51,10 @@ export async function runDefinition(statement: SchemaChange, run: DefinitionRun)
   if (rest === undefined) return okOutcome({});
   const { statement: context } = run.definition;
   const [told, source] = recorded(rest, statement, run);
-  const job = noteOf(told, source, run.catalog.gatewayId, usesOwnTables(statement, run));
-  const outcome = await withDefinitionLocks(rest, run.catalog, context, (withoutWriters) => {
+  const job = jobRecorderOf(told, source, run.catalog.gatewayId, usesOwnTables(statement, run));
+  const outcome = await withDdlLocks(rest, run.catalog, context, (withoutWriters) => {
     const current = { ...clusterContext(run), job, withoutWriters };
-    return executeDefinition(rest, current, (table, columns, select) =>
+    return executeDdl(rest, current, (table, columns, select) =>
       copyIntoTable(
         run.catalog,
         { environment: current.environment, context, view: viewFor(table, run) },
@@ -66,7 +66,7 @@ export async function runDefinition(statement: SchemaChange, run: DefinitionRun)
   });
   // IF EXISTS and its like: what is as it was here may be otherwise elsewhere.
   const text = job.job === undefined ? job.text : undefined;
-  const tell = text && tellText(context.changeNotes, text);
+  const tell = text && statementLogger(context.changeNotes, text);
   if (tell !== undefined) await changeKeys(run.catalog.storage, [], tell);
   return outcome;
 }
@@ -76,7 +76,7 @@ function recorded(
   rest: SchemaChange,
   statement: SchemaChange,
   { definition: { source, statement: context, environment }, temporary, catalog }: DefinitionRun,
-): [SchemaChange, Pick<DefinitionContext, 'source' | 'statement'>] {
+): [SchemaChange, Pick<DdlContext, 'source' | 'statement'>] {
   if (rest.kind === 'create-table-like') {
     const [from, to] = [rest.like, rest.table].map(({ schema }) => schema?.name ?? context.currentDatabase() ?? '');
     const like = temporary?.catalog.snapshot().table(from as string, rest.like.name.name);
@@ -153,7 +153,7 @@ function viewFor(
 }
 
 /** With the schema as it is by now, and as the session sees it. */
-function clusterContext({ catalog, temporary, definition }: DefinitionRun): DefinitionContext {
+function clusterContext({ catalog, temporary, definition }: DefinitionRun): DdlContext {
   const stored = catalog.snapshot();
   const environment = { ...definition.environment, catalog: temporary?.over(stored) ?? stored };
   return { ...definition, catalog, environment };
@@ -189,7 +189,7 @@ async function defineTemporary(
   { catalog, definition }: DefinitionRun,
 ): Promise<StatementOutcome> {
   const stored = catalog.snapshot();
-  const context = (): DefinitionContext => ({
+  const context = (): DdlContext => ({
     ...definition,
     catalog: tables.catalog,
     environment: { ...definition.environment, catalog: tables.over(stored) },
@@ -204,7 +204,7 @@ async function defineTemporary(
     return copyWithStatement(tables.catalog, { environment, context: own }, table, columns, select);
   };
   try {
-    const outcome = await executeDefinition(statement, context(), copy);
+    const outcome = await executeDdl(statement, context(), copy);
     return copied === 0 ? outcome : countingOutcome(definition.statement, copied);
   } finally {
     await tables.sweep();
@@ -212,7 +212,7 @@ async function defineTemporary(
 }
 
 /** MySQL copies a temporary table whatever is altered, and counts its rows in the answer. */
-function countCopied(statement: SchemaChange, tables: TemporaryTables, context: DefinitionContext): number {
+function countCopied(statement: SchemaChange, tables: TemporaryTables, context: DdlContext): number {
   const altered = statement.kind === 'truncate-table' ? undefined : changedTable(statement);
   if (altered === undefined) return 0;
   const { database, name } = qualify(context, altered);
@@ -240,7 +240,7 @@ async function dropTemporary(statement: DropTable, run: DefinitionRun): Promise<
   }
   const own = names.filter(isOwn).map(({ table }) => table);
   if (temporary !== undefined && own.length > 0) {
-    await executeDefinition({ ...statement, tables: own }, { ...context, catalog: temporary.catalog }, noCopier);
+    await executeDdl({ ...statement, tables: own }, { ...context, catalog: temporary.catalog }, noCopier);
     await temporary.sweep();
   }
   if (statement.temporary || others.length === 0) return undefined;

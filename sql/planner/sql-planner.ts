@@ -42,10 +42,10 @@ import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext, StatementOutcome } from '../statement/statement-context.ts';
 import { isSchemaChange, traitsOf } from '../statement/traits.ts';
-import { GuessedFigures } from '../statistics/guessed-figures.ts';
+import { DefaultEstimates } from '../statistics/default-estimates.ts';
 import type { StatementValues } from '../statistics/plan-values.ts';
-import type { StatisticsKeeper } from '../statistics/statistics-keeper.ts';
-import type { TableFigures } from '../statistics/table-figures.ts';
+import type { StatisticsManager } from '../statistics/statistics-manager.ts';
+import type { TableEstimates } from '../statistics/table-estimates.ts';
 import { RowChangers, type WrittenTable } from '../table/row-changer.ts';
 import { tableInZone } from '../table/zoned-default.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
@@ -68,13 +68,13 @@ function sourceOfWrite(statement: Statement, environment: PlanEnvironment): Prep
 
 export class SqlPlanner implements StatementPlanner {
   readonly catalog: Catalog;
-  readonly statistics: StatisticsKeeper;
+  readonly statistics: StatisticsManager;
   /** Undefined where none are kept. */
   readonly #columnar: Columns | undefined;
   /** Of the one session that uses this planner. */
   readonly #temporary: TemporaryTables | undefined;
 
-  constructor(catalog: Catalog, statistics: StatisticsKeeper, columnar?: Columns, temporary?: TemporaryTables) {
+  constructor(catalog: Catalog, statistics: StatisticsManager, columnar?: Columns, temporary?: TemporaryTables) {
     this.catalog = catalog;
     this.statistics = statistics;
     this.#columnar = columnar;
@@ -105,9 +105,9 @@ export class SqlPlanner implements StatementPlanner {
     return this.#temporary !== undefined && isTemporaryTable(table) ? this.#temporary.catalog : this.catalog;
   }
 
-  #figures(table: TableInfo, values: StatementValues): TableFigures {
+  #figures(table: TableInfo, values: StatementValues): TableEstimates {
     const home = this.#catalogOf(table);
-    if (home !== this.catalog) return new GuessedFigures(home.statistics.rows(table.id) ?? 0);
+    if (home !== this.catalog) return new DefaultEstimates(home.statistics.rows(table.id) ?? 0);
     const figures = this.statistics.figures(table, values);
     values.uses(table);
     return figures;

@@ -13,7 +13,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { Need, RoutineName } from '../statement/required-privileges.ts';
 import type { StatementAccess } from '../statement/statement-access.ts';
 import { type Account, type AccountStore, accountName } from './account-store.ts';
-import { checkNeed, type Holder, holdsOnRoutine } from './check-need.ts';
+import { checkPrivilege, type Holder, holdsOnRoutine } from './check-privilege.ts';
 import { globalPrivileges, type Privileges } from './granted.ts';
 import { COLUMN_PRIVILEGES } from './privilege-names.ts';
 import { EVERYTHING_ON_TABLE, Rights } from './rights.ts';
@@ -71,7 +71,7 @@ export class AccountAccess implements SessionAccess, Holder {
   check(needs: readonly Need[]): void {
     if (this.#generation !== this.#store.generation) this.#forget();
     if (this.#passed.has(needs)) return;
-    for (const need of needs) checkNeed(need, this, this.#store);
+    for (const need of needs) checkPrivilege(need, this, this.#store);
     this.#passed.add(needs);
   }
 
@@ -105,7 +105,7 @@ export class AccountAccess implements SessionAccess, Holder {
 
   checkDatabase(database: string): void {
     if (this.#generation !== this.#store.generation) this.#forget();
-    checkNeed({ kind: 'presence', database }, this, this.#store);
+    checkPrivilege({ kind: 'presence', database }, this, this.#store);
   }
 
   enter(database: string): void {

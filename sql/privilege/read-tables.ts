@@ -85,7 +85,7 @@ function visitWith(
   return scope;
 }
 
-export function readingNeeds(node: unknown, database: string | null): readonly TableNeed[] {
+export function readPrivileges(node: unknown, database: string | null): readonly TableNeed[] {
   return tablesRead(node, database).map((table) =>
     unlessTemporary({ kind: 'table', ...table, privileges: ['SELECT'] }),
   );

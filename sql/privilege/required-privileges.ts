@@ -9,9 +9,9 @@ import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import type { ProgramKind } from '../statement/program-info.ts';
 import { type Need, NO_NEEDS, type TableNeed } from '../statement/required-privileges.ts';
-import { routineNeed } from './program-needs.ts';
+import { routinePrivilege } from './program-privileges.ts';
 import { tableAt } from './read-tables.ts';
-import { statementNeeds } from './statement-needs.ts';
+import { statementPrivileges } from './statement-privileges.ts';
 
 /** `catalog` includes the session's temporary tables. Throws 1046 for a name without a database. */
 export function requiredPrivileges(
@@ -19,7 +19,7 @@ export function requiredPrivileges(
   database: string | null,
   catalog: CatalogSnapshot,
 ): readonly Need[] {
-  const needs = statementNeeds(statement, database).filter((need) => !isWaived(need, catalog));
+  const needs = statementPrivileges(statement, database).filter((need) => !isWaived(need, catalog));
   return [...needs, ...catalogNeeds(statement, database, catalog.stored)];
 }
 
@@ -35,7 +35,7 @@ function catalogNeeds(statement: Statement, database: string | null, catalog: Ca
     case 'call': {
       const { database: home, table: name } = tableAt(statement.procedure, database);
       const program = catalog.program('procedure', home, name);
-      return [routineNeed({ type: 'procedure', database: home, name }, 'EXECUTE', program)];
+      return [routinePrivilege({ type: 'procedure', database: home, name }, 'EXECUTE', program)];
     }
     case 'alter-program':
     case 'drop-program':
@@ -63,7 +63,7 @@ function changeNeeds(
   const { database, table: name } = tableAt(named, current);
   const program = catalog.program(type, database, name);
   const owner = ownerNeeds(program?.definer);
-  return type === 'event' ? owner : [routineNeed({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
+  return type === 'event' ? owner : [routinePrivilege({ type, database, name }, 'ALTER ROUTINE', program), ...owner];
 }
 
 /** Only system users change the objects of a system user. */

@@ -9,10 +9,10 @@ import { Diagnostics } from '../statement/diagnostics.ts';
 import {
   type Condition,
   conditionOf,
+  conditionOfWarning,
   findHandler,
   type Handler,
   type HandlerScope,
-  keptCondition,
 } from './conditions.ts';
 import type { Cursor } from './cursor.ts';
 import { isFinal, type ProgramHost } from './program-host.ts';
@@ -176,7 +176,7 @@ export class Activation {
     if (scope === undefined || this.#code.kinds[at] === 'silent') return next;
     const { warnings } = this.host.diagnostics;
     for (let i = warnings.length - 1; i >= 0; i--) {
-      const condition = keptCondition(warnings[i] as (typeof warnings)[number]);
+      const condition = conditionOfWarning(warnings[i] as (typeof warnings)[number]);
       if (condition.level === 'Error') continue;
       const handler = findHandler(scope, condition);
       if (handler !== undefined) return this.#enter(handler, condition, next);

@@ -10,7 +10,14 @@ import { compileSql } from './body-sql.ts';
 import type { HandledCondition, Handler, HandlerScope } from './conditions.ts';
 import { Cursor } from './cursor.ts';
 import type { BodySql } from './program-host.ts';
-import { NameScope, type Names, sentTypeOf, type TriggerRows, type Variable, withMarkers } from './variable-names.ts';
+import {
+  NameScope,
+  type Names,
+  sentTypeOf,
+  type TriggerRows,
+  type Variable,
+  withPlaceholders,
+} from './variable-names.ts';
 
 /** A jump target. Its position is filled in when it is known. */
 export interface Target {
@@ -408,7 +415,7 @@ export class BodyCompiler {
     if (cursors.has(name.toLowerCase())) throw sqlErrors.spDupCurs(name);
     const slot = this.#cursors++;
     cursors.set(name.toLowerCase(), slot);
-    const { tree, variables } = withMarkers(query, this.names);
+    const { tree, variables } = withPlaceholders(query, this.names);
     const statement: BodySql = { statement: tree, source: this.source, parameterCount: variables.length };
     this.#cursorQueries[slot] = { statement, variables };
     // When a block is entered again, cursors left open from the previous pass are closed.

@@ -24,7 +24,7 @@ import { FromScope } from '../binder/scope.ts';
 import { isStoredCall } from '../binder/stored-calls.ts';
 import type { Activation } from './activation.ts';
 import type { BodySql, ProgramHost } from './program-host.ts';
-import { type Names, slotName, type Variable, withMarkers, withSlots } from './variable-names.ts';
+import { type Names, slotName, type Variable, withPlaceholders, withSlots } from './variable-names.ts';
 
 const QUERIES: ReadonlySet<string> = new Set([
   'subquery',
@@ -85,7 +85,7 @@ export class BodyExpression {
     this.#isStrict = isStrict;
     const found: Found = { needsQuery: false, readsSystemVariables: false, userVariables: [] };
     look(node, found);
-    const { tree, variables } = found.needsQuery ? withMarkers(node, names) : withSlots(node, names);
+    const { tree, variables } = found.needsQuery ? withPlaceholders(node, names) : withSlots(node, names);
     this.#node = tree;
     this.#variables = variables;
     this.#untyped = variables.filter(({ isUntyped }) => isUntyped === true);

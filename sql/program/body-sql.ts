@@ -13,7 +13,7 @@ import { BodyExpression } from './body-expression.ts';
 import { checkAllowed, checkLimits } from './body-rules.ts';
 import { compileDiagnostics, compileSignal } from './diagnostics-statements.ts';
 import type { BodySql, CallArgument } from './program-host.ts';
-import { type Variable, variableOf, withMarkers } from './variable-names.ts';
+import { type Variable, variableOf, withPlaceholders } from './variable-names.ts';
 
 export function compileSql(compiler: BodyCompiler, statement: ast.Statement): void {
   checkAllowed(compiler.context.type, statement);
@@ -59,7 +59,7 @@ function keepsDiagnostics(statement: ast.Statement): boolean {
 }
 
 function compileOther(compiler: BodyCompiler, node: ast.Statement): void {
-  const { tree, variables } = withMarkers(node, compiler.names);
+  const { tree, variables } = withPlaceholders(node, compiler.names);
   const statement: BodySql = { statement: tree, source: compiler.source, parameterCount: variables.length };
   const after = compiler.nextStep;
   const step: Step = (run) => chain(run.host.run(statement, run.valuesOf(variables)), () => after);
@@ -183,7 +183,7 @@ function compileInto(
     const variable = compiler.targetVariable(target.name);
     return { variable, assign: assignerTo(variable), userVariable: '' };
   });
-  const { tree, variables } = withMarkers({ ...query, into: undefined }, compiler.names);
+  const { tree, variables } = withPlaceholders({ ...query, into: undefined }, compiler.names);
   const isStrict = targets.some(({ variable }) => variable !== undefined);
   const { source } = compiler;
   const statement: BodySql = { statement: tree, source, parameterCount: variables.length, isStrict };

@@ -8,7 +8,7 @@ import { type Datum, sqlErrors, type TableInfo, type TypedValue } from '../../en
 import type { CreateProgram, RoutineParameter, Statement } from '../../parser/index.ts';
 import { declaredType } from '../binder/bind-stored-call.ts';
 import { parsedProgram } from '../binder/parsed-program.ts';
-import { definerNeeds } from '../privilege/program-needs.ts';
+import { definerPrivileges } from '../privilege/program-privileges.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
 import type { ProgramInfo } from '../statement/program-info.ts';
 import type { Need } from '../statement/required-privileges.ts';
@@ -28,7 +28,7 @@ interface Parameter {
 export interface CompiledProgram {
   readonly info: ProgramInfo;
   /** What the definer must hold when the program starts. */
-  readonly definerNeeds: readonly Need[];
+  readonly definerPrivileges: readonly Need[];
   readonly code: Code;
   readonly parameters: readonly Parameter[];
   /** The NEW and OLD columns that a trigger references. */
@@ -47,7 +47,7 @@ export function compileDefinition(
   info: CompiledInfo,
   table: TableInfo | undefined,
   checkVariable?: (name: string) => void,
-): Omit<CompiledProgram, 'info' | 'definerNeeds'> {
+): Omit<CompiledProgram, 'info' | 'definerPrivileges'> {
   if (definition.kind === 'loadable' || definition.body === undefined) {
     throw sqlErrors.notSupportedYet('a function of a shared library');
   }
@@ -86,7 +86,7 @@ export function compiledProgram(host: Host, info: ProgramInfo, table?: TableInfo
   const { statement, source } = parsedProgram(info);
   const program = {
     info,
-    definerNeeds: definerNeeds(info, table?.name),
+    definerPrivileges: definerPrivileges(info, table?.name),
     ...compileDefinition(statement, source, info, table),
   };
   compiled.set(info, { program, table });

@@ -31,7 +31,7 @@ export function conditionOf(error: SqlError): Condition {
 const NO_DATA = 1329;
 
 /** Converts an entry of the diagnostics area to a condition. */
-export function keptCondition({ level, errno, message, sqlState, items }: SqlWarning): Condition {
+export function conditionOfWarning({ level, errno, message, sqlState, items }: SqlWarning): Condition {
   const general = errno === NO_DATA ? '02000' : level === 'Error' ? 'HY000' : '01000';
   return { level, errno, message, sqlState: sqlState ?? general, items };
 }

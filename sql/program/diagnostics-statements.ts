@@ -8,7 +8,13 @@ import type { Activation, Step } from './activation.ts';
 import { assignerTo } from './assigner.ts';
 import type { BodyCompiler } from './body-compiler.ts';
 import { BodyExpression } from './body-expression.ts';
-import { type Condition, conditionOf, type HandledCondition, keptCondition, SignalledError } from './conditions.ts';
+import {
+  type Condition,
+  conditionOf,
+  conditionOfWarning,
+  type HandledCondition,
+  SignalledError,
+} from './conditions.ts';
 
 /* ------------------------------------------------------------------ SIGNAL */
 
@@ -163,5 +169,5 @@ export function compileDiagnostics(compiler: BodyCompiler, node: ast.GetDiagnost
 function conditionAt({ warnings }: Diagnostics, { value }: TypedValue): Condition | undefined {
   const number = value instanceof Decimal ? Number(value.toString()) : Number(value ?? 0);
   const warning: SqlWarning | undefined = warnings[Math.trunc(number) - 1];
-  return warning === undefined ? undefined : keptCondition(warning);
+  return warning === undefined ? undefined : conditionOfWarning(warning);
 }

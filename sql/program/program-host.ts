@@ -19,7 +19,7 @@ export interface BodySql {
   readonly isStrict?: boolean | undefined;
 }
 
-export interface KeptRows {
+export interface BufferedRows {
   readonly columns: readonly ResultColumn[];
   readonly rows: readonly (readonly Datum[])[];
 }
@@ -55,7 +55,7 @@ export interface ProgramHost {
    */
   run(statement: BodySql, parameters: readonly TypedValue[]): ValueOrPromise<void>;
   /** Runs a query and returns its rows. Throws 1172 if there are more than `maxRows`. */
-  query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<KeptRows>;
+  query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows>;
   /** Runs a query and returns all its rows in a spillable buffer, which the caller must close. */
   hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<HeldRows>;
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void>;

@@ -218,7 +218,7 @@ export interface WithParameters<T> {
 }
 
 /** Replaces variables with the `?` placeholders of a prepared statement. */
-export function withMarkers<T>(tree: T, names: Names): WithParameters<T> {
+export function withPlaceholders<T>(tree: T, names: Names): WithParameters<T> {
   const variables: Variable[] = [];
   const marked = replaceVariables(tree, names, (variable, { start, end }): ParameterMarker => {
     let index = variables.indexOf(variable);

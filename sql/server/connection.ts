@@ -27,7 +27,7 @@ import {
 import { MAX_BUFFERED_INPUT_BYTES, MAX_HANDSHAKE_PACKET_BYTES, MAX_QUEUED_OUTPUT_BYTES } from './limits.ts';
 import { type ResultCharset, resultCharsetOf } from './protocol/result-charset.ts';
 import { PacketResultWriter, type ResponseOutput } from './protocol/result-writer.ts';
-import type { QueryFigures } from './query-statistics.ts';
+import type { QueryStatistics } from './query-statistics.ts';
 import type {
   ConnectionControl,
   ConnectionIdentity,
@@ -55,7 +55,7 @@ export interface ConnectionHost {
   readonly connectTimeoutMs: number;
   /** Without SSL, which is added for each connection that may use TLS. */
   readonly capabilities: number;
-  readonly figures: QueryFigures;
+  readonly figures: QueryStatistics;
   statistics(): string;
   internalError(error: unknown, connectionId: number): void;
   /** Called after the last response. The socket may stay open until the client closes it too. */

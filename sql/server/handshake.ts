@@ -3,7 +3,7 @@
 import { defined } from '../../base/index.ts';
 import { type Charset, findCharset, findCollation, sqlErrors } from '../../engine/index.ts';
 import { MAX_CONNECTION_ATTRIBUTES_BYTES } from './limits.ts';
-import { mayClientSpeak, textOf } from './protocol/client-charset.ts';
+import { isClientCharset, textOf } from './protocol/client-charset.ts';
 import { Capability } from './wire/constants.ts';
 import type { PacketBuffer } from './wire/packet-buffer.ts';
 import { MalformedPacketError, PayloadReader } from './wire/payload-reader.ts';
@@ -112,13 +112,13 @@ export function readChangeUser(payload: Buffer, capabilities: number, collationI
 /** Throws 1231 for a character set that is not allowed as the client character set. */
 export function checkClientCharset(collationId: number): void {
   const name = findCollation(collationId)?.charset;
-  if (name !== undefined && !mayClientSpeak(name)) throw sqlErrors.wrongValueForVariable('character_set_client', name);
+  if (name !== undefined && !isClientCharset(name)) throw sqlErrors.wrongValueForVariable('character_set_client', name);
 }
 
 /** Returns the character set of the user and database names. */
 function charsetOf(collationId: number): Charset {
   const name = findCollation(collationId)?.charset ?? 'utf8mb4';
-  return defined(findCharset(mayClientSpeak(name) ? name : 'utf8mb4'), 'every collation has a character set');
+  return defined(findCharset(isClientCharset(name) ? name : 'utf8mb4'), 'every collation has a character set');
 }
 
 function readAuthResponse(reader: PayloadReader, capabilities: number): Buffer {

@@ -10,7 +10,7 @@ import { type Address, chain, type Env, Rounds, type ValueOrPromise, within } fr
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
-import { QueryFigures } from './query-statistics.ts';
+import { QueryStatistics } from './query-statistics.ts';
 import { type MySqlServerOptions, serverVersion, type TlsCredentials } from './server-options.ts';
 import type { SessionFactory } from './session-port.ts';
 import { TLS_VERSIONS, type TlsVersion } from './tls-versions.ts';
@@ -49,7 +49,7 @@ const CAPABILITIES =
   Capability.OPTIONAL_RESULTSET_METADATA;
 
 export class MySqlServer {
-  readonly figures = new QueryFigures();
+  readonly figures = new QueryStatistics();
   readonly #env: Env;
   readonly #options: MySqlServerOptions;
   readonly #server: Server;

@@ -8,7 +8,7 @@ const BOUNDS_MS: readonly number[] = [
   0.25, 0.5, 1, 2.5, 5, 10, 25, 50, 100, 250, 500, 1000, 2500, 5000, 10_000, 30_000,
 ];
 
-export class QueryFigures {
+export class QueryStatistics {
   static readonly boundsSeconds: readonly number[] = BOUNDS_MS.map((bound) => bound / 1000);
   /** The number of queries per bucket. The last bucket counts those above every bound. */
   readonly counts = new Float64Array(BOUNDS_MS.length + 1);

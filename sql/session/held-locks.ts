@@ -7,8 +7,8 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { LockTables, Statement } from '../../parser/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import type { KeptLock, LockWish } from '../catalog/lock-keeper.ts';
-import type { Patience } from '../catalog/server-locks.ts';
+import type { LockRequest, SessionLock } from '../catalog/explicit-locks.ts';
+import type { LockWaitOptions } from '../catalog/server-locks.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { OwnLocks } from '../statement/statement-context.ts';
 import type { StatementTraits } from '../statement/traits.ts';
@@ -35,12 +35,12 @@ export class HeldLocks implements OwnLocks {
   /** Triggers and functions that are at work: what they use is locked with the tables that they belong to. */
   innerDepth = 0;
   readonly #session: LockingSession;
-  readonly #server: { read: KeptLock | undefined; backup: KeptLock | undefined } = {
+  readonly #server: { read: SessionLock | undefined; backup: SessionLock | undefined } = {
     read: undefined,
     backup: undefined,
   };
   #tables: readonly LockedTable[] = [];
-  #tableLock: KeptLock | undefined;
+  #tableLock: SessionLock | undefined;
   #isClosed = false;
 
   constructor(session: LockingSession) {
@@ -85,7 +85,7 @@ export class HeldLocks implements OwnLocks {
   }
 
   /** For a wait under lock_wait_timeout. */
-  get patience(): Patience {
+  get patience(): LockWaitOptions {
     return {
       timeoutMs: this.#session.lockWaitTimeoutMs(),
       checkInterrupted: () => this.#session.checkInterrupted(),
@@ -155,7 +155,7 @@ export class HeldLocks implements OwnLocks {
     this.#server[mode] = await this.#take({ server: mode }, stage);
   }
 
-  async #take(wish: LockWish, stage: string): Promise<KeptLock> {
+  async #take(wish: LockRequest, stage: string): Promise<SessionLock> {
     this.stage = stage;
     try {
       const lock = await this.#session.locks.lockKeeper.take(wish, this.patience, () => this.#session.cut());

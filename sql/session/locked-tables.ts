@@ -3,7 +3,7 @@
 import { sqlErrors, type TableInfo } from '../../engine/index.ts';
 import type { LockTables, Statement, TableReference } from '../../parser/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
-import type { LockWish } from '../catalog/lock-keeper.ts';
+import type { LockRequest } from '../catalog/explicit-locks.ts';
 import { refuseMerged } from '../catalog/merged-tables.ts';
 import { isTemporaryTable } from '../catalog/temporary-ids.ts';
 import { tablesOf } from '../ddl/view-references.ts';
@@ -65,7 +65,7 @@ function refuseMixture(named: LockTables['tables'], currentDatabase: string | nu
 }
 
 /** With the tables that foreign keys of the written ones lead to. */
-export function wishFor(tables: readonly LockedTable[], schema: CatalogSnapshot): LockWish {
+export function wishFor(tables: readonly LockedTable[], schema: CatalogSnapshot): LockRequest {
   const stored = tables.filter(({ table }) => table.view === undefined && !isTemporaryTable(table));
   const written = stored.filter(({ mode }) => mode === 'write');
   const write = new Set(written.map(({ table }) => table.id));

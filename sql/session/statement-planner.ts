@@ -14,7 +14,7 @@ import type { ReplayedRows } from '../statement/event-decoder.ts';
 import type { Need } from '../statement/required-privileges.ts';
 import type { ResultColumn } from '../statement/result.ts';
 import type { ExecutablePlan, StatementContext } from '../statement/statement-context.ts';
-import type { StatisticsKeeper } from '../statistics/statistics-keeper.ts';
+import type { StatisticsManager } from '../statistics/statistics-manager.ts';
 import type { TemporaryTables } from '../temporary/temporary-tables.ts';
 
 export type CreateText =
@@ -39,7 +39,7 @@ export interface StatementPlanner {
   /** That of the tables that everybody sees. */
   readonly catalog: Catalog;
   /** What is known of the data of stored tables. */
-  readonly statistics: StatisticsKeeper;
+  readonly statistics: StatisticsManager;
   /** Locks that sessions keep and heed. */
   readonly locks: Pick<Catalog, 'lockKeeper' | 'metadataLocks' | 'serverLocks'>;
   /** The newest schema known here. Its version changes whenever plans made before may no longer hold. */

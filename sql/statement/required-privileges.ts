@@ -91,7 +91,7 @@ export interface RoutineName {
 export interface RoutineNeed extends RoutineName {
   readonly kind: 'routine';
   readonly privilege: string;
-  /** This account (user@host) needs no grant. See `routineNeed`. */
+  /** This account (user@host) needs no grant. See `routinePrivilege`. */
   readonly exempt?: string | undefined;
 }
 

@@ -12,7 +12,7 @@ import {
   type TableInfo,
 } from '../../engine/index.ts';
 import { QuietEvaluation } from '../statement/sessionless-evaluation.ts';
-import type { PlanValues } from './table-figures.ts';
+import type { PlanValues } from './table-estimates.ts';
 
 /** The state of a table that a plan depends on. */
 export interface TableState {

@@ -3,7 +3,7 @@
  * server's counters.
  */
 
-import { QueryFigures } from '../../../sql/index.ts';
+import { QueryStatistics } from '../../../sql/index.ts';
 
 /** The number of samples to keep. At most one is taken per second. */
 const MAX_SAMPLES = 120;
@@ -34,10 +34,10 @@ function sum(values: Iterable<number>): number {
 }
 
 export class LoadHistory {
-  readonly #figures: QueryFigures;
+  readonly #figures: QueryStatistics;
   readonly #samples: Sample[] = [];
 
-  constructor(figures: QueryFigures) {
+  constructor(figures: QueryStatistics) {
     this.#figures = figures;
   }
 
@@ -70,7 +70,7 @@ export class LoadHistory {
 function quantileMs(counts: readonly number[], share: number): number | undefined {
   const total = sum(counts);
   if (total === 0) return undefined;
-  const bounds = QueryFigures.boundsSeconds;
+  const bounds = QueryStatistics.boundsSeconds;
   let missing = total * share;
   for (const [at, count] of counts.entries()) {
     if (missing <= count && count > 0) {

@@ -8,7 +8,7 @@
 
 import { type Expression, findCollation, type ResolveOptions } from '../../../engine/index.ts';
 import type { PreparedPlan } from '../../binder/prepare-query.ts';
-import { aggregateHalves, type FarSide } from '../../optimizer/partial-aggregation.ts';
+import { type PartialAggregationTarget, splitAggregation } from '../../optimizer/partial-aggregation.ts';
 import { isVolatile } from '../../plan/expressions.ts';
 import {
   mapPhysicalChildren,
@@ -154,7 +154,7 @@ class Distribution {
     const by = positionsIn(plan.groupBy, child.by);
     // All rows of a group are on one node.
     if (by.length > 0) return { ...over(child, plan), by };
-    const halves = aggregateHalves({ ...plan, isOrdered: false }, FAR_SIDE);
+    const halves = splitAggregation({ ...plan, isOrdered: false }, FAR_SIDE);
     if (halves === undefined) return this.#stay({ ...plan, isOrdered: false });
     const near: PhysicalAggregate = {
       kind: 'aggregate',
@@ -307,7 +307,7 @@ const RESOLVE: ResolveOptions = {
   database: null,
 };
 
-const FAR_SIDE: FarSide = {
+const FAR_SIDE: PartialAggregationTarget = {
   resolve: RESOLVE,
   all: (expressions) => [...expressions],
   computes: () => true,

@@ -18,7 +18,7 @@ import type { PlanEnvironment } from '../../binder/bind-context.ts';
 import type { PreparedStatement } from '../../plan-cache/prepared-statements.ts';
 import { argumentValues, compiledProgram, runProcedure } from '../../program/compiled-program.ts';
 import type { Condition } from '../../program/conditions.ts';
-import type { BodySql, CallArgument, KeptRows, ProgramHost } from '../../program/program-host.ts';
+import type { BodySql, BufferedRows, CallArgument, ProgramHost } from '../../program/program-host.ts';
 import type { ResultWriter } from '../../server/session-port.ts';
 import type { Session } from '../../session/session.ts';
 import { StatementRun } from '../../session/statement-run.ts';
@@ -231,7 +231,7 @@ export class BodyHost implements ProgramHost {
     return own;
   }
 
-  async query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<KeptRows> {
+  async query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows> {
     const writer = new KeepingWriter(maxRows);
     await this.#runTo(statement, parameters, writer);
     return { columns: writer.found, rows: writer.kept };

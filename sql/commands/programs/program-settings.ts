@@ -8,7 +8,7 @@ import { sqlErrors } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import { AccountAccess, type SessionAccess } from '../../privilege/account-access.ts';
 import { splitAccountName } from '../../privilege/account-store.ts';
-import { routineNeed } from '../../privilege/program-needs.ts';
+import { routinePrivilege } from '../../privilege/program-privileges.ts';
 import type { CompiledProgram } from '../../program/compiled-program.ts';
 import type { Session } from '../../session/session.ts';
 import type { ProgramInfo } from '../../statement/program-info.ts';
@@ -21,10 +21,10 @@ const SETTINGS = [
 ] as const;
 
 /** Returns the function that restores the session. Throws 1449, and the error for a privilege that the definer lacks. */
-export function enterProgram(session: Session, { info: program, definerNeeds }: CompiledProgram): () => void {
+export function enterProgram(session: Session, { info: program, definerPrivileges }: CompiledProgram): () => void {
   // This comes first, so that a refusal leaves the session as it was.
   const inner = accessOf(session, program);
-  inner.check(definerNeeds);
+  inner.check(definerPrivileges);
   const { state, access } = session;
   const { variables } = state;
   const { database } = program;
@@ -83,7 +83,7 @@ export function findProcedure(
   const database = schema?.name ?? session.state.database;
   if (database === null) throw sqlErrors.noDb();
   const info = session.planner.schema().program('procedure', database, name.name);
-  session.access.check([routineNeed({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
+  session.access.check([routinePrivilege({ type: 'procedure', database, name: name.name }, 'EXECUTE', info)]);
   const fullName = `${database}.${name.name}`;
   if (info === undefined) throw sqlErrors.spDoesNotExist('PROCEDURE', fullName);
   return { info, fullName };

@@ -3,7 +3,7 @@
 import { DateTime, fieldTypes, findTimeZone, identityOf, sqlErrors } from '../../../engine/index.ts';
 import type { TableName } from '../../../parser/index.ts';
 import { showCreateProgram } from '../../ddl/program-text.ts';
-import { readsRoutine, seesRoutine } from '../../privilege/program-needs.ts';
+import { readsRoutine, seesRoutine } from '../../privilege/program-privileges.ts';
 import type { Answer, Session } from '../../session/session.ts';
 import type { ProgramInfo, ProgramKind } from '../../statement/program-info.ts';
 import { answerRows, resultColumn, textColumn } from '../rows.ts';

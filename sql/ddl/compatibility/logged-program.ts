@@ -5,7 +5,7 @@ import type * as ast from '../../../parser/index.ts';
 import { DefinitionEditor, isLiteralKind } from '../../../parser/index.ts';
 import { reportUnreplicable } from '../../statement/compatibility.ts';
 import type { EventInfo } from '../../statement/program-info.ts';
-import type { DefinitionContext } from '../definition-context.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { localText } from '../program-text.ts';
 
 /** Yields every node of a syntax tree. */
@@ -29,7 +29,7 @@ function isSameOnReplica(expression: ast.Expression): boolean {
 }
 
 /** Logs the computed schedule instead of expressions that a replica cannot evaluate, and the definer of ALTER EVENT. */
-export function logEvent({ job, statement }: DefinitionContext, event: EventInfo, definer: string): void {
+export function logEvent({ job, statement }: DdlContext, event: EventInfo, definer: string): void {
   if (job === undefined) return;
   const { sqlMode, timeZone } = statement.evaluation;
   const editor = new DefinitionEditor(job.query, sqlMode);
@@ -50,7 +50,7 @@ export function logEvent({ job, statement }: DefinitionContext, event: EventInfo
 }
 
 /** Reports a view or stored program whose body a MySQL replica would reject. */
-export function checkBodyForReplicas({ job, statement }: DefinitionContext): void {
+export function checkBodyForReplicas({ job, statement }: DdlContext): void {
   if (job === undefined) return;
   const { statement: node, firstExtension } = new DefinitionEditor(job.query, statement.evaluation.sqlMode);
   const refusal = firstExtension === undefined ? queryRefusal(node) : sqlErrors.syntaxOfShoalOnly(firstExtension);

@@ -6,10 +6,10 @@
 import type { ColumnInfo, TableInfo } from '../../../engine/index.ts';
 import type * as ddl from '../../../parser/index.ts';
 import { DefinitionEditor } from '../../../parser/index.ts';
-import type { JobNote } from '../../catalog/job-recorder.ts';
+import type { JobRecorder } from '../../catalog/job-recorder.ts';
 import { quoteIdentifier } from '../../plan/quoting.ts';
 import { hasZonedDefault, tableInZone } from '../../table/zoned-default.ts';
-import type { DefinitionContext, QualifiedName } from '../definition-context.ts';
+import type { DdlContext, QualifiedName } from '../ddl-context.ts';
 import { withReferencedColumns } from '../foreign-key.ts';
 import { columnLine, defaultParts, foreignKeyClause, showCreateTable } from '../show-create.ts';
 import { engineOf, isShownOption } from '../table-options.ts';
@@ -36,7 +36,7 @@ const UNLOGGED_COLUMN_OPTIONS: ReadonlySet<ddl.ColumnOption['kind']> = new Set([
   'references',
 ]);
 
-function editorOf({ statement }: DefinitionContext, job: JobNote): DefinitionEditor {
+function editorOf({ statement }: DdlContext, job: JobRecorder): DefinitionEditor {
   return new DefinitionEditor(job.query, statement.evaluation.sqlMode);
 }
 
@@ -98,13 +98,13 @@ function nameReferencedColumns(
 }
 
 /** Returns the session's sql_mode without the modes that match, or undefined if it has none of them. */
-function sqlModeWithout({ statement }: DefinitionContext, unwanted: RegExp): string | undefined {
+function sqlModeWithout({ statement }: DdlContext, unwanted: RegExp): string | undefined {
   const modes = String(statement.variable('sql_mode').value).split(',');
   const kept = modes.filter((mode) => !unwanted.test(mode));
   return kept.length < modes.length ? kept.join(',') : undefined;
 }
 
-export function logDatabaseChange(context: DefinitionContext): void {
+export function logDatabaseChange(context: DdlContext): void {
   const { job } = context;
   if (job === undefined) return;
   const editor = editorOf(context, job);
@@ -120,7 +120,7 @@ export function logDatabaseChange(context: DefinitionContext): void {
 }
 
 /** `table` is the new table, or the one that IF NOT EXISTS found. */
-export function logCreatedTable(context: DefinitionContext, database: string, table: TableInfo): void {
+export function logCreatedTable(context: DdlContext, database: string, table: TableInfo): void {
   const { job } = context;
   if (job === undefined) return;
   const editor = editorOf(context, job);
@@ -170,7 +170,7 @@ export interface AlteredTable {
 }
 
 /** Normalizes ALTER TABLE, CREATE INDEX and DROP INDEX. It may be called again when more is known about the rows. */
-export function logAlteredTable(context: DefinitionContext, change: AlteredTable): void {
+export function logAlteredTable(context: DdlContext, change: AlteredTable): void {
   const { job } = context;
   if (job === undefined) return;
   const { place, before, skipped, rows } = change;
@@ -212,7 +212,7 @@ export function logAlteredTable(context: DefinitionContext, change: AlteredTable
 }
 
 /** New foreign keys that name no columns of their parent get them only when the change is committed. */
-function withResolvedKeys({ catalog }: DefinitionContext, table: TableInfo): TableInfo {
+function withResolvedKeys({ catalog }: DdlContext, table: TableInfo): TableInfo {
   const foreignKeys = table.foreignKeys.map((key) => {
     const parent = catalog.snapshot().table(key.referencedDatabase, key.referencedTable);
     return parent === undefined ? key : withReferencedColumns(key, parent.id === table.id ? table : parent);
@@ -259,7 +259,7 @@ function editAddedColumn(
 
 /** Normalizes partition management statements. `exchanged` holds the two tables of EXCHANGE PARTITION. */
 export function logPartitionChange(
-  context: DefinitionContext,
+  context: DdlContext,
   table: TableInfo,
   exchanged: readonly { readonly place: QualifiedName; readonly table: TableInfo }[] = [],
 ): void {

@@ -3,8 +3,8 @@
 import { type ColumnInfo, DateTime, type FieldType, type TableInfo } from '../../../engine/index.ts';
 import { tableCodec } from '../../table/table-codec.ts';
 import { eachPage, scanRecords } from '../../table/table-scan.ts';
-import type { DefinitionContext } from '../definition-context.ts';
-import { isCopyInMysql, isVolatileDefault, sameForm } from '../stored-form.ts';
+import type { DdlContext } from '../ddl-context.ts';
+import { isCopyInMysql, isVolatileDefault, sameStoredFormat } from '../stored-form.ts';
 import { addedColumns, keptColumns } from './table-checks.ts';
 
 /** Functions whose results are random or depend on the server. */
@@ -16,7 +16,7 @@ export function hasUnsafeDefault({ default: given }: ColumnInfo): boolean {
 }
 
 /** Returns whether a replica would compute different values. The table's rows are then logged after the statement. */
-export function fillsRowsDifferently({ statement }: DefinitionContext, before: TableInfo, after: TableInfo): boolean {
+export function fillsRowsDifferently({ statement }: DdlContext, before: TableInfo, after: TableInfo): boolean {
   // The binlog does not carry div_precision_increment.
   const dividesOtherwise = statement.variable('div_precision_increment').value !== DEFAULT_DIVISION_DIGITS;
   const isQuotient = ({ default: given }: ColumnInfo): boolean =>
@@ -29,7 +29,7 @@ export function fillsRowsDifferently({ statement }: DefinitionContext, before: T
     const replacesNull = old.type.nullable && !column.type.nullable;
     if (replacesNull && column.type.name === 'timestamp') return true;
     if (replacesNull && !statement.evaluation.sqlMode.strict && /^(json|enum)$/.test(column.type.class)) return true;
-    return !sameForm(old.type, column.type) && !convertsAlike(old.type, column.type);
+    return !sameStoredFormat(old.type, column.type) && !convertsAlike(old.type, column.type);
   };
   return addedColumns(before, after).some(isAddedDifferently) || keptColumns(before, after).some(isChangedDifferently);
 }
@@ -109,7 +109,7 @@ const MAX_INSPECTED_ROWS = 1000;
  * writers.
  */
 export async function inspectRows(
-  { catalog: { storage }, statement }: DefinitionContext,
+  { catalog: { storage }, statement }: DdlContext,
   table: TableInfo,
 ): Promise<'none' | 'without-zero-dates' | undefined> {
   const codec = tableCodec(table);

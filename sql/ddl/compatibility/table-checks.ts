@@ -10,7 +10,7 @@ import {
   warnOfIgnored,
   warnOfUnreplicable,
 } from '../../statement/compatibility.ts';
-import type { DefinitionContext } from '../definition-context.ts';
+import type { DdlContext } from '../ddl-context.ts';
 import { engineOf } from '../table-options.ts';
 import { isVirtual, mysqlRefusal } from './mysql-limits.ts';
 
@@ -19,7 +19,7 @@ import { isVirtual, mysqlRefusal } from './mysql-limits.ts';
  * replica.
  */
 export function checkedForReplicas(
-  context: DefinitionContext,
+  context: DdlContext,
   database: string,
   table: TableInfo,
   before?: TableInfo,
@@ -45,7 +45,7 @@ function newForeignKeys(table: TableInfo, before: TableInfo | undefined): TableI
 }
 
 function parentRefusal(
-  { catalog }: DefinitionContext,
+  { catalog }: DdlContext,
   database: string,
   table: TableInfo,
   before?: TableInfo,
@@ -64,7 +64,7 @@ function parentRefusal(
 }
 
 function changeRefusal(
-  { catalog }: DefinitionContext,
+  { catalog }: DdlContext,
   database: string,
   before: TableInfo,
   after: TableInfo,
@@ -81,7 +81,7 @@ function changeRefusal(
  * MySQL accepts a foreign key on a table of another engine than InnoDB, and discards it. Shoal enforces it, unless it has to be
  * strictly compatible.
  */
-function withSupportedForeignKeys({ statement }: DefinitionContext, table: TableInfo, before?: TableInfo): TableInfo {
+function withSupportedForeignKeys({ statement }: DdlContext, table: TableInfo, before?: TableInfo): TableInfo {
   const added = isInnoDb(table) ? [] : newForeignKeys(table, before);
   if (added.length === 0) return table;
   if (!isStrictlyCompatible(statement)) {
@@ -113,7 +113,7 @@ export function addedColumns(before: TableInfo, after: TableInfo): readonly Colu
  * certainly fail in MySQL.
  */
 export function checkAlgorithm(
-  { statement }: DefinitionContext,
+  { statement }: DdlContext,
   { algorithm, lock }: ddl.AlterTable,
   before: TableInfo,
   after: TableInfo,

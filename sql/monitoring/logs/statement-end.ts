@@ -30,7 +30,7 @@ interface EndedState {
   readonly lastInsertId: number | bigint;
 }
 
-export interface StatementCourse {
+export interface StatementMetrics {
   readonly tookMs: number;
   readonly rowsExamined: number;
   readonly readsWholeTable: boolean;
@@ -43,13 +43,13 @@ export function loggedText(text: string, state: Pick<EndedState, 'sqlMode'>): st
 }
 
 export class StatementEnd {
-  readonly course: StatementCourse;
+  readonly course: StatementMetrics;
   readonly #run: RunStatement;
   readonly #state: EndedState;
   #text: string | undefined;
   #kind: { readonly text: string | null; readonly event: string } | undefined;
 
-  constructor(run: RunStatement, course: StatementCourse, state: EndedState) {
+  constructor(run: RunStatement, course: StatementMetrics, state: EndedState) {
     this.#run = run;
     this.course = course;
     this.#state = state;

@@ -7,7 +7,7 @@ import type { SqlSession } from '../session-port.ts';
 const WIDE_CHARSETS: ReadonlySet<string> = new Set(['ucs2', 'utf16', 'utf16le', 'utf32']);
 
 /** Returns false for character sets that clients may not use, because they encode ASCII in several bytes. */
-export function mayClientSpeak(charset: string): boolean {
+export function isClientCharset(charset: string): boolean {
   return !WIDE_CHARSETS.has(charset);
 }
 

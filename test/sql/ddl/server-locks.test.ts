@@ -1,10 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
-import { type Patience, ServerLocks } from '../../../sql/catalog/server-locks.ts';
+import { type LockWaitOptions, ServerLocks } from '../../../sql/catalog/server-locks.ts';
 
 const stages: (string | undefined)[] = [];
-const patient: Patience = {
+const patient: LockWaitOptions = {
   timeoutMs: 10_000,
   checkInterrupted: () => undefined,
   waitsFor: (stage) => void stages.push(stage),

@@ -3,8 +3,8 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { PlacementSettings } from '../../../sql/catalog/placement-policy.ts';
-import { flowOf } from '../../../sql/placement/flow-text.ts';
 import { meaningOf } from '../../../sql/placement/policy-rules.ts';
+import { flowOf } from '../../../sql/placement/yaml-flow.ts';
 
 /** `leader 1 region in us` and so on, one a rule. */
 function rulesOf(settings: PlacementSettings): readonly string[] {

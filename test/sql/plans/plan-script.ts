@@ -11,7 +11,7 @@ import { parse } from '../../../parser/index.ts';
 import type { PlanEnvironment } from '../../../sql/binder/bind-context.ts';
 import { prepareQuery } from '../../../sql/binder/prepare-query.ts';
 import { Catalog } from '../../../sql/catalog/catalog.ts';
-import { GuessedFigures } from '../../../sql/statistics/guessed-figures.ts';
+import { DefaultEstimates } from '../../../sql/statistics/default-estimates.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
@@ -83,7 +83,7 @@ async function planLines(
     parameterTypes: [],
     countFoundRows: false,
     needs: [],
-    figures: ({ name }) => new GuessedFigures(rows.get(name) ?? 1000),
+    figures: ({ name }) => new DefaultEstimates(rows.get(name) ?? 1000),
     trace: (rule, plan) => {
       const text = logicalLines(plan, 1).join('\n');
       if (text !== before || rule === 'bound') lines.push(`${rule}:`, text);

@@ -5,7 +5,7 @@ import { after, before, describe, it } from 'node:test';
 import { defined } from '../../../base/index.ts';
 import { runEvent } from '../../../sql/commands/programs/run-event.ts';
 import { openOwnSession } from '../../../sql/dispatch/internal-session.ts';
-import { STATEMENT_KINDS } from '../../../sql/privilege/statement-needs.ts';
+import { STATEMENT_KINDS } from '../../../sql/privilege/statement-privileges.ts';
 import { type SqlServer, startSqlServer } from '../session/sql-server.ts';
 import { CaseFixture } from './case-fixture.ts';
 import { allContexts } from './contexts.ts';

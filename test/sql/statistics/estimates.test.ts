@@ -5,10 +5,10 @@ import { test } from 'node:test';
 
 import { SeededRandom } from '../../../base/index.ts';
 import { type Datum, type Expression, type FieldType, fieldTypes } from '../../../engine/index.ts';
-import { CollectedFigures } from '../../../sql/statistics/collected-figures.ts';
+import { CollectedEstimates } from '../../../sql/statistics/collected-estimates.ts';
 import { decodeCollected, encodeCollected } from '../../../sql/statistics/collected-table.ts';
-import type { TableFigures } from '../../../sql/statistics/table-figures.ts';
-import { constantsOnly } from '../../../sql/statistics/table-figures.ts';
+import type { TableEstimates } from '../../../sql/statistics/table-estimates.ts';
+import { constantsOnly } from '../../../sql/statistics/table-estimates.ts';
 import { collectRows } from './sampled-table.ts';
 
 const int = fieldTypes.bigint();
@@ -26,7 +26,7 @@ function assertWithin(factor: number, estimate: number, actual: number, what: st
 }
 
 interface Known {
-  readonly figures: TableFigures;
+  readonly figures: TableEstimates;
   /** Rows whose values at `offset` pass. */
   count(offset: number, passes: (value: Datum) => boolean): number;
 }
@@ -42,7 +42,7 @@ async function known(
   const stored = decodeCollected(encodeCollected(collected));
   assert.deepEqual(stored, collected, 'the KV gives back what it was given');
   return {
-    figures: new CollectedFigures(table, collected, collected.rows, constantsOnly),
+    figures: new CollectedEstimates(table, collected, collected.rows, constantsOnly),
     count: (offset, passes) => rows.filter((values) => passes(values[offset] as Datum)).length,
   };
 }

@@ -7,7 +7,7 @@ import { fieldTypes, identityOf } from '../../../engine/index.ts';
 import { collectedKey, tableCountKey } from '../../../sql/catalog/meta-keys.ts';
 import { smallTransaction } from '../../../sql/catalog/small-transaction.ts';
 import { openSql, type SqlLayer } from '../../../sql/index.ts';
-import type { ColumnFigures, TableFigures } from '../../../sql/statistics/table-figures.ts';
+import type { ColumnEstimates, TableEstimates } from '../../../sql/statistics/table-estimates.ts';
 import { validateCollected } from '../../../sql/statistics/valid-statistics.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { fc } from '../../support/fast-check.ts';
@@ -74,7 +74,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
   const property = fc.asyncProperty(fc.array(hostile, { minLength: 1, maxLength: 7 }), async (figures) => {
     let asked = 0;
     const next = (): number => figures[asked++ % figures.length] as number;
-    const column = (): ColumnFigures => ({
+    const column = (): ColumnEstimates => ({
       distinct: next(),
       nullRows: next(),
       rowsEqual: next,
@@ -82,7 +82,7 @@ test('the planner finds a correct plan whatever the estimates are', async (t) =>
       rowsBetween: next,
       rowsLike: next,
     });
-    layer.context.sharedPlanner.statistics.figures = (): TableFigures => ({
+    layer.context.sharedPlanner.statistics.figures = (): TableEstimates => ({
       rows: next(),
       rowBytes: next(),
       isCollected: true,

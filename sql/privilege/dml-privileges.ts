@@ -12,7 +12,7 @@ import type {
   WithClause,
 } from '../../parser/index.ts';
 import type { Need, TableNeed } from '../statement/required-privileges.ts';
-import { eachVisibleTable, readingNeeds } from './read-tables.ts';
+import { eachVisibleTable, readPrivileges } from './read-tables.ts';
 
 type NeedsOf<T> = (statement: T, database: string | null) => readonly Need[];
 
@@ -33,29 +33,29 @@ function namesOf(tables: readonly BaseTable[]): readonly TableName[] {
 }
 
 /** The planner adds what FOR UPDATE needs, for each table that it locks. */
-export const queryNeeds: NeedsOf<QueryExpression> = (query, database) => {
-  const needs = readingNeeds(query, database);
+export const queryPrivileges: NeedsOf<QueryExpression> = (query, database) => {
+  const needs = readPrivileges(query, database);
   return query.into === undefined || query.into.kind === 'variables' ? needs : [FILE, ...needs];
 };
 
-export const insertNeeds: NeedsOf<Insert> = (statement, database) => {
+export const insertPrivileges: NeedsOf<Insert> = (statement, database) => {
   const privileges = ['INSERT'];
   if (statement.onDuplicateKeyUpdate.length > 0) privileges.push('UPDATE');
   if (statement.replace) privileges.push('DELETE');
   return [
     ...eachVisibleTable([statement.table], database, ...privileges),
-    ...readingNeeds([statement.source, statement.onDuplicateKeyUpdate], database),
+    ...readPrivileges([statement.source, statement.onDuplicateKeyUpdate], database),
   ];
 };
 
-export const loadNeeds: NeedsOf<LoadData> = ({ table, duplicates, local, assignments }, database) => {
+export const loadDataPrivileges: NeedsOf<LoadData> = ({ table, duplicates, local, assignments }, database) => {
   const privileges = duplicates === 'replace' ? ['INSERT', 'DELETE'] : ['INSERT'];
-  const needs = [...eachVisibleTable([table], database, ...privileges), ...readingNeeds(assignments, database)];
+  const needs = [...eachVisibleTable([table], database, ...privileges), ...readPrivileges(assignments, database)];
   return local ? needs : [{ kind: 'everywhere', privileges: ['FILE'] }, ...needs];
 };
 
 /** A multi-table UPDATE requires SELECT or UPDATE on each table. The binder adds UPDATE for the assigned columns. */
-export const updateNeeds: NeedsOf<Update> = ({ with: ctes, tables, where, assignments, orderBy }, database) => {
+export const updatePrivileges: NeedsOf<Update> = ({ with: ctes, tables, where, assignments, orderBy }, database) => {
   const named = joined(tables, ctes);
   const isSingle = tables.length === 1 && tables[0]?.kind === 'table';
   const names = namesOf(named);
@@ -64,7 +64,7 @@ export const updateNeeds: NeedsOf<Update> = ({ with: ctes, tables, where, assign
     : eachVisibleTable(names, database, 'SELECT', 'UPDATE').map((need) => ({ ...need, anyOfFor: 'SELECT' }));
   const own = new Set(named);
   const others = tables.map((reference) => withoutTables(reference, own));
-  return [...targets, ...readingNeeds({ with: ctes, from: others, where, assignments, orderBy }, database)];
+  return [...targets, ...readPrivileges({ with: ctes, from: others, where, assignments, orderBy }, database)];
 };
 
 /** Returns a table reference without the tables that were already handled. */
@@ -75,10 +75,10 @@ function withoutTables(reference: TableReference, known: ReadonlySet<BaseTable>)
 }
 
 /** The planner adds DELETE on the targets of a multiple-table DELETE, which may be aliases. */
-export const deleteNeeds: NeedsOf<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
-  if (targets !== undefined) return readingNeeds({ with: ctes, from, where }, database);
+export const deletePrivileges: NeedsOf<Delete> = ({ with: ctes, targets, from, where, orderBy }, database) => {
+  if (targets !== undefined) return readPrivileges({ with: ctes, from, where }, database);
   return [
     ...eachVisibleTable(namesOf(joined(from, ctes)), database, 'DELETE'),
-    ...readingNeeds({ with: ctes, where, orderBy }, database),
+    ...readPrivileges({ with: ctes, where, orderBy }, database),
   ];
 };

@@ -6,7 +6,7 @@ import type { SchemaChange } from '../statement/traits.ts';
 import { alterTable } from './alter-table.ts';
 import { createTableAsSelect, type RowCopier } from './create-table-select.ts';
 import { alterDatabase, createDatabase, dropDatabase } from './database-statements.ts';
-import { type DefinitionContext, qualify } from './definition-context.ts';
+import { type DdlContext, qualify } from './ddl-context.ts';
 import { createIndex, dropIndex } from './index-statements.ts';
 import { withPolicies } from './placement-options.ts';
 import { alterProgram, createProgram, dropProgram } from './program-statements.ts';
@@ -30,9 +30,9 @@ function countsRows(statement: SchemaChange): boolean {
 }
 
 /** Executes a DDL statement and returns its OK result. */
-export async function executeDefinition(
+export async function executeDdl(
   statement: SchemaChange,
-  context: DefinitionContext,
+  context: DdlContext,
   copier: RowCopier,
 ): Promise<StatementOutcome> {
   const byLanguage = await context.catalog.allKnowLanguages();
@@ -76,7 +76,7 @@ function changedTables(statement: SchemaChange): readonly TableName[] {
   }
 }
 
-async function run(statement: SchemaChange, context: DefinitionContext, copier: RowCopier): Promise<number> {
+async function run(statement: SchemaChange, context: DdlContext, copier: RowCopier): Promise<number> {
   switch (statement.kind) {
     case 'create-database':
       return createDatabase(context, statement);

@@ -11,16 +11,16 @@ import { type Clock, pause, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { ExclusiveClaim, MetadataLocks } from './metadata-locks.ts';
 import type { LockRecord } from './schema-records.ts';
-import type { Patience, ServerLocks } from './server-locks.ts';
+import type { LockWaitOptions, ServerLocks } from './server-locks.ts';
 
 const FIRST_HOLD_MS = 500;
 const MAX_HOLD_MS = 2000;
 const FIRST_LOOK_MS = 1;
 const MAX_LOOK_MS = 25;
 
-export type LockWish = Omit<LockRecord, 'name'>;
+export type LockRequest = Omit<LockRecord, 'name'>;
 
-export interface KeptLock {
+export interface SessionLock {
   readonly name: string;
   readonly tables: ReadonlySet<number>;
   /** The addresses of gateways that are too old to enforce the lock. */
@@ -75,7 +75,7 @@ export interface LockKeeperOptions extends LocalLocks {
 export class LockKeeper {
   readonly #options: LockKeeperOptions;
   /** The held locks, each with the callback for its loss. */
-  readonly #kept = new Map<KeptLock, () => void>();
+  readonly #kept = new Map<SessionLock, () => void>();
   #count = 0;
 
   constructor(options: LockKeeperOptions) {
@@ -86,7 +86,7 @@ export class LockKeeper {
   }
 
   /** Acquires a lock. Rejects with 1205 on timeout. `lost` is called if the lock expires before it is released. */
-  async take(wish: LockWish, patience: Patience, lost: () => void): Promise<KeptLock> {
+  async take(wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
     const { clock, timers } = this.#options;
     const deadlineMs = clock.monotonicMs() + patience.timeoutMs;
     for (let holdMs = FIRST_HOLD_MS; ; holdMs = Math.min(2 * holdMs, MAX_HOLD_MS)) {
@@ -101,7 +101,7 @@ export class LockKeeper {
     }
   }
 
-  async #takeBy(untilMs: number, wish: LockWish, patience: Patience, lost: () => void): Promise<KeptLock> {
+  async #takeBy(untilMs: number, wish: LockRequest, patience: LockWaitOptions, lost: () => void): Promise<SessionLock> {
     const { others } = this.#options;
     const name = `${others?.gatewayId ?? ''}:${++this.#count}`;
     const lock: LockRecord = { name, ...wish };
@@ -112,7 +112,7 @@ export class LockKeeper {
       await others?.withdraw(name);
     };
     const tables = new Set([...(wish.read ?? []), ...(wish.write ?? [])]);
-    const kept: KeptLock = { name, tables, heedless: (await others?.heedless()) ?? [], release };
+    const kept: SessionLock = { name, tables, heedless: (await others?.heedless()) ?? [], release };
     this.#kept.set(kept, lost);
     try {
       await others?.announce(lock);
@@ -125,7 +125,7 @@ export class LockKeeper {
     }
   }
 
-  async #untilGranted(claim: ExclusiveClaim, untilMs: number, patience: Patience): Promise<void> {
+  async #untilGranted(claim: ExclusiveClaim, untilMs: number, patience: LockWaitOptions): Promise<void> {
     const { clock, timers } = this.#options;
     for (let lookMs = FIRST_LOOK_MS; !claim.isGranted; lookMs = Math.min(2 * lookMs, MAX_LOOK_MS)) {
       patience.checkInterrupted();

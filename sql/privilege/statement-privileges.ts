@@ -6,13 +6,19 @@
 
 import type { Statement, TableName } from '../../parser/index.ts';
 import { type GlobalNeed, type Need, NO_NEEDS } from '../statement/required-privileges.ts';
-import { accountNeeds } from './account-needs.ts';
-import { definitionNeeds } from './definition-needs.ts';
+import { accountStatementPrivileges } from './account-privileges.ts';
+import { ddlPrivileges } from './ddl-privileges.ts';
+import {
+  deletePrivileges,
+  insertPrivileges,
+  loadDataPrivileges,
+  queryPrivileges,
+  updatePrivileges,
+} from './dml-privileges.ts';
 import { reloadsTls } from './other-statements.ts';
 import { eachTable, eachVisibleTable } from './read-tables.ts';
-import { deleteNeeds, insertNeeds, loadNeeds, queryNeeds, updateNeeds } from './row-needs.ts';
-import { setNeeds, VARIABLES } from './set-needs.ts';
-import { showNeeds } from './show-needs.ts';
+import { setStatementPrivileges, VARIABLES } from './set-privileges.ts';
+import { showStatementPrivileges } from './show-privileges.ts';
 
 type Kind = Statement['kind'];
 type Of<K extends Kind> = Extract<Statement, { readonly kind: K }>;
@@ -64,20 +70,20 @@ function lockNeeds(tables: readonly TableName[], database: string | null): reado
 /** One entry per kind: a statement without one does not compile. */
 const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   // Queries and DML
-  query: queryNeeds,
-  insert: insertNeeds,
-  update: updateNeeds,
-  delete: deleteNeeds,
-  'load-data': loadNeeds,
+  query: queryPrivileges,
+  insert: insertPrivileges,
+  update: updatePrivileges,
+  delete: deletePrivileges,
+  'load-data': loadDataPrivileges,
   explain: ({ target }, database) =>
-    target.kind === 'statement' ? statementNeeds(target.statement, database) : NO_NEEDS,
-  batch: ({ statement }, database) => statementNeeds(statement, database),
+    target.kind === 'statement' ? statementPrivileges(target.statement, database) : NO_NEEDS,
+  batch: ({ statement }, database) => statementPrivileges(statement, database),
   handler: ({ table, action }, database) =>
     action === 'open' ? eachVisibleTable([table], database, 'SELECT') : NO_NEEDS,
   // DDL
-  ...definitionNeeds,
+  ...ddlPrivileges,
   // Accounts
-  ...accountNeeds,
+  ...accountStatementPrivileges,
   // Maintenance
   'table-maintenance': ({ tables, operation }, database) => {
     if (operation === 'checksum') return eachVisibleTable(tables, database, 'SELECT');
@@ -114,14 +120,14 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   'lock-instance': globally('BACKUP_ADMIN'),
   'unlock-instance': globally('BACKUP_ADMIN'),
   // Information
-  show: showNeeds,
+  show: showStatementPrivileges,
   'describe-table': ({ table }, database) =>
-    showNeeds({ what: { kind: 'columns', full: false, extended: false, table } }, database),
+    showStatementPrivileges({ what: { kind: 'columns', full: false, extended: false, table } }, database),
   help: anybody,
   comment: anybody,
   'get-diagnostics': anybody,
   // Session state
-  set: setNeeds,
+  set: setStatementPrivileges,
   'set-transaction': ({ scope }) => (scope === 'global' ? [VARIABLES] : NO_NEEDS),
   /** The session checks USE itself, because it captures the database's privileges. */
   use: anybody,
@@ -145,7 +151,7 @@ const NEEDS: { readonly [K in Kind]: NeedsOf<K> } = {
   xa: ({ action }) => (action === 'recover' ? [XA_RECOVER] : NO_NEEDS),
 };
 
-export function statementNeeds(statement: Statement, database: string | null): readonly Need[] {
+export function statementPrivileges(statement: Statement, database: string | null): readonly Need[] {
   const needs = NEEDS[statement.kind] as (statement: Statement, database: string | null) => readonly Need[];
   return needs(statement, database);
 }

@@ -15,11 +15,11 @@ import type { PlanEnvironment } from '../binder/bind-context.ts';
 import { collationForCharset } from '../binder/column-type.ts';
 import type { Catalog, SchemaEdit } from '../catalog/catalog.ts';
 import type { CatalogDatabase } from '../catalog/catalog-snapshot.ts';
-import type { JobNote } from '../catalog/job-recorder.ts';
+import type { JobRecorder } from '../catalog/job-recorder.ts';
 import type { Policies } from '../catalog/policy-store.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 
-export interface DefinitionContext {
+export interface DdlContext {
   readonly catalog: Catalog;
   readonly statement: StatementContext;
   readonly environment: PlanEnvironment;
@@ -30,7 +30,7 @@ export interface DefinitionContext {
   /** False while some gateway does not support multi-valued indexes. */
   readonly knowsArrays?: boolean;
   /** Records the statement's DDL job. Absent for temporary tables. */
-  readonly job?: JobNote | undefined;
+  readonly job?: JobRecorder | undefined;
   /** The placement policies. Loaded only if the statement may name one. */
   readonly policies?: Policies | undefined;
   /** Runs `change` while the statement's tables have no writers. Absent if there can be none. */
@@ -38,12 +38,12 @@ export interface DefinitionContext {
 }
 
 /** Returns the variant of a collation that a new column uses. */
-export function columnCollation({ byLanguage }: DefinitionContext, collation: Collation): Collation {
+export function columnCollation({ byLanguage }: DdlContext, collation: Collation): Collation {
   return byLanguage === true ? collation : storedCollation(collation);
 }
 
 /** Returns the default collation of a character set. Throws 1115 if it is unknown. */
-export function charsetCollation({ statement }: DefinitionContext, charset: string): Collation {
+export function charsetCollation({ statement }: DdlContext, charset: string): Collation {
   const collation = collationForCharset(charset);
   if (collation.charset !== 'utf8mb4') return collation;
   const chosen = findCollation(String(statement.variable('default_collation_for_utf8mb4').value));
@@ -52,7 +52,7 @@ export function charsetCollation({ statement }: DefinitionContext, charset: stri
 
 /** Runs one schema change as part of the statement's job. See `Catalog.change`. */
 export function changeSchema<T>(
-  { catalog, job }: Pick<DefinitionContext, 'catalog' | 'job'>,
+  { catalog, job }: Pick<DdlContext, 'catalog' | 'job'>,
   edit: (schema: SchemaEdit) => ValueOrPromise<T>,
 ): Promise<T> {
   return catalog.change(edit, job);
@@ -64,33 +64,29 @@ export interface QualifiedName {
 }
 
 /** Qualifies a table name with the current database. Throws 1046 if there is none. */
-export function qualify(context: DefinitionContext, table: ast.TableName): QualifiedName {
+export function qualify(context: DdlContext, table: ast.TableName): QualifiedName {
   const database = table.schema?.name ?? context.statement.currentDatabase();
   if (database === null || database === undefined) throw sqlErrors.noDb();
   return { database, name: table.name.name };
 }
 
 /** Returns the database to change. Throws 1049 if it does not exist, and 1044 for a virtual schema. */
-export function databaseFor(
-  schema: Pick<SchemaEdit, 'snapshot'>,
-  context: DefinitionContext,
-  name: string,
-): CatalogDatabase {
+export function databaseFor(schema: Pick<SchemaEdit, 'snapshot'>, context: DdlContext, name: string): CatalogDatabase {
   const found = schema.snapshot.database(name);
   if (found !== undefined) return found;
   if (schema.snapshot.hasDatabase(name)) throw sqlErrors.dbAccessDenied(...account(context), name);
   throw sqlErrors.badDb(name);
 }
 
-function account(context: DefinitionContext): [string, string] {
+function account(context: DdlContext): [string, string] {
   const [user = '', host = ''] = context.statement.evaluation.session.currentUser().split('@');
   return [user, host];
 }
 
-export function evaluateConstant(context: DefinitionContext, expression: Expression): Datum {
+export function evaluateConstant(context: DdlContext, expression: Expression): Datum {
   return compileExpression(expression).evaluateRow([], context.statement.evaluation);
 }
 
-export function nowSeconds(context: DefinitionContext): number {
+export function nowSeconds(context: DdlContext): number {
   return Math.floor(context.statement.evaluation.statementMicros / 1_000_000);
 }

@@ -11,7 +11,7 @@ const REPLICATION_CLIENT: readonly Need[] = [{ kind: 'global', anyOf: ['SUPER', 
 const REPLICATION_SLAVE: readonly Need[] = [{ kind: 'global', anyOf: ['REPLICATION SLAVE'] }];
 
 /** Returns the requirement for describing a table, which is any privilege on it or its columns. */
-export function seeingNeed(database: string, table: string): TableNeed {
+export function describePrivilege(database: string, table: string): TableNeed {
   return { kind: 'table', database, table, privileges: ['SELECT'], orAnythingOnTable: true, isLookedUp: true };
 }
 
@@ -78,11 +78,16 @@ function unrestricted(_kind: UnrestrictedKind): readonly Need[] {
   return NO_NEEDS;
 }
 
-export function showNeeds({ what }: Pick<ShowStatement, 'what'>, database: string | null): readonly Need[] {
+export function showStatementPrivileges(
+  { what }: Pick<ShowStatement, 'what'>,
+  database: string | null,
+): readonly Need[] {
   switch (what.kind) {
     case 'columns':
     case 'index':
-      return eachTable([what.table], database).map((place) => unlessTemporary(seeingNeed(place.database, place.table)));
+      return eachTable([what.table], database).map((place) =>
+        unlessTemporary(describePrivilege(place.database, place.table)),
+      );
     case 'create table':
       return eachVisibleTable([what.table], database, ...TABLE_PRIVILEGES).map((need) => ({
         ...need,

@@ -63,7 +63,7 @@ function unionOf(arrow: Arrow): InstanceType<Arrow['DenseUnion']> {
   );
 }
 
-export function factsSchema(arrow: Arrow): Schema {
+export function sqlInfoSchema(arrow: Arrow): Schema {
   return new arrow.Schema([
     new arrow.Field('info_name', new arrow.Uint32(), false),
     new arrow.Field('value', unionOf(arrow), false),
@@ -77,7 +77,7 @@ function placeOf(fact: Fact): number {
 }
 
 /** `wanted` lists the `SqlInfo` numbers to return. Empty means all. */
-export function factsMessage(arrow: Arrow, version: string, wanted: readonly number[]): ArrowMessage {
+export function sqlInfoMessage(arrow: Arrow, version: string, wanted: readonly number[]): ArrowMessage {
   const facts = [...factsOf(version)].filter(([name]) => wanted.length === 0 || wanted.includes(name));
   const values: Fact[][] = Array.from({ length: 6 }, () => []);
   const typeIds = new Int8Array(facts.length);
@@ -88,7 +88,7 @@ export function factsMessage(arrow: Arrow, version: string, wanted: readonly num
     valueOffsets[row] = values[place]!.length;
     values[place]!.push(fact);
   }
-  const schema = factsSchema(arrow);
+  const schema = sqlInfoSchema(arrow);
   const [nameField, valueField] = schema.fields;
   const type = valueField!.type as InstanceType<Arrow['DenseUnion']>;
   const children = type.children.map((child, place) => {

@@ -16,7 +16,7 @@ import {
   databaseAt,
   eachTable,
   eachVisibleTable,
-  readingNeeds,
+  readPrivileges,
   tableAt,
   tablesRead,
   unlessTemporary,
@@ -32,7 +32,7 @@ function onDatabase(database: string, ...privileges: readonly string[]): readonl
   return [{ kind: 'database', database, privileges }];
 }
 
-function definerNeeds(definer: AccountName | undefined): readonly Need[] {
+function definerPrivileges(definer: AccountName | undefined): readonly Need[] {
   return definer?.kind === 'account' ? [{ kind: 'definer', account: `${definer.user}@${definer.host}` }] : NO_NEEDS;
 }
 
@@ -101,17 +101,17 @@ function createProgramNeeds({ name, definition, definer }: CreateProgram, databa
     definition.kind === 'trigger'
       ? eachTable([definition.table], home, 'TRIGGER')
       : onDatabase(home, definition.kind === 'event' ? 'EVENT' : 'CREATE ROUTINE');
-  return [...own, ...definerNeeds(definer)];
+  return [...own, ...definerPrivileges(definer)];
 }
 
 /** The privileges for an existing routine depend on the catalog. See `catalogNeeds`. */
 function alterProgramNeeds({ name, changes, definer }: AlterProgram, database: string | null): readonly Need[] {
   if (!('kind' in changes)) return NO_NEEDS;
   const names = changes.renameTo === undefined ? [name] : [name, changes.renameTo];
-  return [...definerNeeds(definer), ...names.flatMap((each) => onEvent(each, database))];
+  return [...definerPrivileges(definer), ...names.flatMap((each) => onEvent(each, database))];
 }
 
-export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
+export const ddlPrivileges: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
   'create-database': ({ name }) => onDatabase(name.name, 'CREATE'),
   'alter-database': ({ name }, database) => onDatabase(databaseAt(name, database), 'ALTER'),
   'drop-database': ({ name }) => onDatabase(name.name, 'DROP'),
@@ -120,7 +120,7 @@ export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
       ? onDatabase(tableAt(table, database).database, 'CREATE TEMPORARY TABLES')
       : eachTable([table], database, ...(as === undefined ? ['CREATE'] : ['INSERT', 'CREATE']));
     const parents = references(columns, constraints, tableAt(table, database).database);
-    return [...own, ...parents, ...readingNeeds(as, database)];
+    return [...own, ...parents, ...readPrivileges(as, database)];
   },
   'create-table-like': ({ temporary, table, like }, database) => {
     const own = temporary
@@ -150,7 +150,7 @@ export const definitionNeeds: { readonly [K in DefinitionKind]: NeedsOf<K> } = {
       ...eachTable([view], database, 'CREATE VIEW'),
       ...(mode === 'create' ? NO_NEEDS : eachTable([view], database, 'DROP')),
       ...tablesRead(query, database).map((table) => unlessTemporary({ ...looks, ...table })),
-      ...definerNeeds(definer),
+      ...definerPrivileges(definer),
     ];
   },
   'drop-view': ({ views }, database) => eachTable(views, database, 'DROP'),

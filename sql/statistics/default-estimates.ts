@@ -2,13 +2,13 @@
 
 import type { Expression } from '../../engine/index.ts';
 import {
-  type ColumnFigures,
+  type ColumnEstimates,
   constantsOnly,
-  type KeyQuestion,
+  type KeyRangeSpec,
   type PlanValues,
-  type TableFigures,
+  type TableEstimates,
   type ValueBound,
-} from './table-figures.ts';
+} from './table-estimates.ts';
 
 const EQUAL = 0.05;
 const MOST_EQUAL = 0.5;
@@ -21,11 +21,11 @@ const LIKE = 0.1;
 const ROW_BYTES = 100;
 const DISTINCT = 0.3;
 
-export class GuessedFigures implements TableFigures {
+export class DefaultEstimates implements TableEstimates {
   readonly rows: number;
   readonly rowBytes = ROW_BYTES;
   readonly isCollected = false;
-  readonly #column: ColumnFigures;
+  readonly #column: ColumnEstimates;
   readonly #known: PlanValues;
 
   constructor(rows: number, known = constantsOnly) {
@@ -34,7 +34,7 @@ export class GuessedFigures implements TableFigures {
     this.#column = new GuessedColumn(rows);
   }
 
-  column(): ColumnFigures {
+  column(): ColumnEstimates {
     return this.#column;
   }
 
@@ -46,7 +46,7 @@ export class GuessedFigures implements TableFigures {
     return this.#known.isFalse(condition);
   }
 
-  rowsInKey(_offsets: readonly number[], { points, low, high }: KeyQuestion): number {
+  rowsInKey(_offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
     let share = 1;
     for (const point of points) share *= Math.min(MOST_EQUAL, KEY_EQUAL * point.values.length);
     if (low !== undefined && high !== undefined) share *= KEY_BETWEEN;
@@ -55,7 +55,7 @@ export class GuessedFigures implements TableFigures {
   }
 }
 
-class GuessedColumn implements ColumnFigures {
+class GuessedColumn implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows: number;
   readonly #rows: number;

@@ -19,12 +19,12 @@ import { collectedKey, tableCountKey, tableCounts } from '../catalog/meta-keys.t
 import { smallTransaction } from '../catalog/small-transaction.ts';
 import { collectTable } from './collect-table.ts';
 import { newCollectedCache } from './collected-cache.ts';
-import { CollectedFigures } from './collected-figures.ts';
+import { CollectedEstimates } from './collected-estimates.ts';
 import { type CollectedTable, decodeCollected, encodeCollected, keyTypeOf } from './collected-table.ts';
-import { GuessedFigures } from './guessed-figures.ts';
+import { DefaultEstimates } from './default-estimates.ts';
 import { StatementValues, type TableState } from './plan-values.ts';
 import { decodeCount, encodeCount, type TableCount } from './table-count.ts';
-import { constantsOnly, type PlanValues, type TableFigures } from './table-figures.ts';
+import { constantsOnly, type PlanValues, type TableEstimates } from './table-estimates.ts';
 import { summarize, summaryOf, type TableSummary } from './table-summary.ts';
 import { validateCollected, validateCount } from './valid-statistics.ts';
 
@@ -78,7 +78,7 @@ interface CollectingRules {
   readonly histograms?: ReadonlyMap<number, number> | undefined;
 }
 
-export class StatisticsKeeper {
+export class StatisticsManager {
   readonly #options: KeeperOptions;
   readonly #cache = newCollectedCache();
   /** The stored counts, by table id. */
@@ -105,8 +105,8 @@ export class StatisticsKeeper {
   }
 
   /** Reads the row counts. Tables without one are counted soon afterwards. */
-  static async open(options: KeeperOptions): Promise<StatisticsKeeper> {
-    const keeper = new StatisticsKeeper(options);
+  static async open(options: KeeperOptions): Promise<StatisticsManager> {
+    const keeper = new StatisticsManager(options);
     const { statistics } = options.catalog;
     await keeper.reload();
     statistics.onChange = () => keeper.#plan(FIRST_ROUND_MS);
@@ -151,11 +151,11 @@ export class StatisticsKeeper {
   }
 
   /** Returns the estimates for a table. `known` provides the values of the statement's expressions. */
-  figures(table: TableInfo, known: PlanValues = constantsOnly): TableFigures {
+  figures(table: TableInfo, known: PlanValues = constantsOnly): TableEstimates {
     const rows = this.#options.catalog.statistics.rows(table.id);
     const collected = this.collected(table);
-    if (collected === undefined) return new GuessedFigures(rows ?? UNKNOWN_ROWS, known);
-    return new CollectedFigures(table, collected, rows ?? collected.rows, known);
+    if (collected === undefined) return new DefaultEstimates(rows ?? UNKNOWN_ROWS, known);
+    return new CollectedEstimates(table, collected, rows ?? collected.rows, known);
   }
 
   /** Schedules a collection if an index is newer than the statistics. */

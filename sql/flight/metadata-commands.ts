@@ -9,26 +9,26 @@ import { type CatalogQuery, catalogQueries } from './catalog-queries.ts';
 import type { Command } from './commands.ts';
 import type { FlightLogin } from './flight-login.ts';
 import type { FlightSession } from './flight-session.ts';
-import { factsMessage, factsSchema } from './server-facts.ts';
+import { sqlInfoMessage, sqlInfoSchema } from './sql-info.ts';
 
 const FACTS = 'CommandGetSqlInfo';
 
 /** Returns the result schema, or undefined if the command is not a metadata command. */
-export function answerSchema(arrow: Arrow, { name, value }: Command): Schema | undefined {
-  if (name === FACTS) return factsSchema(arrow);
+export function metadataSchema(arrow: Arrow, { name, value }: Command): Schema | undefined {
+  if (name === FACTS) return sqlInfoSchema(arrow);
   const query = catalogQueries[name]?.(value);
   return query && schemaOf(arrow, query.columns);
 }
 
-export async function* answersOf(
+export async function* metadataMessages(
   arrow: Arrow,
   login: FlightLogin,
   { name, value }: Command,
   version: string,
 ): AsyncGenerator<ArrowMessage> {
   if (name === FACTS) {
-    yield openingMessage(arrow, factsSchema(arrow));
-    yield factsMessage(arrow, version, flightSql.CommandGetSqlInfo.decode(value).info);
+    yield openingMessage(arrow, sqlInfoSchema(arrow));
+    yield sqlInfoMessage(arrow, version, flightSql.CommandGetSqlInfo.decode(value).info);
     return;
   }
   const query = catalogQueries[name]?.(value);

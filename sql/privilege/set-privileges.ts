@@ -52,7 +52,7 @@ const GUARDED: ReadonlyMap<string, Need> = new Map(
   }),
 );
 
-export function setNeeds({ assignments }: Pick<SetStatement, 'assignments'>): readonly Need[] {
+export function setStatementPrivileges({ assignments }: Pick<SetStatement, 'assignments'>): readonly Need[] {
   const needs: Need[] = [];
   for (const assignment of assignments) {
     if (assignment.kind !== 'system-variable') continue;

@@ -7,7 +7,7 @@
 import { type Env, Rounds } from '../../base/index.ts';
 import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../pd/index.ts';
-import type { Catalog, PlacementFollower, SchemaEdit } from '../catalog/catalog.ts';
+import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
 import { newestPolicies, type Policies, policyNamed, readPolicies } from '../catalog/policy-store.ts';
 import { groupIdOf, groupOf, policiesOf, TABLE_GROUPS } from './placed-table.ts';
 
@@ -21,7 +21,7 @@ interface RuleChanges {
   readonly dropped: readonly string[];
 }
 
-export class PlacementKeeper implements PlacementFollower {
+export class PlacementSync implements PlacementHook {
   readonly #catalog: Catalog;
   /** Undefined with a single store, where policies are stored but have no effect. */
   readonly #driver: PdAdmin | undefined;

@@ -8,7 +8,7 @@
 
 import type { Datum, Expression } from '../../engine/index.ts';
 
-export interface TableFigures {
+export interface TableEstimates {
   /** Rows of the table, 0 when it is empty. */
   readonly rows: number;
   /** Average bytes of a row as stored. */
@@ -17,7 +17,7 @@ export interface TableFigures {
   readonly isCollected: boolean;
 
   /** `offset` is the column's offset in the table, or −1 for the hidden row id, which is unique. */
-  column(offset: number): ColumnFigures;
+  column(offset: number): ColumnEstimates;
 
   /**
    * Returns the number of distinct combinations of the columns' values, with NULL as a value. It is measured for the
@@ -29,13 +29,13 @@ export interface TableFigures {
    * Returns the rows in the ranges of a key: lists of values for leading columns, then at most one column with bounds.
    * Unlike a product of selectivities, it accounts for correlated columns.
    */
-  rowsInKey(offsets: readonly number[], ranges: KeyQuestion): number;
+  rowsInKey(offsets: readonly number[], ranges: KeyRangeSpec): number;
 
   /** Returns true if a condition without columns is known to reject every row with the current values. */
   isFalse(condition: Expression): boolean;
 }
 
-export interface ColumnFigures {
+export interface ColumnEstimates {
   /** The number of distinct non-NULL values. */
   readonly distinct: number;
   /** Rows that have NULL. */
@@ -57,7 +57,7 @@ export interface ValueBound {
 }
 
 /** The optimizer's `KeyRanges` satisfies this interface. */
-export interface KeyQuestion {
+export interface KeyRangeSpec {
   readonly points: readonly {
     readonly values: readonly Expression[];
     /** True if NULL matches NULL, as with `<=>`. */

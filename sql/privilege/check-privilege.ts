@@ -37,7 +37,7 @@ export interface Holder {
   inDatabase(database: string): Privileges;
 }
 
-export function checkNeed(need: Need, holder: Holder, store: AccountStore): void {
+export function checkPrivilege(need: Need, holder: Holder, store: AccountStore): void {
   switch (need.kind) {
     case 'global':
       checkGlobal(need, holder);
@@ -78,7 +78,7 @@ function checkAboutAccounts(
 ): void {
   switch (need.kind) {
     case 'self':
-      if (need.account !== accountName(holder.user, holder.host)) checkNeed(need.otherwise, holder, store);
+      if (need.account !== accountName(holder.user, holder.host)) checkPrivilege(need.otherwise, holder, store);
       break;
     case 'account':
       checkAccount(need, holder, store);
@@ -258,7 +258,7 @@ function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
   const { database, view, definer, needs } = need;
   const inner = definer === undefined ? holder : definerOf(definer, holder, store);
   try {
-    for (const need of needs) checkNeed(need, inner, store);
+    for (const need of needs) checkPrivilege(need, inner, store);
   } catch (error) {
     throw error instanceof SqlError && error.errno !== NO_SUCH_DEFINER ? sqlErrors.viewInvalid(database, view) : error;
   }
@@ -268,7 +268,7 @@ function checkView(need: ViewNeed, holder: Holder, store: AccountStore): void {
 function checkExplained({ database, view, needs }: ViewNeed, holder: Holder, store: AccountStore): void {
   try {
     checkTable({ kind: 'table', database, table: view, privileges: ['SHOW VIEW'] }, holder);
-    for (const need of needs) checkNeed(need, holder, store);
+    for (const need of needs) checkPrivilege(need, holder, store);
   } catch (error) {
     throw error instanceof SqlError ? sqlErrors.viewNoExplain() : error;
   }

@@ -6,7 +6,7 @@ import { type Env, Rounds } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import {
   type BinlogSlot,
-  bytesBehind,
+  bytesAfter,
   decodeSlot,
   encodeSlot,
   fileNumber,
@@ -31,7 +31,7 @@ interface KeeperContext {
   readonly replicas: ReplicaList;
 }
 
-export class SlotKeeper {
+export class SlotTracker {
   readonly #server: KeeperContext;
   readonly #storage: Storage;
   readonly #binlog: BinaryLog;
@@ -69,7 +69,7 @@ export class SlotKeeper {
       if (slot !== undefined) slots.set(name, await this.#move(name, slot, reader));
     }
     const files = await this.#binlog.files();
-    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesBehind(slot, files)]));
+    this.behindBytes = new Map(Array.from(slots, ([name, slot]) => [name, bytesAfter(slot, files)]));
   }
 
   /** Returns, for each account, the reader that is furthest behind. */

@@ -100,7 +100,7 @@ function accountsOf(users: readonly UserSpecification[]): readonly AccountName[]
   return users.map(({ account }) => account);
 }
 
-export const accountNeeds: { readonly [K in AccountKind]: NeedsOf<K> } = {
+export const accountStatementPrivileges: { readonly [K in AccountKind]: NeedsOf<K> } = {
   'create-user': ({ defaultRoles }) => {
     const creating: Need = { kind: 'global', anyOf: CREATE_USER, orOnSystem: 'INSERT' };
     return defaultRoles.length === 0 ? [creating] : [creating, { kind: 'role-admin', roles: defaultRoles.map(keyOf) }];

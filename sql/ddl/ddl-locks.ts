@@ -4,7 +4,7 @@ import { sqlErrors } from '../../engine/index.ts';
 import type { AlterTableAction, TableName } from '../../parser/index.ts';
 import { type Catalog, TableIsChanging } from '../catalog/catalog.ts';
 import type { TableWait } from '../catalog/metadata-locks.ts';
-import type { Patience } from '../catalog/server-locks.ts';
+import type { LockWaitOptions } from '../catalog/server-locks.ts';
 import type { StatementContext } from '../statement/statement-context.ts';
 import type { SchemaChange } from '../statement/traits.ts';
 
@@ -58,7 +58,7 @@ function choosesItsMoment({ kind }: SchemaChange): boolean {
  * ALTER TABLE instead blocks writers on demand through `withoutWriters`. If another gateway's job is changing a table,
  * this waits for it. Throws 1205 after lock_wait_timeout.
  */
-export async function withDefinitionLocks<T>(
+export async function withDdlLocks<T>(
   statement: SchemaChange,
   catalog: Catalog,
   context: StatementContext,
@@ -67,7 +67,7 @@ export async function withDefinitionLocks<T>(
   const { clock } = catalog;
   const timeoutMs = Number(context.variable('lock_wait_timeout').value ?? 31_536_000) * 1000;
   const deadlineMs = clock.monotonicMs() + timeoutMs;
-  const patience: Patience = {
+  const patience: LockWaitOptions = {
     timeoutMs,
     checkInterrupted: () => context.evaluation.checkInterrupted(),
     waitsFor: (stage) => {

@@ -8,19 +8,23 @@ import type { StatementAccess } from '../statement/statement-access.ts';
  * `program` is undefined if there is no such routine. Earlier versions granted nothing to the creator of a routine, and let its
  * definer run and change it without a grant. The routines that they stored have no `creator`, and keep that rule.
  */
-export function routineNeed(routine: RoutineName, privilege: string, program: ProgramInfo | undefined): RoutineNeed {
+export function routinePrivilege(
+  routine: RoutineName,
+  privilege: string,
+  program: ProgramInfo | undefined,
+): RoutineNeed {
   const exempt = program?.creator === undefined ? program?.definer : undefined;
   return { kind: 'routine', ...routine, privilege, exempt };
 }
 
 /** Returns what the definer must hold each time the program starts. `table` is the name of a trigger's table. */
-export function definerNeeds(program: ProgramInfo, table: string | undefined): readonly Need[] {
+export function definerPrivileges(program: ProgramInfo, table: string | undefined): readonly Need[] {
   const { kind, database, name } = program;
   if (kind === 'event') return [{ kind: 'database', database, privileges: ['EVENT'] }];
   if (kind === 'trigger') return [{ kind: 'table', database, table: table ?? '', privileges: ['TRIGGER'] }];
   return program.routine?.security === 'INVOKER'
     ? []
-    : [routineNeed({ type: kind, database, name }, 'EXECUTE', program)];
+    : [routinePrivilege({ type: kind, database, name }, 'EXECUTE', program)];
 }
 
 /** Whether the account may read the body of a routine. */

@@ -2,16 +2,16 @@
 
 import type { Expression, FieldType, TableInfo } from '../../engine/index.ts';
 import { type CollectedTable, distributionOf } from './collected-table.ts';
+import { DefaultEstimates } from './default-estimates.ts';
 import { averageShare, type Distribution, type KeyLimit, shareBetween, shareOfKey } from './distribution.ts';
-import { GuessedFigures } from './guessed-figures.ts';
 import {
-  type ColumnFigures,
+  type ColumnEstimates,
   constantsOnly,
-  type KeyQuestion,
+  type KeyRangeSpec,
   type PlanValues,
-  type TableFigures,
+  type TableEstimates,
   type ValueBound,
-} from './table-figures.ts';
+} from './table-estimates.ts';
 import { placeOf, valueKey } from './value-keys.ts';
 
 function forgetful(known: PlanValues): PlanValues {
@@ -26,14 +26,14 @@ const GROWING_SHARE = 0.1;
 /** Columns count as correlated if they have this many times fewer combinations than independent columns would. */
 const DEPENDENT = 3;
 
-export class CollectedFigures implements TableFigures {
+export class CollectedEstimates implements TableEstimates {
   readonly rows: number;
   readonly rowBytes: number;
   readonly isCollected = true;
   readonly #table: TableInfo;
   readonly #collected: CollectedTable;
   readonly #known: PlanValues;
-  readonly #columns = new Map<number, ColumnFigures>();
+  readonly #columns = new Map<number, ColumnEstimates>();
 
   constructor(table: TableInfo, collected: CollectedTable, rows: number, known: PlanValues) {
     this.#table = table;
@@ -43,7 +43,7 @@ export class CollectedFigures implements TableFigures {
     this.rowBytes = collected.rowBytes;
   }
 
-  column(offset: number): ColumnFigures {
+  column(offset: number): ColumnEstimates {
     let found = this.#columns.get(offset);
     if (found === undefined) {
       found = this.#columnAt(offset);
@@ -52,12 +52,12 @@ export class CollectedFigures implements TableFigures {
     return found;
   }
 
-  #columnAt(offset: number): ColumnFigures {
+  #columnAt(offset: number): ColumnEstimates {
     const { rows } = this;
     const type = this.#table.columns[offset]?.type;
     if (type === undefined) return new UniqueNumber(rows);
     const distribution = distributionOf(this.#collected, this.#table, offset);
-    if (distribution === undefined) return new GuessedFigures(rows).column();
+    if (distribution === undefined) return new DefaultEstimates(rows).column();
     const known = this.#isLittleChoice(offset) ? forgetful(this.#known) : this.#known;
     return new CollectedColumn(type, distribution, this.#grown(distribution.distinct), rows, known);
   }
@@ -118,12 +118,12 @@ export class CollectedFigures implements TableFigures {
     return this.#known.isFalse(condition);
   }
 
-  rowsInKey(offsets: readonly number[], { points, low, high }: KeyQuestion): number {
+  rowsInKey(offsets: readonly number[], { points, low, high }: KeyRangeSpec): number {
     if (this.rows === 0) return 0;
     let share = 1;
     let before = 1;
     for (let i = 0; i < points.length; i++) {
-      const point = points[i] as KeyQuestion['points'][number];
+      const point = points[i] as KeyRangeSpec['points'][number];
       const column = this.column(offsets[i] as number);
       let own = column.rowsIn(point.values) / this.rows;
       if (point.nullSafe && point.values.some((value) => this.#known.valueOf(value) === null))
@@ -141,7 +141,7 @@ export class CollectedFigures implements TableFigures {
   }
 }
 
-class UniqueNumber implements ColumnFigures {
+class UniqueNumber implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows = 0;
 
@@ -175,7 +175,7 @@ const LAST_CHARACTER = '\u{10ffff}';
 const UNKNOWN_HALF_OPEN = 1 / 3;
 const UNKNOWN_BETWEEN = 0.1;
 
-class CollectedColumn implements ColumnFigures {
+class CollectedColumn implements ColumnEstimates {
   readonly distinct: number;
   readonly nullRows: number;
   readonly #type: FieldType;
