@@ -1,4 +1,4 @@
-/** The public face of `engine`. */
+/** The public API of `engine`. */
 
 export { allCharsets, findCharset, inWholeUnits, unitBytes } from './charset/charset.ts';
 export type { Charset, Collation } from './charset/collation.ts';

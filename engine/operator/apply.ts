@@ -1,14 +1,15 @@
 /**
- * Runs an inner plan once per outer row: correlated subqueries and LATERAL. Outer columns reach the inner plan as parameters
- * beyond the statement's own: before each run the values are written to `parameters`, the array of the evaluation context.
+ * The Apply operator, a correlated nested-loop join: runs an inner plan once for each outer row, for correlated
+ * subqueries and LATERAL. Before each run, the outer columns are written to `parameters`, the parameter array of the
+ * evaluation context, after the statement's own parameters.
  *
- * | kind | answers |
+ * | kind | output |
  * |---|---|
- * | inner, left | outer columns and inner columns (LATERAL) |
- * | semi, anti | outer rows for which the inner plan has a row, has none |
- * | exists | outer columns and 1 or 0 |
- * | scalar | outer columns and the inner plan's only value; NULL without a row, error 1242 with more than one |
- * | any | outer columns and 1, NULL or 0: whether `test` (over outer, then inner columns) is true for some inner row |
+ * | inner, left | the outer and the inner columns (LATERAL) |
+ * | semi, anti | the outer rows for which the inner plan has a row (semi) or has none (anti) |
+ * | exists | the outer columns and 1 or 0 |
+ * | scalar | the outer columns and the inner plan's single value; NULL for no row, error 1242 for several |
+ * | any | the outer columns and 1, NULL or 0: whether `test` (on outer, then inner columns) is true for some inner row |
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -26,17 +27,17 @@ export type ApplyKind = 'inner' | 'left' | 'semi' | 'anti' | 'exists' | 'scalar'
 
 export interface ApplyOptions {
   readonly kind: ApplyKind;
-  /** Makes the inner plan for one run; its parts should be compiled already. */
+  /** Creates the inner plan for one run. Its expressions should already be compiled. */
   readonly inner: () => Operator;
   readonly innerOutput: readonly FieldType[];
-  /** Outer column → index in `parameters`. */
+  /** Maps each outer column to its index in `parameters`. */
   readonly bindings: readonly { readonly column: number; readonly parameter: number }[];
   readonly parameters: Datum[];
-  /** Drops what runs share, where that depends on the outer row. */
+  /** Discards state that the runs share, if it depends on the outer row. */
   readonly forget?: (() => Promise<void>) | undefined;
   /**
-   * Given where the inner plan answers the same for the same values of `bindings`: how often it has warned. A run that did not
-   * warn need not be repeated.
+   * Returns the number of warnings so far. It is given if the inner plan is deterministic for equal `bindings`, in
+   * which case the result of a run without warnings is reused.
    */
   readonly warnings?: (() => number) | undefined;
   /** Kind 'any' only. */
@@ -51,7 +52,7 @@ export class Apply implements Operator {
   #batch: Batch | null = null;
   #row = 0;
   #overflow: Batch | null = null;
-  /** What the last run answered, and for which values; of kinds with one answer for each outer row. */
+  /** The result of the last run and its parameter values, for the kinds with one result per outer row. */
   #answer: Datum | undefined;
   #answeredFor: readonly Datum[] = [];
   #warningsBefore = 0;
@@ -98,7 +99,7 @@ export class Apply implements Operator {
 
   async #run(outer: Datum[], result: RowStore): Promise<void> {
     const { bindings, parameters, forget, warnings } = this.#options;
-    if (this.#answer !== undefined && this.#isAsked(outer)) {
+    if (this.#answer !== undefined && this.#hasSameParameters(outer)) {
       this.#add(outer, this.#answer, result);
       return;
     }
@@ -117,8 +118,8 @@ export class Apply implements Operator {
     if (pause !== undefined) await pause;
   }
 
-  /** Rows that ask the same often follow each other. */
-  #isAsked(outer: readonly Datum[]): boolean {
+  /** Returns whether the row has the same parameter values as the last run, as consecutive rows often do. */
+  #hasSameParameters(outer: readonly Datum[]): boolean {
     return this.#options.bindings.every(({ column }, i) => outer[column] === this.#answeredFor[i]);
   }
 

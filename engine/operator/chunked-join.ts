@@ -1,7 +1,9 @@
 /**
- * A join whose right side does not fit into memory and cannot be cut by its keys: there are none, too many rows share one, or a
- * NULL concerns all rows. The right side is taken in chunks that fit, and the left side is read once for each of them. What a left
- * row without a match answers is known after the last chunk.
+ * A block nested-loop join for a right side that does not fit into memory and cannot be hash-partitioned: there are no
+ * keys, too many rows share one key, or a NULL affects all rows.
+ *
+ * The right side is loaded in chunks that fit, and the left side is read once for each chunk. Unmatched left rows are
+ * known only after the last chunk.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -24,7 +26,7 @@ export class ChunkedJoin implements Operator {
   readonly #context: EvaluationContext;
   #answers: AsyncGenerator<Batch> | undefined;
   #table: JoinTable | undefined;
-  /** Per left row: whether it matched, and whether it compared as unknown. */
+  /** For each left row, whether it has matched and whether a comparison was unknown. */
   #matched = new Flags();
   #unknown = new Flags();
   #charged = 0;
@@ -65,7 +67,7 @@ export class ChunkedJoin implements Operator {
     yield* this.#settle();
   }
 
-  /** As many rows of the right side as may be held; at least one batch. */
+  /** Loads as many right rows as fit into memory, but at least one batch. */
   async #nextChunk(): Promise<JoinTable | undefined> {
     const table = new JoinTable(this.#right.output, this.#options, this.#context);
     this.#table = table;
@@ -102,7 +104,7 @@ export class ChunkedJoin implements Operator {
     }
   }
 
-  /** The left side from its beginning. */
+  /** Restarts the left side and returns a function that reads it. */
   #leftRows(): () => Promise<Batch | null> {
     this.#left.open();
     return async () => {
@@ -132,7 +134,7 @@ export class ChunkedJoin implements Operator {
     }
   }
 
-  /** What is to be said of left rows once all chunks were seen. */
+  /** Emits the output that depends on all chunks, such as unmatched left rows. */
   async *#settle(): AsyncGenerator<Batch, undefined> {
     const { kind } = this.#options;
     if (kind === 'inner' || kind === 'right') return;
@@ -181,7 +183,7 @@ function markUnknown(probe: Probe, unknown: Uint8Array): void {
   }
 }
 
-/** One byte per row, as many as are asked for. */
+/** A growable array with one flag byte for each row. */
 class Flags {
   #bytes = new Uint8Array(1024);
 
@@ -189,7 +191,7 @@ class Flags {
     return this.#bytes.length;
   }
 
-  /** A view of the flags of some rows, valid until the next one is asked for. */
+  /** Returns a view of the flags of some rows, which is valid until the next call. */
   slice(start: number, length: number): Uint8Array {
     if (start + length > this.#bytes.length) {
       const grown = new Uint8Array(Math.max(start + length, 2 * this.#bytes.length));

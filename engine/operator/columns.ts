@@ -1,4 +1,4 @@
-/** Expressions that read the columns of an operator's output, one each. */
+/** Creates one column reference expression for each output column of an operator. */
 
 import { type CompiledExpression, compileExpression } from '../expression/compile.ts';
 import type { FieldType } from '../types/field-type.ts';

@@ -1,6 +1,7 @@
 /**
- * Aggregates over distinct values, `COUNT(DISTINCT x)`, that have no memory for more values: rows with values that were not met yet
- * go to disk with the number of their group, in parts by the hash of the values, and are added part by part at the end.
+ * Spilling for DISTINCT aggregates such as `COUNT(DISTINCT x)`. Once the set of seen values has used up its memory,
+ * rows with new values are written to disk with their group number, partitioned by the hash of the values. At the end,
+ * the partitions are aggregated one at a time.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -17,7 +18,7 @@ import { BatchSpillFile } from './spill-file.ts';
 
 const GROUP_TYPE = bigintType();
 
-/** One aggregate of an aggregation. */
+/** Handles one aggregate of an aggregation. */
 export class DistinctAside {
   readonly #accumulator: Accumulator;
   readonly #args: readonly CompiledExpression[];
@@ -27,7 +28,7 @@ export class DistinctAside {
   #file: BatchSpillFile | undefined;
   #parts: Partitions | undefined;
 
-  /** `types`: of the rows that the aggregate is computed over. */
+  /** `types` are the column types of the input rows. */
   constructor(
     accumulator: Accumulator,
     args: readonly CompiledExpression[],
@@ -42,7 +43,10 @@ export class DistinctAside {
     this.#level = level;
   }
 
-  /** After a batch was added to the aggregate: takes what it refused, or tells it to refuse from now on. */
+  /**
+   * Called after each batch is added to the aggregate. Spills the rows that it refused, or starts spilling if memory is
+   * short.
+   */
   follow(batch: Batch): ValueOrPromise<void> {
     const { distinct, heldBytes = 0 } = this.#accumulator;
     const { spill } = this.#context;
@@ -68,7 +72,7 @@ export class DistinctAside {
     return parts.add({ length: rows.length, columns: [...refused.columns, numbers] }, keys);
   }
 
-  /** All rows are there: the aggregate gets those that it refused. */
+  /** Called at the end of the input, to feed the spilled rows to the aggregate. */
   settle(): ValueOrPromise<void> {
     return this.#parts === undefined ? undefined : this.#settleParts(this.#parts);
   }

@@ -1,6 +1,7 @@
 /**
- * Removes duplicate rows (in the sense of `=` of each column's type, NULLs being equal). Answers rows as they first appear;
- * when memory gets short, rows that were not met yet are set aside and answered after the others.
+ * The hash-based DISTINCT operator. Rows are compared with `=` for each column's type, with NULLs equal to each other,
+ * and are returned in order of first appearance. When memory is short, rows not seen yet are spilled and returned after
+ * the others.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

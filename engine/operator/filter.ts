@@ -1,4 +1,4 @@
-/** Lets through the rows for which a predicate is true. Order is kept. */
+/** The Filter operator, which passes on the rows for which a predicate is true, in their order. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
 import type { CompiledPredicate } from '../expression/compile.ts';

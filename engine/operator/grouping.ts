@@ -1,4 +1,7 @@
-/** Groups of rows with equal keys, numbered in order of first appearance, with the keys as their first rows had them. */
+/**
+ * The hash table of GROUP BY and DISTINCT. It numbers groups of equal keys in order of first appearance, and keeps the
+ * key values of each group's first row.
+ */
 
 import type { CompiledExpression } from '../expression/compile.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
@@ -10,7 +13,7 @@ import { KeyNumbers } from './key-numbers.ts';
 export class Grouping {
   readonly #expressions: readonly CompiledExpression[];
   readonly #numbers: KeyNumbers;
-  /** The key values of each group, as its first row had them; empty where nobody wants them. */
+  /** The key values of each group's first row. Empty unless `keepsKeys` is set. */
   readonly keys: RowStore;
   readonly #keepsKeys: boolean;
   #count = 0;
@@ -29,23 +32,23 @@ export class Grouping {
     return this.#count;
   }
 
-  /** Heap bytes held, roughly. */
+  /** The estimated heap size. */
   get bytes(): number {
     return this.#valueBytes + this.#numbers.bytes;
   }
 
-  /** From now on no group is added. */
+  /** Stops adding new groups. */
   close(): void {
     this.#isClosed = true;
   }
 
-  /** The group of each row of the batch; −1 for new ones once the grouping is closed. */
+  /** Returns the group of each row. After `close`, rows with new keys get −1. */
   assign(batch: Batch, context: EvaluationContext): Int32Array {
     const columns = this.#expressions.map((expression) => expression.evaluate(batch, context).values);
     return this.#assign(columns, batch.length);
   }
 
-  /** A group that no row made. */
+  /** Adds a group that has no rows. */
   add(keys: readonly Datum[]): void {
     this.#assign(
       keys.map((value) => [value]),
@@ -53,7 +56,7 @@ export class Grouping {
     );
   }
 
-  /** The rows of the batch whose keys are met for the first time, in order. */
+  /** Returns the rows whose keys appear for the first time, in order. */
   newRows(batch: Batch, context: EvaluationContext): number[] {
     const known = this.count;
     return firstRows(this.assign(batch, context), known);
@@ -73,7 +76,7 @@ export class Grouping {
   }
 }
 
-/** The rows that begin a group, when groups up to `known` were there before. */
+/** Returns the first row of each new group, given that `known` groups existed before. */
 function firstRows(groups: Int32Array, known: number): number[] {
   let next = known;
   const rows: number[] = [];

@@ -1,7 +1,8 @@
 /**
- * GROUP BY by hashing. Output: the group expressions, then the aggregates; groups in order of first appearance. Without
- * group expressions there is exactly one group, also over no rows; with them, over no rows, only the one that is asked for.
- * When memory gets short no group is added any more: rows of others are set aside and come after the first groups.
+ * Hash aggregation for GROUP BY. The output is the group expressions followed by the aggregates, with groups in order
+ * of first appearance. Without group expressions there is exactly one group, even for an empty input.
+ *
+ * When memory is short, no more groups are added. Rows of other groups are spilled to disk and aggregated afterwards.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -19,17 +20,17 @@ import type { Operator } from './operator.ts';
 import { Overflow } from './overflow.ts';
 import { drain, inTurn } from './pull.ts';
 
-/** Heap bytes of one group's entry in one accumulator, roughly. */
+/** The estimated heap size of one group's state in one accumulator. */
 const STATE_BYTES = 24;
 
-/** The groups of rows that all belong to the first one. */
+/** Group numbers for a batch whose rows all belong to group 0. */
 const FIRST_GROUP = new Int32Array(MAX_BATCH_ROWS);
 
 export function firstGroup(length: number): Int32Array {
   return length <= MAX_BATCH_ROWS ? FIRST_GROUP.subarray(0, length) : new Int32Array(length);
 }
 
-/** No row of the groups `from` … `to` − 1 follows. */
+/** Tells the accumulators that the groups `from` to `to` − 1 are complete. */
 export function finishGroups(
   accumulators: readonly Accumulator[],
   from: number,
@@ -53,7 +54,7 @@ export class HashAggregation implements Operator {
   #grouping: Grouping;
   #accumulators: readonly Accumulator[] = [];
   #overflow: Overflow | undefined;
-  /** Of the aggregates over distinct values. */
+  /** The spill state of the DISTINCT aggregates. */
   #asides: readonly DistinctAside[] = [];
   #position: number | undefined;
   #charged = 0;
@@ -147,7 +148,7 @@ export class HashAggregation implements Operator {
     return { length: end - start, columns: [...keys.columns, ...results] };
   }
 
-  /** The groups that had no room before. */
+  /** Returns the groups of the spilled rows. */
   #emitRest(): ValueOrPromise<Batch | null> {
     const overflow = this.#overflow;
     if (overflow === undefined) return null;

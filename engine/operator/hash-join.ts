@@ -1,19 +1,19 @@
 /**
- * Joins two inputs. The right one is read first and kept in memory, hashed by its keys; the left one streams. Without keys
- * every pair is a candidate, which makes this the nested-loop and the cross join too. A right side that memory has no room for
- * takes the join to disk (`join-overflow.ts`); the order of the left rows is lost then.
+ * The hash join. The right input is read first and hashed in memory (the build side), and the left input streams past
+ * it (the probe side). Without keys every pair is a candidate, so this is also the nested-loop and cross join. If the
+ * right side does not fit into memory, the join spills to disk (`join-spill.ts`) and loses the order of the left rows.
  *
- * | kind | answers |
+ * | kind | output |
  * |---|---|
- * | inner | left columns, right columns of each matching pair |
- * | left | as inner, and left rows without a match with NULLs, in the order of the left rows |
- * | right | as inner, and right rows without a match with NULLs |
- * | semi, anti | left rows with, without a match |
- * | null-aware anti | NOT IN: left rows for which the comparison is false with every right row, never unknown |
- * | mark | left columns and one more: 1, 0 or NULL, the value of IN or EXISTS |
+ * | inner | the left and right columns of each matching pair |
+ * | left | as inner, plus unmatched left rows with NULLs, in the order of the left rows |
+ * | right | as inner, plus unmatched right rows with NULLs |
+ * | semi, anti | the left rows with (semi) or without (anti) a match |
+ * | null-aware anti | NOT IN: the left rows whose comparison with every right row is false, never unknown |
+ * | mark | the left columns and the value of IN or EXISTS: 1, 0 or NULL |
  *
- * NULL keys match nothing, except keys marked null-safe (`<=>`). `residual` sees left columns, then right columns. For
- * null-aware kinds the keys are the compared operands, and a `residual` may only be the correlation of the subquery.
+ * NULL keys match nothing unless they are null-safe (`<=>`). `residual` sees the left columns, then the right columns.
+ * For null-aware kinds the keys are the compared operands, and `residual` may only be the subquery's correlation.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -33,17 +33,17 @@ export type JoinKind = 'inner' | 'left' | 'right' | 'semi' | 'anti' | 'null-awar
 
 export interface JoinOptions {
   readonly kind: JoinKind;
-  /** As many as `rightKeys`; pairs have the same type class (see `comparable`). */
+  /** Each left key has the same type class as the corresponding right key (see `comparable`). */
   readonly leftKeys: readonly CompiledExpression[];
   readonly rightKeys: readonly CompiledExpression[];
   /** Indexes of keys compared with `<=>`. */
   readonly nullSafeKeys?: readonly number[];
   readonly residual?: CompiledPredicate | undefined;
-  /** `residual` may take long for a pair. */
+  /** Whether `residual` may be slow, so that pairs must be tested in small batches. */
   readonly isPaced?: boolean;
   /** Type of the extra column of a mark join. */
   readonly markType?: FieldType;
-  /** Mark joins: an unknown comparison makes NULL (IN), else 0 (EXISTS). */
+  /** For a mark join, whether an unknown comparison gives NULL (IN) instead of 0 (EXISTS). */
   readonly nullAware?: boolean;
 }
 
@@ -61,7 +61,7 @@ export class HashJoin implements Operator {
   #leftDone = false;
   #unmatchedFrom = 0;
 
-  /** `level`: 0 for whole inputs, 1 for their parts … */
+  /** `level` is the recursion depth of spilling, which is 0 for the original inputs. */
   constructor(left: Operator, right: Operator, options: JoinOptions, context: EvaluationContext, level = 0) {
     this.#left = left;
     this.#right = right;
@@ -102,7 +102,7 @@ export class HashJoin implements Operator {
     return overflow.takeTable(table).then(() => overflow.addRight(batch));
   }
 
-  /** On disk both sides have to be there before the first answer. */
+  /** A spilled join must partition the whole left side too before it can return rows. */
   #meet(): ValueOrPromise<void> {
     const overflow = this.#overflow;
     const met = overflow && drain(this.#left, this.#context, (batch) => overflow.addLeft(batch));

@@ -1,4 +1,7 @@
-/** Rows that are kept to be read later, once or more often: in memory, and on disk when that gets short. */
+/**
+ * A spillable row buffer, for rows that are read later, possibly several times. They stay in memory, and move to disk
+ * when memory is short.
+ */
 
 import { chain, type SpillBlock, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
@@ -31,7 +34,7 @@ export class HeldRows {
     return this.#length;
   }
 
-  /** Keeps the batch itself: it must not change any more. */
+  /** Keeps the batch without copying it, so the caller must not modify it. */
   append(batch: Batch): ValueOrPromise<void> {
     this.#length += batch.length;
     if (this.#file !== undefined) return this.#write(this.#file, batch);
@@ -60,7 +63,7 @@ export class HeldRows {
     this.#charged = 0;
   }
 
-  /** Reads all rows from the first on. Nothing may be appended meanwhile. */
+  /** Returns an operator that reads all rows from the start. No rows may be appended while it is in use. */
   reader(): Operator {
     return this.#file === undefined
       ? new BatchReader(this.types, this.#batches)
@@ -94,7 +97,7 @@ class BatchReader implements Operator {
     this.#next = 0;
   }
 
-  /** Copies, since batches belong to whoever gets them. */
+  /** Returns a copy, because the caller owns the batch. */
   next(): Batch | null {
     const batch = this.#batches[this.#next++];
     return batch === undefined ? null : sliceBatch(batch, 0, batch.length);
@@ -103,7 +106,7 @@ class BatchReader implements Operator {
   close(): void {}
 }
 
-/** An operator that is known only once it is opened. */
+/** An operator whose actual source is created when it is opened. */
 export class Deferred implements Operator {
   readonly output: readonly FieldType[];
   readonly #make: () => ValueOrPromise<Operator>;

@@ -1,4 +1,7 @@
-/** A join that does not fit into memory: both sides go to disk, by the hash of their keys where that helps, and meet there. */
+/**
+ * Spilling for the hash join (Grace hash join). Both sides are written to disk, partitioned by the hash of their keys,
+ * and each pair of partitions is joined separately. If partitioning cannot help, `ChunkedJoin` is used.
+ */
 
 import { chain, type SpillBlock, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
@@ -14,7 +17,9 @@ import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-/** Parts of parts of parts that are still too large share few keys: cutting them further is of no use. */
+/**
+ * A partition that is still too large after this many rounds has few distinct keys, so further partitioning is useless.
+ */
 const MAX_LEVELS = 3;
 
 export interface JoinSides {
@@ -23,7 +28,7 @@ export interface JoinSides {
   readonly output: readonly FieldType[];
 }
 
-/** Makes the join of two parts. */
+/** Creates the join of two partitions. */
 export type JoinMaker = (left: BlockReader, right: BlockReader) => Operator;
 
 interface Side {
@@ -66,7 +71,7 @@ export class JoinOverflow {
     this.#makeJoin = isCut ? makeJoin : (left, right) => new ChunkedJoin(left, right, sides.output, options, context);
   }
 
-  /** Moves the rows that were held so far. */
+  /** Spills the rows of the in-memory hash table and releases it. */
   async takeTable(table: JoinTable): Promise<void> {
     for (let start = 0; start < table.length; start += MAX_BATCH_ROWS) {
       await this.addRight(table.slice(start, start + MAX_BATCH_ROWS));
@@ -82,7 +87,7 @@ export class JoinOverflow {
     return this.#right.add(batch);
   }
 
-  /** Both sides are there. */
+  /** Called when both sides have been added. */
   finish(): void {
     const rights = this.#right.finish();
     const joins = this.#left.finish().flatMap((left, part) => {

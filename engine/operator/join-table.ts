@@ -1,6 +1,6 @@
 /**
- * The hashed side of a join: rows in columns, and for each key a chain of row numbers in the order of the rows. Rows whose
- * key has a NULL are kept but not hashed; the null-aware kinds ask for them.
+ * The hash table of a join's build side. Rows are stored in columns, and each key has a chain of row numbers in row
+ * order. Rows with a NULL key are stored but not hashed, because the null-aware kinds need them.
  */
 
 import type { CompiledExpression } from '../expression/compile.ts';
@@ -14,7 +14,7 @@ import { batchBytes, gatherValues, MAX_BATCH_ROWS, plainVector, RowStore } from 
 import type { JoinOptions } from './hash-join.ts';
 import { KeyNumbers } from './key-numbers.ts';
 
-/** Heap bytes of one row's place in the chains. */
+/** The estimated heap size of one row's chain entry. */
 const CHAIN_BYTES = 8;
 
 type KeyFunction = (value: Datum) => GroupKey;
@@ -30,15 +30,15 @@ export class JoinTable {
   readonly #context: EvaluationContext;
   readonly #leftFunctions: readonly KeyFunction[];
   readonly #rightFunctions: readonly KeyFunction[];
-  /** Columns whose NULLs match nothing. */
+  /** The keys that are not null-safe. */
   readonly #strictKeys: readonly number[];
   readonly #keys: KeyNumbers;
-  /** First and last row of each key. */
+  /** The first and last row of each key's chain. */
   readonly #heads: number[] = [];
   readonly #tails: number[] = [];
-  /** The next row of the same key, −1 at the end. */
+  /** The next row with the same key, or −1 at the end of the chain. */
   #following = new Int32Array(64);
-  /** Rows with a NULL in a key, and what their keys are; for null-aware kinds. */
+  /** The rows with a NULL key part and their keys, for the null-aware kinds. */
   readonly #nullRows: NullRow[] = [];
   #matched: Uint8Array | undefined;
   #charged = 0;
@@ -61,7 +61,7 @@ export class JoinTable {
     return this.#charged;
   }
 
-  /** `rowBytes`: of the batch. */
+  /** `rowBytes` is the heap size of the batch. */
   add(batch: Batch, rowBytes = batchBytes(batch)): void {
     const before = this.#keys.bytes;
     const start = this.#store.length;
@@ -83,7 +83,7 @@ export class JoinTable {
     this.#charged = 0;
   }
 
-  /** The rows from `start` on, up to `end`. */
+  /** Returns the rows from `start` up to `end`. */
   slice(start: number, end: number): Batch {
     return this.#store.slice(start, end);
   }
@@ -124,7 +124,7 @@ export class JoinTable {
     this.#tails[key] = row;
   }
 
-  /** For each row of a left batch the first candidate row, or −1. */
+  /** Returns the first candidate row for each row of a left batch, or −1. */
   probe(batch: Batch): Int32Array {
     const columns = this.#evaluate(this.#options.leftKeys, batch);
     const rows = this.#keys.assign(columns, batch.length, false);
@@ -139,7 +139,7 @@ export class JoinTable {
     return this.#following[row]!;
   }
 
-  /** −1 stands for a row of NULLs. */
+  /** Like `gather`, but −1 stands for a row of NULLs. */
   gatherOrNull(rows: readonly number[]): Vector[] {
     if (!rows.includes(-1)) return this.gather(rows);
     return this.#store.columns.map((values, c) => {
@@ -157,7 +157,7 @@ export class JoinTable {
     this.#matched[row] = 1;
   }
 
-  /** The next rows without a match, and where to go on. */
+  /** Returns the next batch of unmatched rows and the position to continue from. */
   unmatchedFrom(start: number): { readonly rows: readonly number[]; readonly next: number } {
     const rows: number[] = [];
     let row = start;
@@ -166,8 +166,8 @@ export class JoinTable {
   }
 
   /**
-   * A test whether a left row that matches nothing compares as unknown with some right row for which `belongs` holds: all
-   * key parts equal or NULL, at least one NULL.
+   * Returns a test of whether an unmatched left row compares as unknown with some right row that satisfies `belongs`.
+   * That is the case if all key parts are equal or NULL, and at least one is NULL.
    */
   unknownTest(batch: Batch, belongs: (left: number, right: number) => boolean): (row: number) => boolean {
     const columns = this.#evaluate(this.#options.leftKeys, batch);

@@ -1,4 +1,7 @@
-/** JSON_TABLE: the rows that paths find in a document. It is read anew for each row of what stands before it in FROM. */
+/**
+ * The JSON_TABLE operator, which produces rows from the values that paths match in a document. It is evaluated again
+ * for each row of the preceding tables in FROM.
+ */
 
 import { sqlErrors } from '../errors/sql-errors.ts';
 import { type JsonMember, type JsonMemberReader, jsonMemberReader } from '../expression/assignment/json-member.ts';
@@ -14,10 +17,10 @@ import { MAX_BATCH_ROWS, RowStore } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 
 const FUNCTION_NAME = 'json_table';
-/** Errors that tell more than that a value does not fit. */
+/** This error is more specific than "out of range", so it is passed on unchanged. */
 const INVALID_VALUE_FOR_CAST = 3156;
 
-/** Rows of one path; `at` is a column's place in the row. */
+/** A path with its columns and nested paths. `at` is the index of a column in the output row. */
 export interface JsonTablePart {
   readonly path: JsonPath;
   readonly columns: readonly JsonTableColumn[];
@@ -39,7 +42,7 @@ interface CompiledPart {
 
 export type CompiledJsonTable = CompiledPart;
 
-/** Once per plan. */
+/** Called once per plan. */
 export function compileJsonTable({ path, columns, nested }: JsonTablePart): CompiledJsonTable {
   return {
     path,
@@ -72,7 +75,7 @@ export class JsonTable implements Operator {
   readonly #document: () => Datum;
   readonly #context: EvaluationContext;
   #rows: Iterator<void> | undefined;
-  /** The row under way: parts write their columns into it. */
+  /** The current row, into which each path writes its columns. */
   #row: Datum[] = [];
 
   constructor(
@@ -108,7 +111,7 @@ export class JsonTable implements Operator {
   }
 }
 
-/** Undefined for NULL. */
+/** Returns undefined for SQL NULL. */
 function documentOf(value: Datum, { memory }: EvaluationContext): JsonNode | undefined {
   if (value === null) return undefined;
   if (value instanceof Json) return value.root;
@@ -117,7 +120,10 @@ function documentOf(value: Datum, { memory }: EvaluationContext): JsonNode | und
   throw sqlErrors.invalidTypeForJson(1, FUNCTION_NAME);
 }
 
-/** Each step completes `row`. Nested parts follow each other; a parent without any rows of theirs is a row itself. */
+/**
+ * Yields each time `row` is complete. Sibling nested paths are evaluated in sequence. A parent without nested rows
+ * still produces one row.
+ */
 function* rowsOf(part: CompiledPart, root: JsonNode, row: Datum[], strict: EvaluationContext): Generator<void> {
   let ordinal = 0;
   for (const node of selectJson(root, part.path)) {

@@ -1,4 +1,7 @@
-/** Numbers the distinct values of one key column from 0 on, in the sense of `=` of its type. NULL is a value here. */
+/**
+ * Dictionary encoding of one key column: assigns consecutive numbers from 0 to its distinct values, under `=` for its
+ * type. NULL counts as a value.
+ */
 
 import type { TextHead } from '../charset/text-heads.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
@@ -8,16 +11,19 @@ import { datumBytes } from '../vector/row-store.ts';
 import { newInt32s } from '../vector/small-arrays.ts';
 import { NumberTable } from './number-table.ts';
 
-/** Heap bytes of an entry in a Map, roughly. */
+/** The estimated heap size of a Map entry. */
 const ENTRY_BYTES = 48;
 
-/** Spellings that are remembered. When they were seldom met again, they are given up. */
+/** The capacity of the `#spellings` cache. If it fills up with a low hit rate, it is dropped. */
 const REMEMBERED_TEXTS = 16_384;
 
-/** Texts that are told apart by their heads alone, at most. */
+/** The maximum number of strings that are distinguished by their abbreviated keys alone. */
 const UNKEYED_TEXTS = 1024;
 
-/** The first texts, for as long as no two begin alike: none of them has been read to its end. */
+/**
+ * The first strings of the column, for as long as their abbreviated keys are all distinct. No full collation keys are
+ * needed until then.
+ */
 interface UnkeyedTexts {
   readonly headOf: TextHead;
   readonly heads: NumberTable;
@@ -29,7 +35,7 @@ export class KeyDictionary {
   readonly #isText: boolean;
   readonly #numbers = new NumberTable();
   readonly #others = new Map<GroupKey | null, number>();
-  /** Texts that are not their own keys, which are then not made again. */
+  /** A cache for strings that differ from their collation key, so that the key is not computed again. */
   #spellings: Map<string, number> | undefined = new Map();
   #unkeyed: UnkeyedTexts | undefined;
   #repeated = 0;
@@ -51,7 +57,7 @@ export class KeyDictionary {
     return this.#bytes + this.#numbers.bytes;
   }
 
-  /** The number of each value. A new one gets the next, or −1 when the dictionary is not to grow. */
+  /** Returns the number of each value. A new value gets the next number, or −1 unless `canGrow` is set. */
   numbersOf(values: readonly Datum[], length: number, canGrow: boolean): Int32Array {
     const numbers = newInt32s(length);
     for (let i = this.#numberByHeads(values, numbers, canGrow); i < length; i++) {
@@ -65,7 +71,10 @@ export class KeyDictionary {
     return numbers;
   }
 
-  /** Answers how many values got a number so; if not all, keys are made from now on. */
+  /**
+   * Numbers values by their abbreviated keys, and returns how many it handled. If that is not all, full keys are used
+   * from now on.
+   */
   #numberByHeads(values: readonly Datum[], numbers: Int32Array, canGrow: boolean): number {
     if (this.#unkeyed === undefined) return 0;
     const { headOf, heads, texts } = this.#unkeyed;

@@ -1,6 +1,7 @@
 /**
- * Numbers combinations of keys from 0 on, in order of first appearance. Each column has a dictionary of its own; several columns
- * are pairs of numbers, and pairs of those, so that no key is ever put together as text. NULL is a value here.
+ * Assigns consecutive numbers from 0 to multi-column keys, in order of first appearance. Each column has its own
+ * dictionary, and the numbers are combined pairwise, so no composite key is ever built as a string. NULL counts as a
+ * value.
  */
 
 import type { Datum } from '../types/datum.ts';
@@ -8,12 +9,12 @@ import type { FieldType } from '../types/field-type.ts';
 import { KeyDictionary } from './key-dictionary.ts';
 import { NumberTable } from './number-table.ts';
 
-/** Two numbers below it are one whole number: more keys would not fit into any memory. */
+/** Two numbers below this limit combine into one safe integer. More keys would not fit into memory anyway. */
 const MAX_NUMBERS = 2 ** 26;
 
 export class KeyNumbers {
   readonly #dictionaries: readonly KeyDictionary[];
-  /** Of the keys before, and the number in the next column. */
+  /** For each further column, maps the pair (number so far, number in this column) to a new number. */
   readonly #pairs: readonly NumberTable[];
 
   constructor(types: readonly FieldType[]) {
@@ -21,7 +22,7 @@ export class KeyNumbers {
     this.#pairs = types.slice(1).map(() => new NumberTable());
   }
 
-  /** Heap bytes held, roughly. */
+  /** The estimated heap size. */
   get bytes(): number {
     let bytes = 0;
     for (const dictionary of this.#dictionaries) bytes += dictionary.bytes;
@@ -29,7 +30,9 @@ export class KeyNumbers {
     return bytes;
   }
 
-  /** The number of each row's keys; without columns it is 0. New ones get −1 when nothing is to be added. */
+  /**
+   * Returns the number of each row's key, which is 0 if there are no columns. New keys get −1 unless `canGrow` is set.
+   */
   assign(columns: readonly (readonly Datum[])[], length: number, canGrow: boolean): Int32Array {
     let numbers = this.#dictionaries[0]?.numbersOf(columns[0]!, length, canGrow) ?? new Int32Array(length);
     for (let c = 1; c < columns.length; c++) {

@@ -1,7 +1,7 @@
 /**
- * The order of rows by key columns. The first key of a row has a head: a number that never contradicts the order, so that most
- * comparisons are one of numbers, and sorting is mostly done within typed arrays. Rows of equal heads are
- * compared in full.
+ * Sorts and compares rows by key columns, using abbreviated keys. The first key of a row is abbreviated to a number
+ * (its "head") that never contradicts the order. Most comparisons are therefore numeric, and most sorting happens in
+ * typed arrays. Rows with equal heads are compared in full.
  */
 
 import { assert } from '../../base/index.ts';
@@ -16,17 +16,17 @@ import { newFloat64s, newUint32s } from '../vector/small-arrays.ts';
 import { radixSort } from './radix-sort.ts';
 
 export interface KeyColumn {
-  /** Its place in the rows. */
+  /** The index of the column in the batch. */
   readonly column: number;
   readonly type: FieldType;
   readonly descending: boolean;
 }
 
-/** Rows that are sorted at once at most: the row number has its place beside the head in one double. */
+/** The maximum number of rows in one sort, so that a head and a row number fit into one double. */
 export const MAX_SORTED_ROWS = 65_536;
 const HEAD_LEVELS = 2 ** 53 / MAX_SORTED_ROWS;
 
-/** Fewer are sorted faster by comparing. */
+/** Below this count, a comparison sort is faster than radix sort. */
 const MIN_COUNTED_ROWS = 1024;
 
 const SECONDS_PER_DAY = 86_400;
@@ -39,7 +39,7 @@ const HEAD_BYTES = 6;
 export class KeyOrder {
   readonly #keys: readonly KeyColumn[];
   readonly #comparators: readonly Comparator[];
-  /** Equal heads are equal keys. */
+  /** Whether equal heads imply equal keys. */
   #isExact: boolean;
 
   constructor(keys: readonly KeyColumn[]) {
@@ -52,7 +52,7 @@ export class KeyOrder {
     return this.#isExact;
   }
 
-  /** Negative, zero or positive; rows of two batches, which may be the same. */
+  /** Compares two rows, from the same batch or different ones. Returns a negative number, zero or a positive number. */
   compare(left: Batch, leftRow: number, right: Batch, rightRow: number): number {
     for (let c = 0; c < this.#keys.length; c++) {
       const { column, descending } = this.#keys[c]!;
@@ -65,8 +65,8 @@ export class KeyOrder {
     return 0;
   }
 
-  /** The rows whose first key does not come behind that of `last`, a batch of one row. */
-  notBehind(batch: Batch, last: Batch): readonly number[] {
+  /** Returns the rows whose first key does not sort after that of `last`, a batch of one row. */
+  notAfter(batch: Batch, last: Batch): readonly number[] {
     const { column, descending } = this.#keys[0]!;
     const compare = this.#comparators[0]!;
     const { values } = batch.columns[column]!;
@@ -77,7 +77,7 @@ export class KeyOrder {
     return rows;
   }
 
-  /** Characters that all texts of the first key begin with; what is not a text has none. */
+  /** Returns the common prefix of the first key's strings, or '' for other types. */
   sharedPrefix(batch: Batch): string {
     const { column, type } = this.#keys[0]!;
     return type.class === 'string' && type.collation.head !== undefined
@@ -85,7 +85,10 @@ export class KeyOrder {
       : '';
   }
 
-  /** Heads are comparable where `from` was the same: the length of a prefix that all texts share. */
+  /**
+   * Returns the head of each row, skipping a common string prefix of length `from`. Heads are comparable only for equal
+   * `from`.
+   */
   heads(batch: Batch, from: number): Float64Array {
     const { column, type, descending } = this.#keys[0]!;
     const heads = newFloat64s(batch.length);
@@ -116,9 +119,9 @@ export class KeyOrder {
     }
   }
 
-  /** Row numbers in their order; equal rows stay as they are. At most MAX_SORTED_ROWS. */
+  /** Returns the row numbers in sorted order. The sort is stable, and takes at most MAX_SORTED_ROWS rows. */
   sort(batch: Batch, heads: Float64Array): Uint32Array {
-    assert(heads.length <= MAX_SORTED_ROWS, 'a run has few enough rows');
+    assert(heads.length <= MAX_SORTED_ROWS, 'a sort run must not exceed MAX_SORTED_ROWS');
     const range = rangeOf(heads);
     const packed = packHeads(heads, range);
     if (packed.length < MIN_COUNTED_ROWS) packed.sort();
@@ -151,7 +154,7 @@ function isNumeric({ class: name }: FieldType): boolean {
   return name === 'int' || name === 'real' || name === 'enum' || name === 'set' || name === 'time';
 }
 
-/** The row's number is what remains; `%` would call a function of the C library. */
+/** Extracts the scaled head. The row number is obtained by subtraction, because `%` would call into the C library. */
 function levelOf(packed: number): number {
   return Math.floor(packed * (1 / MAX_SORTED_ROWS));
 }
@@ -159,11 +162,11 @@ function levelOf(packed: number): number {
 interface HeadRange {
   readonly min: number;
   readonly max: number;
-  /** Whole numbers, and few enough of them that a level is a head. */
+  /** Whether the heads are integers in a range small enough to be packed without loss. */
   readonly isWhole: boolean;
 }
 
-/** The finite heads. */
+/** Returns the range of the finite heads. */
 function rangeOf(heads: Float64Array): HeadRange {
   let min = Number.POSITIVE_INFINITY;
   let max = Number.NEGATIVE_INFINITY;
@@ -178,11 +181,14 @@ function rangeOf(heads: Float64Array): HeadRange {
   return min > max ? { min: 0, max: 0, isWhole: true } : { min, max, isWhole: areWhole && max - min < HEAD_LEVELS - 3 };
 }
 
-/** One double per row: the head, brought to 37 bits between the least and the greatest, then the row's number. */
+/**
+ * Packs each row into one double: its head, scaled to 37 bits between the minimum and the maximum, followed by its row
+ * number.
+ */
 function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float64Array {
   const range = max - min;
   const levels = HEAD_LEVELS - 3;
-  // Infinite where the heads are all equal or next to it: then rows are told apart one by one.
+  // This is infinite if all heads are equal or nearly so. The rows are then compared individually.
   const stretch = levels / range;
   const factor = isWhole ? 1 : Number.isFinite(stretch) ? stretch : 0;
   const packed = newFloat64s(heads.length);
@@ -196,7 +202,7 @@ function packHeads(heads: Float64Array, { min, max, isWhole }: HeadRange): Float
   return packed;
 }
 
-/* ------------------------------------------------------------------ heads of values; NULL comes before all */
+/* ------------------------------------------------------------------ heads by type; NULL sorts first */
 
 function fill(heads: Float64Array, values: readonly Datum[], headOf: (value: Datum) => number): void {
   for (let i = 0; i < heads.length; i++) {
@@ -205,7 +211,7 @@ function fill(heads: Float64Array, values: readonly Datum[], headOf: (value: Dat
   }
 }
 
-/** False where a head is not the whole value. */
+/** Returns false if some head does not represent its value exactly. */
 function fillNumbers(heads: Float64Array, values: readonly (number | bigint | null)[]): boolean {
   let isExact = true;
   for (let i = 0; i < heads.length; i++) {
@@ -250,7 +256,7 @@ function bytesHead(value: Uint8Array): number {
   return head;
 }
 
-/** Only plain ASCII counts: what follows such a prefix is compared as if it began there. */
+/** Only an ASCII prefix counts, because skipping it cannot change how the rest compares. */
 function prefixOf(values: readonly (string | null)[]): string {
   const first = values.find((value) => value !== null) ?? '';
   let length = 0;

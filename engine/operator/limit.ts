@@ -1,4 +1,7 @@
-/** LIMIT and OFFSET. Stops pulling as soon as it has enough, unless it is asked how many rows there are without it. */
+/**
+ * The operator for LIMIT and OFFSET. It stops reading its input as soon as it has enough rows, unless it must count
+ * them all for SQL_CALC_FOUND_ROWS.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
@@ -8,7 +11,10 @@ import { sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
 import { drain, pull } from './pull.ts';
 
-/** Who wants to know how many rows a limit found: all there are, or those up to its end. */
+/**
+ * Receives the row count for FOUND_ROWS(): all input rows with `countsAll`, and otherwise those up to the end of the
+ * limit.
+ */
 export interface FoundRows {
   readonly countsAll: boolean;
   note(rows: number): void;
@@ -23,7 +29,7 @@ export class Limit implements Operator {
   readonly #found: FoundRows | undefined;
   #skip = 0;
   #left = 0;
-  /** Rows behind the limit. */
+  /** The number of rows after the limit. */
   #beyond = 0;
 
   /** `count` may be Infinity. */

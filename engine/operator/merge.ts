@@ -7,7 +7,7 @@ import type { Batch } from '../vector/batch.ts';
 import { MAX_BATCH_ROWS, plainVector, sliceBatch } from '../vector/row-store.ts';
 import type { KeyOrder } from './key-order.ts';
 
-/** Sorted rows in memory. */
+/** A sorted run in memory. */
 export interface SortedRun {
   readonly rows: Batch;
   /** The prefix that all strings of the first sort key share. */

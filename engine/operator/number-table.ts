@@ -1,11 +1,14 @@
-/** Numbers to numbers: a hash table over typed arrays with open addresses, for keys by the million. Keys are never NaN. */
+/**
+ * An open-addressing hash table from numbers to numbers, stored in typed arrays so that it can hold millions of keys.
+ * Keys must not be NaN.
+ */
 
 import { newFloat64s, newInt32s } from '../vector/small-arrays.ts';
 
 const EMPTY = -1;
 const FIRST_CAPACITY = 64;
 
-/** Shared by tables without an entry: most statements need none. */
+/** Empty tables share these arrays, because most statements never add an entry. */
 const NO_KEYS = new Float64Array(0);
 const NO_VALUES = new Int32Array(0);
 
@@ -21,7 +24,7 @@ function hashOf(key: number): number {
 export class NumberTable {
   #keys: Float64Array = NO_KEYS;
   #values: Int32Array = NO_VALUES;
-  /** Bits of a hash that are no part of the place. */
+  /** The right shift that turns a hash into a slot index. */
   #shift = 32;
   #size = 0;
 
@@ -33,7 +36,7 @@ export class NumberTable {
     return this.#keys.length * 12;
   }
 
-  /** −1 for a key that is not there. */
+  /** Returns −1 if the key is absent. */
   get(key: number): number {
     if (this.#size === 0) return EMPTY;
     const keys = this.#keys;
@@ -44,7 +47,7 @@ export class NumberTable {
     return values[at]!;
   }
 
-  /** Puts `value`, not negative, under a key that is not there, and answers it. */
+  /** Inserts a key that must be absent, with a non-negative `value`, and returns the value. */
   add(key: number, value: number): number {
     if (2 * ++this.#size > this.#keys.length) this.#grow();
     this.#put(key, value);

@@ -1,12 +1,14 @@
 /**
- * The pull contract of operators.
+ * The interface of physical operators, in the vectorized pull (Volcano) model.
  *
- * - `open` is called once before the first `next`; `close` once at the end or after an error, and closes children.
- * - `next` answers a batch of at least one row, or null at the end; a Promise only where I/O or yielding makes it wait.
- * - The returned batch belongs to the caller. Its column order and types are `output`.
- * - An operator that works long without answering gives the event loop a turn (`yieldNow`) when its budget is spent,
- *   so that heartbeats survive long queries, and calls `checkInterrupted` once per batch it consumes.
- * - Memory that lives longer than one batch is charged to the statement's MemoryTracker.
+ * - `open` is called once before the first `next`. `close` is called once at the end or after an error, and closes the
+ *   children.
+ * - `next` returns a batch of at least one row, or null at the end. It returns a promise only if it must wait for I/O
+ *   or yield.
+ * - The caller owns the returned batch, whose columns have the types in `output`.
+ * - An operator that works for long without returning calls `yieldIfDue`, so that Raft heartbeats survive long queries.
+ *   It calls `checkInterrupted` once for each batch it consumes.
+ * - Memory that outlives one batch is charged to the statement's MemoryTracker.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';

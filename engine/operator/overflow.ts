@@ -1,7 +1,7 @@
 /**
- * What a hash table that is full leaves for later: rows whose keys it does not hold. They are set aside in parts, and an
- * operator of the same kind works through one part after the other. Since a table takes at least one batch of new keys before
- * it is full, each round gets on.
+ * Spilling for hash aggregation, DISTINCT and set operations. Once the hash table is full, rows with new keys are
+ * written to disk in hash partitions. A new operator of the same kind then processes each partition in turn. A table
+ * accepts at least one batch before it is full, so every round makes progress.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -16,7 +16,7 @@ import { Partitions } from './partitions.ts';
 import { Sequence } from './sequence.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-/** Rows of one input that are set aside. */
+/** The spilled rows of one input. */
 class Aside {
   readonly #context: EvaluationContext;
   readonly #keys: readonly CompiledExpression[];
@@ -35,7 +35,7 @@ class Aside {
     this.#parts = new Partitions(file, types, keyTypes, level);
   }
 
-  /** Takes the rows without a group. */
+  /** Spills the rows that have no group. */
   add(batch: Batch, groups: Int32Array): ValueOrPromise<void> {
     const rows: number[] = [];
     for (let i = 0; i < groups.length; i++) if (groups[i]! < 0) rows.push(i);
@@ -50,7 +50,7 @@ class Aside {
   }
 }
 
-/** What is worked through once all rows are there. */
+/** Returns the output of the spilled partitions after the input has ended. */
 class Remainder {
   protected readonly file: BatchSpillFile;
   #rest: Sequence | undefined;
@@ -76,7 +76,9 @@ class Remainder {
   }
 }
 
-/** Of one input. The context has space on disk; `keys` are over rows of `types`. */
+/**
+ * The spill state of an operator with one input. The context must have spill space, and `keys` read rows of `types`.
+ */
 export class Overflow extends Remainder {
   readonly #aside: Aside;
 
@@ -90,18 +92,21 @@ export class Overflow extends Remainder {
     this.#aside = new Aside(context, this.file, types, keys, level);
   }
 
-  /** Sets the rows without a group aside. */
+  /** Spills the rows that have no group. */
   add(batch: Batch, groups: Int32Array): ValueOrPromise<void> {
     return this.#aside.add(batch, groups);
   }
 
-  /** All rows are there: `make` answers the operator that works through a part. */
+  /** Called at the end of the input. `make` creates the operator that processes one partition. */
   finish(make: (part: BlockReader) => Operator): void {
     this.workThrough(this.#aside.finish().flatMap((part) => (part.isEmpty ? [] : [make(part)])));
   }
 }
 
-/** Of two inputs whose rows meet by their keys: a part of one belongs to the same part of the other. */
+/**
+ * The spill state of an operator with two inputs. Both are partitioned alike, so equal keys land in corresponding
+ * partitions.
+ */
 export class PairedOverflow extends Remainder {
   readonly left: Aside;
   readonly right: Aside;

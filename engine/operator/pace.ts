@@ -1,6 +1,7 @@
 /**
- * Expressions are evaluated without a pause, a batch at a time, and some functions take milliseconds for one row (`mayTakeLong`).
- * Whoever computes those takes rows in pieces: one at first, then as many as take a few milliseconds.
+ * Adaptive batch sizes for slow expressions. Evaluation cannot yield inside a batch, and some functions take
+ * milliseconds for each row (`mayTakeLong`). Their input is therefore split into small batches: one row at first, then
+ * as many as take a few milliseconds.
  */
 
 import { BatchSizer, chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -26,7 +27,7 @@ export class Pace {
     this.#context = context;
   }
 
-  /** Of the next piece, by the time since the last one began. */
+  /** Returns the size of the next batch, based on the time that the previous one took. */
   nextRows(): number {
     const nowMicros = this.#context.currentMicros();
     this.#batches.record((nowMicros - this.#sinceMicros) / 1000);
@@ -34,13 +35,13 @@ export class Pace {
     return this.#batches.size;
   }
 
-  /** Between two pieces. Throws when the statement shall end. */
+  /** Called between two batches, to yield if that is due. Throws if the statement was interrupted. */
   pause(): Promise<void> | undefined {
     this.#context.checkInterrupted();
     return this.#context.yieldIfDue?.();
   }
 
-  /** What `predicate.select` answers for the whole batch. */
+  /** Returns the same as `predicate.select`, but yields between small batches. */
   select(predicate: CompiledPredicate, batch: Batch): ValueOrPromise<Selection> {
     return this.#selectFrom(predicate, batch, 0, []);
   }
@@ -57,12 +58,12 @@ export class Pace {
   }
 }
 
-/** The rows of its input in such pieces, for the operator above it. Order is kept. */
+/** An operator that splits its input into such small batches for its parent, preserving the order. */
 export class Paced implements Operator {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #pace: Pace;
-  /** The batch that is answered in pieces, and how far. */
+  /** The batch that is being split, and the position in it. */
   #rest: Batch | null = null;
   #start = 0;
 

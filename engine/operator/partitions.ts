@@ -1,6 +1,6 @@
 /**
- * Rows that a hash table has no room for, set aside on disk by the hash of their keys: equal keys lie in the same part, and each
- * part is then worked through like the whole input was. Parts of parts are told apart by another hash.
+ * Hash partitioning of spilled rows. Rows with equal keys go to the same partition, so each partition can be processed
+ * like the whole input. Each level of recursion uses a different hash seed.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -15,7 +15,7 @@ import type { BatchSpillFile } from './spill-file.ts';
 
 export const PARTITIONS = 16;
 
-/** Rows of a part that are written together. */
+/** The number of rows that a partition buffers before it writes them. */
 const BUFFERED_ROWS = 512;
 
 export class Partitions {
@@ -26,7 +26,7 @@ export class Partitions {
   readonly #buffers: RowStore[];
   readonly #parts: SpillBlock[][];
 
-  /** `level`: 0 for the whole input, 1 for its parts … */
+  /** `level` is the recursion depth, which is 0 for the original input. */
   constructor(file: BatchSpillFile, types: readonly FieldType[], keyTypes: readonly FieldType[], level: number) {
     this.#file = file;
     this.#types = types;
@@ -36,7 +36,7 @@ export class Partitions {
     this.#parts = Array.from({ length: PARTITIONS }, () => []);
   }
 
-  /** `keys`: the values of the keys for each row. */
+  /** `keys` holds one vector of values for each key. */
   add(batch: Batch, keys: readonly (readonly Datum[])[]): ValueOrPromise<void> {
     const rows: number[][] = Array.from({ length: PARTITIONS }, () => []);
     for (let i = 0; i < batch.length; i++) rows[this.#partOf(keys, i)]!.push(i);
@@ -64,7 +64,7 @@ export class Partitions {
     this.#buffers[part] = new RowStore(this.#types);
   }
 
-  /** The rows of each part. None may be added any more. */
+  /** Returns a reader for each partition. No rows may be added afterwards. */
   finish(): readonly BlockReader[] {
     for (let part = 0; part < PARTITIONS; part++) if (this.#buffers[part]!.length > 0) this.#write(part);
     return this.#parts.map((blocks) => new BlockReader(this.#file, blocks, this.#types));

@@ -1,4 +1,4 @@
-/** One batch of the left side of a join against a table of the right one. */
+/** The probe phase of the hash join: matches one batch of the left side against the hash table of the right side. */
 
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Datum } from '../types/datum.ts';
@@ -9,7 +9,7 @@ import type { JoinOptions } from './hash-join.ts';
 import type { JoinTable } from './join-table.ts';
 import { Pace } from './pace.ts';
 
-/** Matches one left batch against the table, in portions of about MAX_BATCH_ROWS pairs. */
+/** Works in steps of about MAX_BATCH_ROWS candidate pairs. */
 export class Probe {
   readonly #batch: Batch;
   readonly #table: JoinTable;
@@ -17,13 +17,13 @@ export class Probe {
   readonly #context: EvaluationContext;
   readonly #output: readonly FieldType[];
   readonly #heads: Int32Array;
-  /** 1 for left rows that match. */
+  /** Holds 1 for each left row that has matched. */
   readonly matched: Uint8Array;
   readonly #wantsPairs: boolean;
   readonly #pace: Pace | undefined;
   #row = 0;
   #chain: number;
-  /** Left joins: the rows before this one are answered. */
+  /** For a left join, the rows before this one have been emitted. */
   #settled = 0;
   #finished = false;
 
@@ -47,7 +47,7 @@ export class Probe {
     this.#chain = this.#heads[0] ?? -1;
   }
 
-  /** Undefined where a portion has no match; null at the end. */
+  /** Returns the output of one step, undefined if the step found no match, or null at the end. */
   next(): Batch | null | undefined {
     if (this.#row < this.#batch.length) return this.#portion() ?? undefined;
     if (this.#finished) return null;
@@ -55,13 +55,13 @@ export class Probe {
     return this.#finish();
   }
 
-  /** Finds more matches without answering them; true at the end. */
+  /** Runs one step without returning its matches. Returns true at the end. */
   settle(): boolean {
     if (this.#row < this.#batch.length) this.#portion();
     return this.#row >= this.#batch.length;
   }
 
-  /** Collects candidate pairs, tests them, and answers the pairs that match (for pair-answering kinds). */
+  /** Collects and tests one step's candidate pairs. Returns the matching ones if the join kind outputs pairs. */
   #portion(): Batch | null {
     const lefts: number[] = [];
     const rights: number[] = [];
@@ -81,7 +81,7 @@ export class Probe {
     return lefts.length === 0 ? null : this.#test(lefts, rights);
   }
 
-  /** The pairs that match, and between them the rows that match nothing. */
+  /** Returns the matching pairs, interleaved in order with the unmatched left rows. */
   #leftRows(lefts: readonly number[], rights: readonly number[]): Batch | null {
     const { residual } = this.#options;
     const selection = lefts.length === 0 ? undefined : residual?.select(this.#pairs(lefts, rights), this.#context);
@@ -133,7 +133,7 @@ export class Probe {
     return { length: lefts.length, columns: [...columns, ...right] };
   }
 
-  /** What remains to be said about the left rows once all pairs were seen. */
+  /** Returns the output of semi, anti and mark joins, which is known only after all pairs have been tested. */
   #finish(): Batch | null {
     switch (this.#options.kind) {
       case 'inner':
@@ -168,7 +168,10 @@ export class Probe {
     return { length: this.#batch.length, columns: [...this.#batch.columns, mark] };
   }
 
-  /** For unmatched left rows: does some right row compare as unknown (a NULL on either side, nothing unequal)? */
+  /**
+   * Returns a test of whether an unmatched left row compares as unknown with some right row: a NULL on either side, and
+   * no part unequal.
+   */
   unknowns(): (row: number) => boolean {
     const { residual } = this.#options;
     return this.#table.unknownTest(this.#batch, (left, right) =>

@@ -1,4 +1,7 @@
-/** Computes a list of expressions over each row. Order is kept. Where values may be long, a batch is answered in pieces. */
+/**
+ * The Projection operator, which computes a list of expressions for each row and preserves the order. If values may be
+ * long, each input batch is split into smaller ones.
+ */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
@@ -12,9 +15,9 @@ import type { Operator } from './operator.ts';
 
 type Project = (batch: Batch, expressions: readonly CompiledExpression[], context: EvaluationContext) => Batch;
 
-/** What a piece with long values should hold. */
+/** The target size of an output batch with long values. */
 const PIECE_BYTES = 1024 * 1024;
-/** Rows of the first piece, when nobody knows yet how long the values are. */
+/** The size of the first batch, before the length of the values is known. */
 const FIRST_PIECE_ROWS = 1;
 
 export class Projection implements Operator {
@@ -24,7 +27,7 @@ export class Projection implements Operator {
   readonly #context: EvaluationContext;
   readonly #project: Project;
   readonly #mayBeLong: boolean;
-  /** The batch that is answered in pieces, and how far. */
+  /** The batch that is being split, and the position in it. */
   #rest: Batch | null = null;
   #start = 0;
   #pieceRows = FIRST_PIECE_ROWS;

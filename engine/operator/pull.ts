@@ -1,6 +1,6 @@
 /**
- * Loops over an input that answers now or later. They stay synchronous as long as the input does, and wait where the
- * statement has held the event loop too long.
+ * Loops that pull batches from an operator. They stay synchronous for as long as the input does, and yield when the
+ * statement has used up its time slice.
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -8,7 +8,7 @@ import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
 
-/** Feeds every batch of `input` to `consume`, which may ask for time. */
+/** Passes every batch of `input` to `consume`, which may return a promise. */
 export function drain(
   input: Operator,
   context: EvaluationContext,
@@ -43,8 +43,8 @@ async function drainLater(
 }
 
 /**
- * Pulls from `input` until `process` answers a batch or null; undefined asks for more. `process` sees null once at the end
- * of the input, and again if it answers a batch for it and is pulled on.
+ * Pulls from `input` until `process` returns a batch or null; undefined requests another batch. `process` receives null
+ * at the end of the input, and again on any later pull.
  */
 export function pull(
   input: Operator,
@@ -80,7 +80,7 @@ async function pullLater(
   }
 }
 
-/** Does something with each item, one after the other. */
+/** Runs `action` for each item in sequence. It stays synchronous until an action returns a promise. */
 export function inTurn<T>(items: readonly T[], action: (item: T) => ValueOrPromise<void>): ValueOrPromise<void> {
   for (let i = 0; i < items.length; i++) {
     const done = action(items[i]!);

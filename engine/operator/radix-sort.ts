@@ -1,11 +1,11 @@
-/** Sorting by counting, digit by digit from the last: for thousands of numbers several times as fast as comparing them. */
+/**
+ * LSD radix sort for integers stored as doubles. For thousands of numbers it is several times faster than a comparison
+ * sort.
+ */
 
 const DIGITS = 1 << 11;
 
-/**
- * Sorts safe integers from 0 on by `number / unit`, rounded down; those that are equal in it stay in their order. `unit` is a
- * power of two.
- */
+/** Stably sorts non-negative safe integers by `floor(number / unit)`. `unit` must be a power of two. */
 export function radixSort(numbers: Float64Array, unit: number): void {
   let from = numbers;
   let to: Float64Array = new Float64Array(numbers.length);
@@ -23,7 +23,7 @@ function greatestOf(numbers: Float64Array): number {
   return greatest;
 }
 
-/** Where the numbers with each digit begin. */
+/** Returns the start offset of each digit's bucket. */
 function startsOf(numbers: Float64Array, factor: number): Uint32Array {
   const starts = new Uint32Array(DIGITS + 1);
   for (let i = 0; i < numbers.length; i++) starts[((numbers[i]! * factor) & (DIGITS - 1)) + 1]!++;

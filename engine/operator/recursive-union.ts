@@ -1,6 +1,7 @@
 /**
- * WITH RECURSIVE: the seed's rows, then the step over the rows of the previous round, until a round adds nothing. With
- * `distinct` (UNION) a row counts only once. Deeper than `maxDepth` rounds (cte_max_recursion_depth) is error 3636.
+ * The operator for WITH RECURSIVE. It returns the seed's rows, then repeatedly runs the step on the rows of the
+ * previous iteration until one adds nothing. With `distinct` (UNION), duplicates are removed. More than `maxDepth`
+ * iterations (cte_max_recursion_depth) raise error 3636.
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
@@ -15,7 +16,7 @@ import { HeldRows } from './held-rows.ts';
 import type { Operator } from './operator.ts';
 
 export interface RecursiveUnionOptions {
-  /** The step's plan for one round, reading the previous round's rows from `working`. */
+  /** Creates the plan for one iteration, which reads the previous iteration's rows from `working`. */
   readonly step: (working: () => Operator) => Operator;
   readonly distinct: boolean;
   readonly maxDepth: number;
@@ -28,7 +29,7 @@ export class RecursiveUnion implements Operator {
   readonly #context: EvaluationContext;
   #seen: Grouping;
   #current: Operator;
-  /** The rows of this round and of the one before. */
+  /** The rows of this iteration and of the previous one. */
   #collected: HeldRows;
   #working: HeldRows | undefined;
   #depth = 0;

@@ -1,6 +1,6 @@
 /**
- * What a TopN knows and the source of its rows can use: behind which row of the order nothing counts any more. By its first key
- * alone, so that a source reads the other columns of few rows only.
+ * A dynamic filter that TopN pushes down to its scan: rows that sort after the last row kept cannot be in the result.
+ * It tests only the first sort key, so that the scan decodes the other columns for few rows.
  */
 
 import type { Batch } from '../vector/batch.ts';
@@ -9,14 +9,17 @@ import type { KeyOrder } from './key-order.ts';
 export class RowBound {
   #last: { readonly order: KeyOrder; readonly row: Batch } | undefined;
 
-  /** `row` is the last of those that are kept, as a batch of one row. */
+  /** `row` is the last row that TopN keeps, as a batch of one row. */
   moveTo(order: KeyOrder, row: Batch): void {
     this.#last = { order, row };
   }
 
-  /** The rows that may still count, of a batch with the column of the first key; undefined: all of them. */
+  /**
+   * Returns the rows that may still be in the result, or undefined for all of them. The batch needs only the first
+   * key's column.
+   */
   passing(batch: Batch): readonly number[] | undefined {
     if (this.#last === undefined) return undefined;
-    return this.#last.order.notBehind(batch, this.#last.row);
+    return this.#last.order.notAfter(batch, this.#last.row);
   }
 }

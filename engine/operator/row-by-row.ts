@@ -1,6 +1,6 @@
 /**
- * Hands on one row at a time, so that everything above is done for a row before the next one is looked at: a condition that
- * sets a user variable and a select list that reads it.
+ * An operator that returns one row at a time, so that its parents finish each row before the next one is read. This is
+ * needed when a condition sets a user variable that the select list reads.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Window functions that are known as the sorted rows go by: ROW_NUMBER, RANK, DENSE_RANK, and aggregates from the beginning of the
- * partition to the current row or its last peer. Only rows whose peers may still come are held, on disk when they are many.
+ * Streaming evaluation of window functions that need no lookahead: ROW_NUMBER, RANK, DENSE_RANK, and aggregates from
+ * the start of the partition to the current row or its last peer. Only rows whose peers may still follow are buffered,
+ * on disk if there are many.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -20,7 +21,7 @@ import type { CompiledWindowFunction } from './window-partition.ts';
 
 const RANKINGS: ReadonlySet<string> = new Set(['row_number', 'rank', 'dense_rank']);
 
-/** Whether all functions of a window are of this kind. */
+/** Returns whether all functions of the window can be streamed. */
 export function isRunning({ frame, functions }: WindowOptions): boolean {
   const isToRow = frame?.unit === 'rows' && frame.end.kind === 'current-row';
   const isFromStart = frame === undefined || (isToRow && frame.start.kind === 'unbounded-preceding');
@@ -35,10 +36,10 @@ export class RunningWindow implements Operator {
   readonly #partition: Neighbours;
   readonly #peers: Neighbours;
   #answers: AsyncGenerator<Batch, undefined> | undefined;
-  /** The rows that wait for their last peer, without those of the batch at hand. */
+  /** The rows from earlier batches that are waiting for their last peer. */
   #waiting: HeldRows;
   #accumulators: readonly (Accumulator | undefined)[] = [];
-  /** Rows of the partition before the first that waits. */
+  /** The number of rows in the partition before the first waiting row. */
   #beforeWaiting = 0;
   #rowNumber = 0;
   #rank = 0;
@@ -129,7 +130,7 @@ export class RunningWindow implements Operator {
     }
   }
 
-  /** What the functions answer for the rows that are complete; row numbers count up to the last of them. */
+  /** Returns the value of each function for the rows seen so far. The row number is that of the last one. */
   #values(): Datum[] {
     return this.#options.functions.map(({ name }, f) => {
       const accumulator = this.#accumulators[f];
@@ -138,7 +139,7 @@ export class RunningWindow implements Operator {
     });
   }
 
-  /** Rows `start` … `end` − 1 are the last that were counted. */
+  /** Fills in the results of rows `start` to `end` − 1, which are the most recent ones. */
   #fill(columns: readonly Datum[][], values: readonly Datum[], start: number, end: number): void {
     for (let f = 0; f < columns.length; f++) {
       const column = columns[f]!;
@@ -147,7 +148,7 @@ export class RunningWindow implements Operator {
     }
   }
 
-  /** The rows of the batches before, now that their last peer is there. */
+  /** Emits the waiting rows, now that their last peer has arrived. */
   async *#release(values: readonly Datum[]): AsyncGenerator<Batch, undefined> {
     const waiting = this.#waiting;
     this.#waiting = new HeldRows(this.#input.output, this.#context);
@@ -172,13 +173,13 @@ export class RunningWindow implements Operator {
   }
 }
 
-/** The batch with the first values of the columns behind its own. */
+/** Appends the result columns to the batch, cut to its length. */
 function withColumns(batch: Batch, { functions }: WindowOptions, columns: readonly Datum[][]): Batch {
   const added = columns.map((values, f) => plainVector(functions[f]!.type, values.slice(0, batch.length)));
   return { length: batch.length, columns: [...batch.columns, ...added] };
 }
 
-/** The arguments of an aggregate as columns of their own. */
+/** Evaluates the arguments of an aggregate into a batch. */
 export function argumentsOf(each: CompiledWindowFunction, batch: Batch, context: EvaluationContext): Batch {
   return {
     length: batch.length,
@@ -186,7 +187,7 @@ export function argumentsOf(each: CompiledWindowFunction, batch: Batch, context:
   };
 }
 
-/** Tells where some keys of sorted rows change, from batch to batch. */
+/** Detects where the keys of sorted rows change, across batch boundaries. */
 export class Neighbours {
   readonly #keys: readonly CompiledExpression[];
   readonly #comparators: readonly Comparator[];
@@ -199,7 +200,7 @@ export class Neighbours {
     this.#context = context;
   }
 
-  /** 1 for rows whose keys are not those of the row before; the first row of all is one. */
+  /** Returns 1 for each row whose keys differ from those of the previous row, and for the very first row. */
   changes(batch: Batch): Uint8Array {
     const changes = new Uint8Array(batch.length);
     if (this.#last === undefined) changes[0] = 1;

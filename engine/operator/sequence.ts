@@ -1,4 +1,4 @@
-/** Operators that run one after the other, each opened when its turn comes and closed when it is over. */
+/** Runs operators in sequence. Each is opened when it is reached and closed when it is exhausted. */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { Batch } from '../vector/batch.ts';

@@ -1,6 +1,7 @@
 /**
- * INTERSECT and EXCEPT, with ALL or DISTINCT. The right input is counted by row; left rows then use the counts up. Column
- * types of both inputs are equal. Rows that memory has no room for are set aside on both sides, and worked through afterwards.
+ * The operator for INTERSECT and EXCEPT, with ALL or DISTINCT. It counts the occurrences of each right row in a hash
+ * table, and the left rows then consume those counts. Both inputs have the same column types. Rows that do not fit into
+ * memory are spilled on both sides and processed afterwards.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -29,9 +30,9 @@ export class SetOperation implements Operator {
   readonly #columns: readonly CompiledExpression[];
   readonly #level: number;
   #grouping: Grouping;
-  /** Rows of the right input per group. */
+  /** The number of right rows in each group. */
   #counts: number[] = [];
-  /** DISTINCT: groups already answered. */
+  /** For DISTINCT, the groups that have already been returned. */
   #answered = new Set<number>();
   #overflow: PairedOverflow | undefined;
   #built = false;
@@ -60,7 +61,7 @@ export class SetOperation implements Operator {
     const counted = drain(this.#right, this.#context, (batch) => {
       const groups = this.#grouping.assign(batch, this.#context);
       for (const group of groups) if (group >= 0) this.#counts[group] = (this.#counts[group] ?? 0) + 1;
-      return this.#setAside(batch, groups, 'right');
+      return this.#spillOrCharge(batch, groups, 'right');
     });
     return chain(counted, () => {
       this.#built = true;
@@ -68,8 +69,11 @@ export class SetOperation implements Operator {
     });
   }
 
-  /** Rows without a group go to disk; without any, the groups that were added are charged. */
-  #setAside(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
+  /**
+   * Once spilling has begun, spills the rows without a group. Until then, charges the memory of new groups and starts
+   * spilling if it is short.
+   */
+  #spillOrCharge(batch: Batch, groups: Int32Array, side: 'left' | 'right'): ValueOrPromise<void> {
     if (this.#overflow !== undefined) return this.#overflow[side].add(batch, groups);
     const { bytes } = this.#grouping;
     this.#context.memory.consume(bytes - this.#charged);
@@ -87,7 +91,7 @@ export class SetOperation implements Operator {
       const groups = this.#grouping.assign(batch, this.#context);
       for (let i = 0; i < groups.length; i++) if (groups[i]! >= 0 && this.#admits(groups[i]!)) rows.push(i);
       const found = rows.length === 0 ? undefined : gatherBatch(batch, rows);
-      return chain(this.#setAside(batch, groups, 'left'), () => found);
+      return chain(this.#spillOrCharge(batch, groups, 'left'), () => found);
     });
   }
 

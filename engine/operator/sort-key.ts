@@ -1,4 +1,7 @@
-/** Order of rows by a list of keys. Character keys are turned into sort keys once, so that sorting compares plain values. */
+/**
+ * Row comparators for a list of sort keys. Strings are converted to collation sort keys once, so that sorting compares
+ * plain values.
+ */
 
 import { type Comparator, compareNumbers, sortComparatorOf } from '../expression/compare.ts';
 import type { CompiledExpression } from '../expression/compile.ts';
@@ -23,12 +26,12 @@ function needsSortKey(type: FieldType): boolean {
   return type.class === 'string';
 }
 
-/** The comparator of prepared key values. */
+/** Returns the comparator for key values that `sortKeys` has prepared. */
 export function keyComparator(type: FieldType): Comparator {
   return needsSortKey(type) ? comparePlain : sortComparatorOf(type);
 }
 
-/** Key values of all rows of the batch, prepared for `keyComparator`. */
+/** Returns the key of each row, prepared for `keyComparator`. */
 export function sortKeys(item: SortItem, batch: Batch, context: EvaluationContext): Datum[] {
   const { values } = item.expression.evaluate(batch, context);
   const { type } = item.expression;
@@ -42,7 +45,7 @@ export function sortKeys(item: SortItem, batch: Batch, context: EvaluationContex
   return keys;
 }
 
-/** Stable when used with Array.prototype.sort: equal rows answer 0. NULL sorts before every value. */
+/** Returns a comparator that gives 0 for equal rows, so that Array.prototype.sort is stable. NULL sorts first. */
 export function rowOrder(items: readonly SortItem[], keys: readonly (readonly Datum[])[]): RowOrder {
   const orders = items.map((item, c) => columnOrder(keyComparator(item.expression.type), item.descending, keys[c]!));
   if (orders.length === 1) return orders[0]!;
@@ -75,7 +78,7 @@ function columnOrder(compare: Comparator, descending: boolean, keys: readonly Da
 
 const HEAD_BYTES = 6;
 
-/** The first bytes of a sort key as a number; NULL comes before all. Keys with equal heads are compared in full. */
+/** Returns the first bytes of a sort key as a number, with NULL first. Keys with equal heads are compared in full. */
 function headOf(key: Datum): number {
   if (key === null) return -1;
   const text = key as string;

@@ -1,4 +1,4 @@
-/** Full sort, stable. Goes on on disk when memory gets short (`sorted-rows.ts`). */
+/** The Sort operator, a stable sort that spills to disk when memory is short (`sorted-rows.ts`). */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';

@@ -1,7 +1,8 @@
 /**
- * Takes rows in any order and answers them sorted, equal ones as they came: an external merge sort. Runs of up to
- * MAX_SORTED_ROWS rows are sorted as they fill up, so that no step takes long; when memory gets short the runs that are there
- * go to disk as one. Keys that are computed are kept beside the rows, since some are never the same twice (RAND()).
+ * A stable external merge sort for batches of rows. Runs of up to MAX_SORTED_ROWS rows are sorted as they fill, so that
+ * no single step blocks for long. When memory is short, the runs in memory are merged into one run on disk.
+ *
+ * Computed keys are stored with the rows, because some, such as RAND(), would differ if they were evaluated again.
  */
 
 import { type BatchSource, chain, ExternalSort, type ValueOrPromise } from '../../base/index.ts';
@@ -16,16 +17,16 @@ import { gatherColumns, mergeRuns, rowOrder, type SortedRun } from './merge.ts';
 import type { SortItem } from './sort-key.ts';
 import { BatchSpillFile } from './spill-file.ts';
 
-/** Of a run whose rows may have to be compared one by one: some milliseconds. */
+/** The size of a run whose rows may need full comparisons, which takes a few milliseconds to sort. */
 const MAX_COMPARED_ROWS = 16_384;
 
-/** Batches of long values are taken in pieces of this size. */
+/** Batches of long values are split into parts of at most this size. */
 const MAX_ADDED_BYTES = 4 * 1024 * 1024;
 
-/** Heap bytes of a row's place in the order. */
+/** The estimated heap overhead of sorting one row. */
 const ORDER_BYTES = 20;
 
-/** Rows with their computed keys behind them. */
+/** Appends the computed sort keys to rows as additional columns. */
 export class KeyedRows {
   readonly types: readonly FieldType[];
   readonly order: KeyOrder;
@@ -68,7 +69,7 @@ export class SortedRows {
     this.#store = new RowStore(keyed.types);
   }
 
-  /** Rows with their keys, of `KeyedRows.with`. */
+  /** Adds rows that `KeyedRows.with` has extended with their keys. */
   add(batch: Batch): ValueOrPromise<void> {
     const bytes = batchBytes(batch) + batch.length * ORDER_BYTES;
     if (bytes > MAX_ADDED_BYTES && batch.length > 1) {

@@ -1,6 +1,6 @@
 /**
- * Rows computed once and read many times: a CTE referenced more than once, the inner side of a repeated plan. The first
- * reader that is opened fills the spool; the spool is closed by its owner, not by its readers.
+ * Materializes rows once for several readers, as for a CTE that is referenced more than once or the inner side of a
+ * repeated plan. The first reader that is opened fills the spool. Its owner closes it, not the readers.
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
@@ -24,7 +24,7 @@ export class Spool {
     this.#rows = new HeldRows(input.output, context);
   }
 
-  /** A fresh reader from the first row on. */
+  /** Returns a new reader that starts at the first row. */
   reader(): Operator {
     return new Deferred(this.output, () => chain(this.#fill(), () => this.#rows.reader()));
   }

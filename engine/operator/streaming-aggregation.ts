@@ -1,6 +1,6 @@
 /**
- * GROUP BY over input that arrives in group order (equal keys are neighbours). Answers groups in input order as they close,
- * those of a batch together. Output as of HashAggregation.
+ * Streaming aggregation, for GROUP BY over input in which equal keys are adjacent. Groups are returned in input order
+ * as they complete. The output columns are the same as those of HashAggregation.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -17,7 +17,7 @@ import { finishGroups, firstGroup } from './hash-aggregation.ts';
 import type { Operator } from './operator.ts';
 import { pull } from './pull.ts';
 
-/** Groups after which new accumulators begin, for the old ones keep what they know of all of theirs. */
+/** The accumulators are replaced after this many groups, because they keep the state of every group they have seen. */
 const MANY_GROUPS = 4096;
 
 export class StreamingAggregation implements Operator {
@@ -28,7 +28,7 @@ export class StreamingAggregation implements Operator {
   readonly #context: EvaluationContext;
   readonly #comparators: readonly Comparator[];
   #accumulators: readonly Accumulator[] = [];
-  /** Groups that the accumulators know, of which the last one is open. */
+  /** The number of groups in the accumulators. The last one is still open. */
   #count = 0;
   #openKeys: readonly Datum[] = [];
   #ended = false;
@@ -49,7 +49,7 @@ export class StreamingAggregation implements Operator {
 
   open(): ValueOrPromise<void> {
     this.#ended = false;
-    this.#beginAnew();
+    this.#resetAccumulators();
     if (this.#groupBy.length === 0) this.#count = 1;
     for (const accumulator of this.#accumulators) accumulator.reserve(1);
     return this.#input.open();
@@ -60,7 +60,7 @@ export class StreamingAggregation implements Operator {
     return pull(this.#input, this.#context, (batch) => (batch === null ? this.#last() : this.#consume(batch)));
   }
 
-  #beginAnew(): void {
+  #resetAccumulators(): void {
     this.#release();
     this.#accumulators = this.#aggregates.map((aggregate) => aggregate.accumulator());
     this.#count = 0;
@@ -92,7 +92,9 @@ export class StreamingAggregation implements Operator {
     });
   }
 
-  /** Adds the rows of the open group; where it ends, new accumulators begin, and the rows behind it are left. */
+  /**
+   * Adds the rows that belong to the open group. If it ends, replaces the accumulators and returns the remaining rows.
+   */
   #finishOpen(batch: Batch, closed: RowStore): ValueOrPromise<Batch> {
     const columns = this.#keysOf(batch);
     let end = 0;
@@ -104,14 +106,14 @@ export class StreamingAggregation implements Operator {
     }
     if (end === batch.length) return sliceBatch(batch, end, end);
     return chain(this.#closeOpen(closed), () => {
-      this.#beginAnew();
+      this.#resetAccumulators();
       return sliceBatch(batch, end, batch.length);
     });
   }
 
   #add(batch: Batch, closed: RowStore): void {
     const columns = this.#keysOf(batch);
-    /** Of the group that was open and those that follow. */
+    /** The keys of the group that was open and of the following ones. */
     const keys: (readonly Datum[])[] = this.#count === 0 ? [] : [this.#openKeys];
     const groups = columns.length === 0 ? firstGroup(batch.length) : this.#numberGroups(columns, batch.length, keys);
     for (const accumulator of this.#accumulators) {
@@ -126,7 +128,7 @@ export class StreamingAggregation implements Operator {
     return this.#groupBy.map((expression) => expression.evaluate(batch, this.#context).values);
   }
 
-  /** The group of each row; notes the keys of new ones. */
+  /** Returns the group of each row, and appends the keys of new groups to `keys`. */
   #numberGroups(columns: readonly (readonly Datum[])[], length: number, keys: (readonly Datum[])[]): Int32Array {
     const groups = new Int32Array(length);
     let open = keys[0];
@@ -150,7 +152,7 @@ export class StreamingAggregation implements Operator {
     return true;
   }
 
-  /** Answers the groups with these keys, behind which `open` others follow. */
+  /** Emits the groups with these keys, which are followed by `open` unfinished groups. */
   #close(keys: readonly (readonly Datum[])[], closed: RowStore, open = 0): void {
     const first = this.#count - open - keys.length;
     const columns = this.#groupBy.map((_, c) => keys.map((key) => key[c]!));

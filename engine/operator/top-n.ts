@@ -1,6 +1,7 @@
 /**
- * ORDER BY … LIMIT: keeps only the best `count + offset` rows, cutting back whenever the buffer has doubled. Once as many are
- * there, a row that comes after the last of them is passed over. Stable. A limit that memory cannot hold becomes a full sort.
+ * The TopN operator for ORDER BY … LIMIT. It keeps only the first `count + offset` rows, sorting and truncating its
+ * buffer whenever that has doubled. Rows that sort after the last one kept are skipped. The result is stable. A limit
+ * too large for memory falls back to a full sort.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -16,9 +17,9 @@ import type { RowBound } from './row-bound.ts';
 import type { SortItem } from './sort-key.ts';
 import { KeyedRows, SortedRows } from './sorted-rows.ts';
 
-/** Beyond it rows are sorted in runs. */
+/** A larger limit uses a full sort. */
 const MAX_KEPT_ROWS = MAX_SORTED_ROWS / 4;
-/** The sooner there is a bound, the fewer rows are read in full. */
+/** The minimum buffer size. It is small because an early bound lets the scan skip more rows. */
 const MIN_CUT_ROWS = 128;
 
 export class TopN implements Operator {
@@ -30,10 +31,10 @@ export class TopN implements Operator {
   readonly #offset: number;
   readonly #found: FoundRows | undefined;
   readonly #bound: RowBound | undefined;
-  /** Rows of the input. */
+  /** The number of input rows. */
   #seen = 0;
   #best: BestRows | undefined;
-  /** Takes over where too many rows have to be kept. */
+  /** The full sort, which takes over if too many rows must be kept. */
   #all: SortedRows | undefined;
   #position: number | undefined;
 
@@ -115,7 +116,7 @@ export class TopN implements Operator {
   }
 }
 
-/** The first rows of an order, in memory. */
+/** The first rows in sort order, held in memory. */
 class BestRows {
   readonly #keyed: KeyedRows;
   readonly #keep: number;
@@ -123,12 +124,12 @@ class BestRows {
   readonly #context: EvaluationContext;
   readonly #shared: RowBound | undefined;
   #store: RowStore;
-  /** The last row that is kept at the moment, as a batch of one row. */
+  /** The last row currently kept, as a batch of one row. */
   #bound: { readonly row: Batch; readonly head: number } | undefined;
   #isSorted = true;
   #charged = 0;
 
-  /** `shared` hears of the bound. */
+  /** `shared` receives every new bound. */
   constructor(keyed: KeyedRows, keep: number, context: EvaluationContext, shared: RowBound | undefined) {
     this.#shared = shared;
     this.#keyed = keyed;
@@ -138,7 +139,7 @@ class BestRows {
     this.#store = new RowStore(keyed.types);
   }
 
-  /** False when the rows were not taken, because memory is short. */
+  /** Returns false, without adding the rows, if memory is short. */
   add(batch: Batch): boolean {
     const rows = this.#bound === undefined ? batch : this.#candidates(batch, this.#bound);
     if (rows.length === 0) return true;
@@ -155,7 +156,7 @@ class BestRows {
     return true;
   }
 
-  /** Rows that come before the bound; of equal ones the earlier row is the better. */
+  /** Returns the rows that sort before the bound. On a tie, the earlier row wins. */
   #candidates(batch: Batch, { row, head }: { readonly row: Batch; readonly head: number }): Batch {
     const { order } = this.#keyed;
     const heads = order.heads(batch, 0);
@@ -168,7 +169,7 @@ class BestRows {
     return rows.length === batch.length ? batch : gatherBatch(batch, rows);
   }
 
-  /** Sorts what is there and forgets all but the best. */
+  /** Sorts the buffer and drops all but the first rows. */
   #cut(): void {
     if (this.#isSorted) return;
     const rows = this.#store.view();
@@ -185,7 +186,7 @@ class BestRows {
     this.#shared?.moveTo(order, last);
   }
 
-  /** Rows of the sorted whole, the first columns of them; undefined past the end. */
+  /** Returns a range of the sorted rows with their first `columns` columns, or undefined past the end. */
   slice(start: number, end: number, columns: number): Batch | undefined {
     this.#cut();
     if (start >= this.#store.length) return undefined;
@@ -193,7 +194,7 @@ class BestRows {
     return { length: rows.length, columns: rows.columns.slice(0, columns) };
   }
 
-  /** Hands over all rows that are there. */
+  /** Removes and returns all buffered rows. */
   take(): Batch {
     const rows = this.#store.view();
     this.#store = new RowStore(this.#keyed.types);

@@ -1,4 +1,4 @@
-/** The rows of several inputs with equal column types, one input after the other. */
+/** The UNION ALL operator, which concatenates several inputs with equal column types. */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../types/field-type.ts';

@@ -1,4 +1,7 @@
-/** A fixed list of rows: VALUES, SELECT without FROM (one row of no columns), an empty relation. */
+/**
+ * An operator that returns a fixed list of rows: for VALUES, for SELECT without FROM (one row without columns), and for
+ * an empty relation.
+ */
 
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';

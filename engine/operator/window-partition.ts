@@ -1,4 +1,7 @@
-/** One partition of a window: peers, frames, and the value of each function for each row. */
+/**
+ * Computes window functions over one buffered partition: peer groups, frames, and the value of each function for each
+ * row.
+ */
 
 import { chain, partitionPoint, type ValueOrPromise } from '../../base/index.ts';
 import { sqlErrors } from '../errors/sql-errors.ts';
@@ -19,7 +22,7 @@ export interface CompiledWindowFunction {
   readonly name: string;
   readonly type: FieldType;
   readonly args: readonly CompiledExpression[];
-  /** Over a batch of the argument columns alone. */
+  /** The aggregate, compiled to read a batch of only the argument columns. */
   readonly aggregate: CompiledAggregate | undefined;
 }
 
@@ -38,7 +41,7 @@ export function compileWindowFunction(descriptor: WindowDescriptor): CompiledWin
 
 export class Partition {
   readonly rows: Batch;
-  /** First row of each row's peer group, and the first row after it. */
+  /** For each row, the first row of its peer group and the first row after that group. */
   readonly peerStart: readonly number[];
   readonly peerEnd: readonly number[];
   readonly #orderBy: readonly SortItem[];
@@ -74,7 +77,7 @@ export class Partition {
     return this.#frame?.end.kind === 'unbounded-following';
   }
 
-  /** The frame of a row: first row and the row after the last; empty when equal. */
+  /** Returns the frame of a row as a half-open range, which may be empty. */
   frameOf(row: number): readonly [number, number] {
     const frame = this.#frame;
     if (frame === undefined) return [0, this.#orderBy.length === 0 ? this.length : this.peerEnd[row]!];
@@ -102,7 +105,9 @@ export class Partition {
     }
   }
 
-  /** Rows of equal order key with the target belong to the frame; a NULL key frames its peers only. */
+  /**
+   * Rows whose order key equals the target are inside the frame. A row with a NULL key has only its peers as its frame.
+   */
   #rangeBoundary(target: CompiledExpression, row: number, isEnd: boolean): number {
     const item = this.#orderBy[0]!;
     this.#orderValues ??= item.expression.evaluate(this.rows, this.#context).values;
@@ -118,14 +123,17 @@ export class Partition {
   }
 }
 
-/** Order keys and targets may differ in class (int key, decimal offset): numbers then compare as doubles. */
+/**
+ * The order key and the target may differ in class, such as an integer key with a decimal offset. They are then
+ * compared as doubles.
+ */
 function mixedComparator(left: FieldType, right: FieldType): (left: Datum, right: Datum) => number {
   if (left.class === right.class) return comparatorOf(left);
   const toNumber = (value: Datum) => Number(String(value));
   return (x, y) => toNumber(x) - toNumber(y);
 }
 
-/** The function's value for every row of the partition. */
+/** Returns the function's value for every row of the partition. */
 export function computeWindow(
   each: CompiledWindowFunction,
   partition: Partition,
@@ -158,10 +166,10 @@ function fill(length: number, valueAt: (row: number) => Datum): Datum[] {
   return Array.from({ length }, (_, row) => valueAt(row));
 }
 
-/** Each may have a frame of a million rows to go through. */
-const ROWS_PER_LOOK = 8;
+/** The number of rows between checks for yielding. It is small because each row's frame may have a million rows. */
+const ROWS_PER_CHECK = 8;
 
-/** The same where a row may take long: others get their turn, and the statement can be ended. */
+/** Like `fill` for slow rows: it yields periodically, and the statement can be interrupted. */
 function fillInSlices(
   length: number,
   context: EvaluationContext,
@@ -170,7 +178,7 @@ function fillInSlices(
   const values: Datum[] = [];
   const goOn = (): Promise<void> | undefined => {
     while (values.length < length) {
-      if (values.push(valueAt(values.length)) % ROWS_PER_LOOK !== 0) continue;
+      if (values.push(valueAt(values.length)) % ROWS_PER_CHECK !== 0) continue;
       context.checkInterrupted();
       const pause = context.yieldIfDue?.();
       if (pause !== undefined) return pause;
@@ -227,7 +235,7 @@ function frameValues(each: CompiledWindowFunction, partition: Partition, context
   });
 }
 
-/** Of exact numbers they answer the same in whichever order the rows come. */
+/** For exact types, these aggregates do not depend on the order of the rows. */
 const UNORDERED: ReadonlySet<string> = new Set(['count', 'sum', 'avg', 'min', 'max', 'bit_and', 'bit_or', 'bit_xor']);
 const EXACT: ReadonlySet<string> = new Set(['int', 'decimal', 'datetime', 'time']);
 
@@ -235,7 +243,10 @@ function isUnordered({ name, args }: CompiledWindowFunction): boolean {
   return name === 'count' || (UNORDERED.has(name) && args.every(({ type }) => EXACT.has(type.class)));
 }
 
-/** Frames that hold the last one are extended, exact sums slide; others are computed afresh. Those that run to the end grow from behind. */
+/**
+ * Reuses the previous row's accumulator if the new frame contains the old one, or if an exact sum can slide. Other
+ * frames are recomputed. Frames that extend to the end of the partition are computed backwards, so that they grow.
+ */
 function aggregateOverFrames(
   each: CompiledWindowFunction,
   aggregate: CompiledAggregate,

@@ -1,6 +1,6 @@
 /**
- * Window functions. The input arrives sorted by partition, then by the window's order (a Sort below sees to that); one
- * partition is held at a time. Output: the input's columns, then one column per function. Order is kept.
+ * The Window operator, which buffers one partition at a time. Its input must be sorted by partition and then by the
+ * window's order. The output has the input's columns and order, plus one column for each function.
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
@@ -19,7 +19,10 @@ import { type CompiledWindowFunction, computeWindow, Partition } from './window-
 export interface WindowOptions {
   readonly partitionBy: readonly CompiledExpression[];
   readonly orderBy: readonly SortItem[];
-  /** Absent: RANGE UNBOUNDED PRECEDING to the current row with an order, the whole partition without. */
+  /**
+   * The default frame is RANGE UNBOUNDED PRECEDING to the current row if there is an order, and otherwise the whole
+   * partition.
+   */
   readonly frame?: Frame | undefined;
   readonly functions: readonly CompiledWindowFunction[];
 }
@@ -30,9 +33,9 @@ export class Window implements Operator {
   readonly #options: WindowOptions;
   readonly #context: EvaluationContext;
   readonly #neighbours: Neighbours;
-  /** Rows of the partition that is being read. */
+  /** The rows of the current partition. */
   #store: RowStore;
-  /** The partitions that are complete. */
+  /** The results of completed partitions. */
   #results: Batch[] = [];
   #offset = 0;
   #charged = 0;
@@ -75,7 +78,7 @@ export class Window implements Operator {
     return chain(finished, () => this.#store.append(start === 0 ? batch : sliceBatch(batch, start, batch.length)));
   }
 
-  /** The partition is complete. */
+  /** Computes the functions for the completed partition. */
   #finish(): ValueOrPromise<void> {
     if (this.#store.length === 0) return;
     const rows = this.#store.view();
@@ -105,7 +108,7 @@ export class Window implements Operator {
     return answer;
   }
 
-  /** What is held then is the beginning of one partition. */
+  /** Releases the memory of the rows already returned. Only the start of the next partition remains. */
   #releaseAnswered(): void {
     const kept = this.#store.length === 0 ? 0 : batchBytes(this.#store.view());
     this.#context.memory.release(this.#charged - kept);
@@ -122,7 +125,7 @@ export class Window implements Operator {
   }
 }
 
-/** Rows are held only as far as the functions want. */
+/** Chooses the streaming operator if the functions allow it, and otherwise the buffering one. */
 export function makeWindow(input: Operator, options: WindowOptions, context: EvaluationContext): Operator {
   return isRunning(options) ? new RunningWindow(input, options, context) : new Window(input, options, context);
 }

@@ -1,18 +1,18 @@
 /**
- * How the rows of a table are spread over partitions. Each partition, or each of its subpartitions, is a key range of its
- * own with an id of its own, and has its own entries of every index.
+ * The schema of a partitioned table. Each partition, or each subpartition, has its own physical table id and key range,
+ * with local entries for every index.
  */
 
 import type { TableId } from '../../base/index.ts';
 
-/** What chooses among partitions, or among the subpartitions of one. */
+/** The rule that assigns rows to partitions, or to the subpartitions of one. */
 export interface PartitionRule {
   readonly method: 'range' | 'list' | 'hash' | 'key';
   /** LINEAR HASH and LINEAR KEY. */
   readonly linear: boolean;
-  /** A function of the row as SHOW CREATE TABLE prints it; undefined where columns themselves decide. */
+  /** The partitioning expression as SHOW CREATE TABLE prints it, or undefined if a column list is used. */
   readonly expression: string | undefined;
-  /** Names of the columns of RANGE COLUMNS, LIST COLUMNS and KEY; none for KEY (), which takes the primary key. */
+  /** The columns of RANGE COLUMNS, LIST COLUMNS or KEY. Empty for KEY (), which uses the primary key. */
   readonly columns: readonly string[];
   /** KEY ALGORITHM = 1 hashes numbers as MySQL 5.1 did. */
   readonly algorithm?: 1 | undefined;
@@ -20,30 +20,30 @@ export interface PartitionRule {
 
 export interface PartitioningInfo extends PartitionRule {
   readonly subpartitions?: PartitionRule | undefined;
-  /** Never none. */
+  /** Never empty. */
   readonly partitions: readonly PartitionInfo[];
-  /** How they were given: that is what SHOW CREATE TABLE tells. */
+  /** How the partitions were specified, which SHOW CREATE TABLE reproduces. */
   readonly listing: PartitionListing;
-  /** The same for the subpartitions of each. */
+  /** How the subpartitions were specified. */
   readonly subpartitionListing?: PartitionListing | undefined;
 }
 
-/** Each with its name; their number, from which the names follow; or not even that, for a single one. */
+/** Partitions are listed by name, given as a count with generated names, or omitted, which means a single one. */
 export type PartitionListing = 'names' | 'number' | 'nothing';
 
 export interface PartitionPart {
-  /** Names the key range; of a partition with subpartitions it names nothing. */
+  /** The id of the key range. It is unused for a partition that has subpartitions. */
   readonly id: TableId;
   readonly name: string;
   readonly comment: string;
-  /** MAX_ROWS, DATA DIRECTORY …, as SHOW CREATE TABLE prints them, by name. */
+  /** Options such as MAX_ROWS and DATA DIRECTORY, by name, as SHOW CREATE TABLE prints them. */
   readonly options: Readonly<Record<string, string>>;
 }
 
 export interface PartitionInfo extends PartitionPart {
   /**
-   * As SHOW CREATE TABLE prints them: the upper bounds of a range, one per column, where MAXVALUE is above all; or the values of a
-   * list, each a value or a (row, of, them).
+   * The values as SHOW CREATE TABLE prints them. For RANGE, one upper bound or MAXVALUE for each column. For LIST, the
+   * members, each a value or a parenthesized row.
    */
   readonly values: readonly string[];
   readonly subpartitions: readonly PartitionPart[];
@@ -52,14 +52,17 @@ export interface PartitionInfo extends PartitionPart {
 /** A key range of a partitioned table. */
 export interface PartitionLeaf {
   readonly id: TableId;
-  /** Position of its partition, and of the subpartition in it; -1 for none. */
+  /** The indexes of the partition and of the subpartition, which is -1 if there is none. */
   readonly partition: number;
   readonly subpartition: number;
 }
 
 const leaves = new WeakMap<PartitioningInfo, readonly PartitionLeaf[]>();
 
-/** In the order of the definition: subpartition s of partition p is at p × (subpartitions of each) + s. */
+/**
+ * Returns the key ranges in definition order. Subpartition s of partition p has the index p × (subpartitions per
+ * partition) + s.
+ */
 export function partitionLeaves(partitioning: PartitioningInfo): readonly PartitionLeaf[] {
   let found = leaves.get(partitioning);
   if (found === undefined) {

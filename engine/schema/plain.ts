@@ -1,10 +1,10 @@
-/** Columns and tables that have nothing but what everyone has: those of views, of computed tables and of tests. */
+/** Creates minimal column and table definitions with default attributes, for views, system tables and tests. */
 
 import type { ColumnId } from '../../base/index.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { ColumnInfo, TableInfo } from './schema.ts';
 
-/** Without a default of its own; ids follow the offsets. */
+/** Returns a column without a default, whose id is derived from its offset. */
 export function plainColumn(offset: number, name: string, type: FieldType): ColumnInfo {
   return {
     id: (offset + 1) as ColumnId,
@@ -23,7 +23,7 @@ export function plainColumn(offset: number, name: string, type: FieldType): Colu
 
 type Named = Pick<TableInfo, 'id' | 'databaseId' | 'name' | 'charset' | 'collation' | 'columns'>;
 
-/** Without keys and constraints, rows having handles of their own. */
+/** Returns a table without indexes or constraints, whose rows have hidden row ids. */
 export function plainTable(named: Named): TableInfo {
   return {
     ...named,

@@ -1,6 +1,7 @@
 /**
- * The schema model shared by the SQL layer, the coprocessor, the columnar replica and the binlog: what a table looks
- * like at one schema version. Immutable. Its JSON form in the store follows TiDB's meta encoding (`sql/catalog`).
+ * The immutable schema model: the definition of a database, table, column or index at one schema version. The SQL
+ * layer, the coprocessor, columnar replicas and the binlog share it. Its stored JSON form follows TiDB's meta encoding
+ * (`sql/catalog`).
  */
 
 import type { ColumnId, DatabaseId, IndexId, TableId } from '../../base/index.ts';
@@ -9,7 +10,10 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { PartitioningInfo } from './partitioning.ts';
 
-/** F1 states: at most two adjacent ones are alive in a cluster at any time. */
+/**
+ * The states of an online schema change, as in Google's F1. At most two adjacent states are in use in a cluster at any
+ * time.
+ */
 export type SchemaState =
   | 'none'
   | 'delete-only'
@@ -28,9 +32,9 @@ export interface DatabaseInfo {
 }
 
 export interface TableInfo {
-  /** Names the key range that its rows and indexes are in: TRUNCATE and whatever copies the table give it another one. */
+  /** The id of the key range that holds the rows and indexes. TRUNCATE and table rebuilds assign a new one. */
   readonly id: TableId;
-  /** Names the table itself for as long as it lives, where that is not the id: see `identityOf`. */
+  /** The permanent id of the table, if it differs from `id`; see `identityOf`. */
   readonly identity?: TableId | undefined;
   readonly databaseId: DatabaseId;
   readonly name: string;
@@ -47,15 +51,15 @@ export interface TableInfo {
   readonly isCommonHandle: boolean;
   /** Present for views: their SELECT text, definer and column names. */
   readonly view?: ViewInfo | undefined;
-  /** Present where rows lie in partitions: there are none under the table's own id then. */
+  /** Present for a partitioned table, which stores no rows under its own id. */
   readonly partitioning?: PartitioningInfo | undefined;
-  /** First AUTO_INCREMENT value asked for in CREATE or ALTER TABLE. */
+  /** The first AUTO_INCREMENT value, as set by CREATE TABLE or ALTER TABLE. */
   readonly autoIncrementStart: number;
-  /** The empty table whose place this one took when a large file had been loaded into it. */
+  /** The id of the empty table that this one replaced after a bulk load through a shadow table. */
   readonly filledFrom?: TableId | undefined;
-  /** The schema change under way beside its writers; no other one may touch the table. */
+  /** The online DDL job that is running on the table. No other job may change the table meanwhile. */
   readonly job?: number | undefined;
-  /** Key range in which writers note the rows that they change, while the table is copied. */
+  /** The id of the key range in which writers record the rows they change while the table is being rebuilt. */
   readonly notesId?: TableId | undefined;
   readonly nextColumnId: number;
   readonly nextIndexId: number;
@@ -67,23 +71,32 @@ export interface TableInfo {
   readonly options: Readonly<Record<string, string>>;
 }
 
-/** What statistics, placement and copies of a table hang on: it outlives the key range that the rows are in. */
+/**
+ * Returns the permanent id of a table, which survives changes of its key range. Statistics, placement and columnar
+ * replicas refer to it.
+ */
 export function identityOf(table: Pick<TableInfo, 'id' | 'identity'>): TableId {
   return table.identity ?? table.id;
 }
 
 export interface ViewInfo {
   readonly select: string;
-  /** The same without the view's own database, for SHOW CREATE VIEW; absent in views of earlier versions. */
+  /**
+   * The SELECT text without qualification by the view's own database, for SHOW CREATE VIEW. Absent in views created by
+   * earlier versions.
+   */
   readonly shown?: string | undefined;
   readonly columns: readonly string[];
-  /** Whether the names were given in a list; undefined in views of earlier versions. */
+  /** Whether the definition had a column list. Undefined in views created by earlier versions. */
   readonly hasColumnList?: boolean | undefined;
   readonly definer: string;
   readonly checkOption: 'NONE' | 'LOCAL' | 'CASCADED';
   readonly security: 'DEFINER' | 'INVOKER';
   readonly algorithm: 'UNDEFINED' | 'MERGE' | 'TEMPTABLE';
-  /** As its maker had them, which its literals keep; absent in views of earlier versions. */
+  /**
+   * The settings of the session that created the view, which apply to its literals. Absent in views created by earlier
+   * versions.
+   */
   readonly characterSetClient?: string | undefined;
   readonly collationConnection?: string | undefined;
 }
@@ -92,10 +105,10 @@ export type ColumnDefault =
   /** No DEFAULT clause: NULL if nullable, else the column must be given in strict mode. */
   | {
       readonly kind: 'none';
-      /** ALTER COLUMN … DROP DEFAULT: must be given in strict mode, NULL allowed or not. */
+      /** Set by ALTER COLUMN … DROP DEFAULT. Strict mode then requires a value even for a nullable column. */
       readonly dropped?: boolean | undefined;
     }
-  /** `utc`: the point in time that the default of a TIMESTAMP stands for. `value` is its local time where it was defined. */
+  /** For a TIMESTAMP, `utc` is the default's instant, and `value` is its local time in the session that defined it. */
   | { readonly kind: 'value'; readonly value: Datum; readonly utc?: DateTime | undefined }
   /** An expression or CURRENT_TIMESTAMP[(n)], as SQL text. */
   | { readonly kind: 'expression'; readonly text: string };
@@ -105,12 +118,15 @@ export interface ColumnInfo {
   readonly name: string;
   readonly offset: number;
   readonly type: FieldType;
-  /** What the type is called where it is kept as bytes only: geometry, point, vector … */
+  /** The declared name of a type that is stored as plain bytes, such as geometry, point or vector. */
   readonly declaredType?: string | undefined;
-  /** Its definition names the collation: SHOW CREATE TABLE does, too, even where it is the table's. */
+  /** Whether the definition names a collation. SHOW CREATE TABLE then prints it even if it is the table's. */
   readonly namesCollation?: boolean | undefined;
   readonly default: ColumnDefault;
-  /** Value of rows written before the column was added (ADD COLUMN fills nothing in); a TIMESTAMP in UTC. */
+  /**
+   * The value for rows written before the column was added, because ADD COLUMN does not backfill. A TIMESTAMP is in
+   * UTC.
+   */
   readonly originDefault: Datum | undefined;
   readonly autoIncrement: boolean;
   /** ON UPDATE CURRENT_TIMESTAMP. */
@@ -118,9 +134,9 @@ export interface ColumnInfo {
   readonly generated?: { readonly text: string; readonly stored: boolean } | undefined;
   readonly comment: string;
   readonly invisible: boolean;
-  /** Holds the values of an expression that an index is over; it has no name for statements, and is invisible, too. */
+  /** Whether this is the hidden column of a functional index. It is invisible, and statements cannot name it. */
   readonly isIndexExpression?: boolean | undefined;
-  /** That expression is `CAST(… AS … ARRAY)`: the column holds a JSON array of such values. */
+  /** The element type, if that expression is `CAST(… AS … ARRAY)`. The column then holds a JSON array. */
   readonly elementType?: FieldType | undefined;
   readonly state: SchemaState;
 }
@@ -139,17 +155,20 @@ export interface IndexInfo {
   readonly unique: boolean;
   readonly primary: boolean;
   readonly invisible: boolean;
-  /** 'array': multi-valued, one of its columns has an `elementType`. */
+  /** 'array' is a multi-valued index, in which one column has an `elementType`. */
   readonly kind: 'btree' | 'hash' | 'fulltext' | 'spatial' | 'array';
   readonly comment: string;
   readonly state: SchemaState;
-  /** Came with a foreign key, and goes when another index can serve it. */
+  /** Whether the index was created implicitly for a foreign key. It is dropped when another index can serve the key. */
   readonly implied?: boolean | undefined;
-  /** FULLTEXT: rows have entries in it. Absent in indexes of earlier versions, which are searched by reading the table. */
+  /**
+   * Whether a FULLTEXT index has stored entries. Those created by earlier versions have none, and are searched by a
+   * table scan.
+   */
   readonly hasWords?: boolean | undefined;
-  /** FULLTEXT: the parser that its definition names. */
+  /** The parser of a FULLTEXT index. */
   readonly parser?: 'ngram' | undefined;
-  /** Its definition says USING BTREE: SHOW CREATE TABLE does, too. */
+  /** Whether the definition says USING BTREE, which SHOW CREATE TABLE reproduces. */
   readonly namesBtree?: boolean | undefined;
 }
 
@@ -171,7 +190,7 @@ export interface CheckInfo {
   readonly enforced: boolean;
 }
 
-/** Each row has one entry in it, in the order of its columns. */
+/** Returns true for an index that has one entry for each row, ordered by its columns. */
 export function isOrderedIndex({ kind }: IndexInfo): boolean {
   return kind === 'btree' || kind === 'hash';
 }

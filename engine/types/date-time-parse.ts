@@ -1,34 +1,35 @@
 /**
- * DATE and DATETIME from text and numbers, by the rules of MySQL's str_to_datetime and number_to_datetime: any
- * punctuation separates the parts, or there is none (YYYYMMDDhhmmss and its shorter forms), two-digit years turn at 70.
+ * Parses DATE and DATETIME values from strings and numbers, following MySQL's str_to_datetime and number_to_datetime.
+ * Any punctuation may separate the parts, or none at all (YYYYMMDDhhmmss and its shorter forms). Two-digit years pivot
+ * at 70.
  */
 
 import { DateTime, daysInMonth } from './date-time.ts';
 
-/** Which dates that are none are accepted all the same. */
+/** Which invalid dates are accepted. */
 export interface DateRules {
   /** 0000-00-00. */
   readonly zeroDate: boolean;
-  /** Zero month or day beside other parts: 2020-00-01. */
+  /** A zero month or day in an otherwise non-zero date, such as 2020-00-01. */
   readonly zeroInDate: boolean;
   /** Any day up to 31 in any month: 2020-02-31. */
   readonly invalidDates: boolean;
-  /** Digits behind the microseconds are cut off, not rounded. */
+  /** Whether digits beyond microseconds are truncated instead of rounded. */
   readonly cutsFraction?: boolean;
 }
 
-/** What functions and comparisons accept. */
+/** The rules for function arguments and comparisons. */
 export const LENIENT_DATES: DateRules = { zeroDate: true, zeroInDate: true, invalidDates: false };
 
 export interface ParsedDateTime {
   readonly value: DateTime;
   /** False when only a date was given. */
   readonly hasTime: boolean;
-  /** Something was left over behind the value: 1292 'Truncated incorrect …'. */
+  /** Whether characters followed the value, which gives warning 1292. */
   readonly truncated: boolean;
-  /** Time zone displacement given behind the value, seconds east of UTC. */
+  /** The time zone offset after the value, in seconds east of UTC. */
   readonly offsetSeconds: number | undefined;
-  /** Digits of fraction given, at most 6. */
+  /** The number of fraction digits given, at most 6. */
   readonly fsp: number;
 }
 
@@ -53,12 +54,12 @@ function isPunctuation(code: number): boolean {
   );
 }
 
-/** Undefined when the text is no date at all or breaks the rules. */
+/** Returns undefined if the string is not a date or violates the rules. */
 export function parseDateTime(text: string, rules: DateRules): ParsedDateTime | undefined {
   return parseUsual(text) ?? new DateTimeScanner(text).parse(rules);
 }
 
-/** `YYYY-MM-DD` and `YYYY-MM-DD hh:mm:ss` without surprises: nearly all texts there are. */
+/** A fast path for the common forms `YYYY-MM-DD` and `YYYY-MM-DD hh:mm:ss`. */
 function parseUsual(text: string): ParsedDateTime | undefined {
   const { length } = text;
   if ((length !== 10 && length !== 19) || text.charCodeAt(4) !== 45 || text.charCodeAt(7) !== 45) return undefined;
@@ -81,7 +82,7 @@ function usual(value: DateTime, hasTime: boolean): ParsedDateTime {
   return { value, hasTime, truncated: false, offsetSeconds: undefined, fsp: 0 };
 }
 
-/** NaN when they are no digits. */
+/** Returns NaN if the characters are not digits. */
 function twoDigits(text: string, at: number): number {
   const tens = text.charCodeAt(at) - 48;
   const ones = text.charCodeAt(at + 1) - 48;
@@ -123,7 +124,10 @@ class DateTimeScanner {
     while (isSpace(this.#code())) this.#at++;
   }
 
-  /** Length of the run of digits (and `T`) at the start decides between the two families of forms. */
+  /**
+   * Returns whether the value has no separators. The length of its leading digits then determines the width of the
+   * year.
+   */
   #isCompact(): boolean {
     let end = this.#at;
     while (isDigit(this.#text.charCodeAt(end)) || this.#text[end] === 'T') end++;
@@ -152,7 +156,7 @@ class DateTimeScanner {
     return true;
   }
 
-  /** Moves over what separates two fields; false when the value ends here. */
+  /** Skips the separator after a field. Returns false if the value ends here. */
   #betweenFields(field: number, compact: boolean): boolean {
     if (this.#at >= this.#text.length) return false;
     if (field === DAY_FIELD && this.#text[this.#at] === 'T' && isDigit(this.#text.charCodeAt(this.#at + 1))) {
@@ -191,7 +195,7 @@ class DateTimeScanner {
     this.#microsecond *= 10 ** (6 - this.#fsp);
   }
 
-  /** `+hh:mm` directly behind the seconds or fraction. */
+  /** Reads an offset such as `+hh:mm` directly after the seconds or the fraction. */
   #readOffset(): number | undefined | 'invalid' {
     if (this.#fields < 6) return undefined;
     const rest = this.#text.slice(this.#at).trimEnd();
@@ -225,19 +229,19 @@ class DateTimeScanner {
   }
 }
 
-/** `isZero`: the time is zero too, so that the value is the zero date and not a date with zero parts. */
+/** `isZero` means that all parts, including the time, are zero: the zero date, as opposed to a date with zero parts. */
 export function followsDateRules(year: number, month: number, day: number, rules: DateRules, isZero: boolean): boolean {
   if (isZero) return rules.zeroDate;
   if (month === 0 || day === 0) return rules.zeroInDate;
   return rules.invalidDates || day <= daysInMonth(year, month);
 }
 
-/** Whether a value that exists already may be stored under the rules. */
+/** Returns whether an existing value may be stored under the rules. */
 export function dateFollowsRules(value: DateTime, rules: DateRules): boolean {
   return followsDateRules(value.year, value.month, value.day, rules, value.isZero);
 }
 
-/** YYYYMMDD[hhmmss] or with two-digit years; the fraction of a non-integer is the caller's business. */
+/** Parses the integer YYYYMMDD[hhmmss], or its form with a two-digit year. The caller handles any fraction. */
 export function dateTimeFromNumber(
   value: number,
   rules: DateRules,
@@ -254,7 +258,7 @@ export function dateTimeFromNumber(
   return { value: DateTime.of(year, month, day, hour, minute, second), hasTime };
 }
 
-/** Completes two-digit years; undefined for numbers that are no date. */
+/** Expands a two-digit year. Returns undefined for a number that cannot be a date. */
 function expandNumber(value: number): number | undefined {
   if (value === 0) return 0;
   if (value < 101) return undefined;

@@ -1,7 +1,9 @@
 /**
- * Values of DATE, DATETIME and TIMESTAMP: a calendar date, which may be zero or have zero parts (0000-00-00,
- * 2020-02-00), and microseconds of the day. Proleptic Gregorian, years 0–9999, no time zone: a TIMESTAMP is converted
- * when it enters or leaves a row.
+ * The in-memory value of DATE, DATETIME and TIMESTAMP: a calendar date and the microseconds of the day. The date may be
+ * zero or have zero parts (0000-00-00, 2020-02-00).
+ *
+ * The calendar is proleptic Gregorian, with years from 0 to 9999. A value has no time zone; a TIMESTAMP is converted
+ * when it is written to or read from a row.
  */
 
 export const MICROS_PER_SECOND = 1_000_000;
@@ -36,19 +38,19 @@ export class DateTime {
     return new DateTime(packDate(year, month, day), micros);
   }
 
-  /** Day `dayNumber` as TO_DAYS counts; undefined outside 0000-01-01 … 9999-12-31. */
+  /** Creates the date with a TO_DAYS number. Returns undefined outside 0000-01-01 to 9999-12-31. */
   static fromDayNumber(dayNumber: number, micros = 0): DateTime | undefined {
     if (dayNumber < 1 || dayNumber > MAX_DAY_NUMBER) return undefined;
     return new DateTime(dateOfDay(dayNumber), micros);
   }
 
-  /** From microseconds since 1970-01-01 00:00:00 in the same (no) time zone. */
+  /** Creates a value from microseconds since 1970-01-01 00:00:00, without any time zone conversion. */
   static fromEpochMicros(epochMicros: number): DateTime | undefined {
     const days = Math.floor(epochMicros / MICROS_PER_DAY);
     return DateTime.fromDayNumber(days + EPOCH_DAY_NUMBER, epochMicros - days * MICROS_PER_DAY);
   }
 
-  /** Days since 1970-01-01; undefined for a date that is in no calendar. */
+  /** The days since 1970-01-01, or undefined for an invalid date. */
   get epochDay(): number | undefined {
     const { month, day } = this;
     if (month === 0 || day === 0) return undefined;
@@ -90,7 +92,7 @@ export class DateTime {
     return this.date === 0 && this.micros === 0;
   }
 
-  /** True for dates like 2020-00-01 and the zero date: no calendar arithmetic on them. */
+  /** True for the zero date and for dates like 2020-00-01, which do not support date arithmetic. */
   get hasZeroPart(): boolean {
     return this.day === 0 || this.month === 0;
   }
@@ -100,12 +102,15 @@ export class DateTime {
     return dayNumberOf(this.year, this.month, this.day);
   }
 
-  /** Microseconds since 1970-01-01 00:00:00 in no time zone; exact for years up to 2255. */
+  /**
+   * Returns the microseconds since 1970-01-01 00:00:00, without any time zone conversion. It is exact up to the year
+   * 2255.
+   */
   toEpochMicros(): number {
     return (this.dayNumber - EPOCH_DAY_NUMBER) * MICROS_PER_DAY + this.micros;
   }
 
-  /** Negative, zero or positive. */
+  /** Returns a negative number, zero or a positive number. */
   compare(other: DateTime): number {
     return this.date - other.date || this.micros - other.micros;
   }
@@ -114,7 +119,7 @@ export class DateTime {
     return this.date === other.date && this.micros === other.micros;
   }
 
-  /** Midnight of the same day. */
+  /** Returns midnight of the same day. */
   dateOnly(): DateTime {
     return this.micros === 0 ? this : new DateTime(this.date, 0);
   }
@@ -137,7 +142,7 @@ export class DateTime {
     return rest === 0 ? this : new DateTime(this.date, this.micros - rest);
   }
 
-  /** Adds days and microseconds; undefined when the result leaves the calendar or the date has zero parts. */
+  /** Adds days and microseconds. Returns undefined if the result is out of range or the date has zero parts. */
   plus(days: number, micros: number): DateTime | undefined {
     if (this.hasZeroPart) return undefined;
     const total = this.micros + micros;
@@ -145,7 +150,9 @@ export class DateTime {
     return DateTime.fromDayNumber(this.dayNumber + days + carry, total - carry * MICROS_PER_DAY);
   }
 
-  /** Adds months; the day is cut to the length of the month reached. Undefined outside years 0–9999. */
+  /**
+   * Adds months, clamping the day to the length of the resulting month. Returns undefined outside the years 0 to 9999.
+   */
   plusMonths(months: number): DateTime | undefined {
     const total = this.year * 12 + (this.month - 1) + months;
     if (this.hasZeroPart || total < 0 || total >= 120_000) return undefined;
@@ -219,7 +226,7 @@ function packClock(micros: number): number {
   return (Math.floor(minutes / 60) << 12) | ((minutes % 60) << 6) | (seconds % 60);
 }
 
-/** Rounds half away from zero to `fsp` digits behind the seconds; for TIME too. */
+/** Rounds half away from zero to `fsp` fraction digits. It also works for TIME values. */
 export function roundMicros(micros: number, fsp: number): number {
   const unit = FRACTION_UNITS[fsp] ?? 1;
   if (unit === 1) return micros;
@@ -241,7 +248,7 @@ export function clockText(micros: number, fsp: number): string {
   return fsp === 0 ? text : `${text}.${fractionText(micros % MICROS_PER_SECOND, fsp)}`;
 }
 
-/** The first `fsp` of six digits. */
+/** Returns the first `fsp` of the six fraction digits. */
 export function fractionText(microsecond: number, fsp: number): string {
   return String(microsecond).padStart(6, '0').slice(0, fsp);
 }
@@ -250,7 +257,7 @@ export function isLeapYear(year: number): boolean {
   return (year & 3) === 0 && (year % 100 !== 0 || (year % 400 === 0 && year !== 0));
 }
 
-/** 0 for month 0. */
+/** Returns 0 for month 0. */
 export function daysInMonth(year: number, month: number): number {
   return month === 2 && isLeapYear(year) ? 29 : (DAYS_IN_MONTH[month] ?? 0);
 }
@@ -266,11 +273,11 @@ export function dayNumberOf(year: number, month: number, day: number): number {
   return total + Math.trunc(last / 4) - centuries;
 }
 
-/** Most dates that are computed one after the other are of one day, such as today's. */
+/** A one-entry cache, because consecutive conversions are often for the same day. */
 let lastDay = 0;
 let lastDate = 0;
 
-/** The inverse of `dayNumberOf` for real dates, packed. */
+/** Returns the packed date for a day number; the inverse of `dayNumberOf`. */
 function dateOfDay(dayNumber: number): number {
   if (dayNumber === lastDay) return lastDate;
   let year = Math.trunc((dayNumber * 100) / 36_525);

@@ -24,7 +24,7 @@ import type { Json } from './json.ts';
 
 export type Datum = null | number | bigint | string | Uint8Array | Decimal | DateTime | Json;
 
-/** Brings an integer into its canonical form: a number while it is safe, else a bigint. */
+/** Returns the canonical form of an integer: a number if it is a safe integer, and otherwise a bigint. */
 export function canonicalInt(value: bigint): number | bigint {
   return value >= -9007199254740991n && value <= 9007199254740991n ? Number(value) : value;
 }

@@ -1,15 +1,15 @@
 /**
- * Exact decimals: coefficient × 10^−scale. MySQL's DECIMAL holds 65 digits, 30 of them behind the point.
+ * Exact decimal arithmetic on values of the form coefficient × 10^−scale. MySQL's DECIMAL holds 65 digits, up to 30 of
+ * them after the point.
  *
- * The coefficient is a number while it is safe (|c| ≤ 2^53 − 1), else a bigint, so money-sized values never touch
- * bigint arithmetic. The scale is part of the value's text (1.50 is not 1.5) but not of its order: `compare` and
- * `equals` ignore it. Arithmetic is exact and never rounds unless it says so; whether a result still fits
- * DECIMAL(65,30) is asked with `isOutOfRange`.
+ * The coefficient is a number while it is a safe integer, and otherwise a bigint, so typical amounts of money never
+ * need bigint arithmetic. The scale affects how a value is printed (1.50 and 1.5 differ), but `compare` and `equals`
+ * ignore it. Operations round only where they say so. `isOutOfRange` checks whether a result still fits.
  */
 
 import { canonicalInt } from './datum.ts';
 
-/** Digits of the longest DECIMAL, and of its longest fraction. */
+/** The maximum precision and scale of DECIMAL. */
 export const MAX_DECIMAL_PRECISION = 65;
 export const MAX_DECIMAL_SCALE = 30;
 
@@ -27,7 +27,7 @@ function power(exponent: number): bigint {
 export class Decimal {
   /** The digits as one integer, in canonical int form. */
   readonly coefficient: number | bigint;
-  /** Digits behind the point, ≥ 0. */
+  /** The number of digits after the point, which is never negative. */
   readonly scale: number;
 
   constructor(coefficient: number | bigint, scale: number) {
@@ -42,13 +42,13 @@ export class Decimal {
     return new Decimal(value, 0);
   }
 
-  /** Reads a whole text like `-12.50` or `1.5e3`; undefined when it is not a number from end to end. */
+  /** Parses a string like `-12.50` or `1.5e3`. Returns undefined unless the whole string is a number. */
   static parse(text: string): Decimal | undefined {
     const prefix = parseDecimalPrefix(text);
     return prefix.length === text.length && prefix.value !== undefined ? prefix.value : undefined;
   }
 
-  /** The shortest decimal that reads as `value` (MySQL's conversion of a double); `value` is finite. */
+  /** Returns the shortest decimal that converts back to the finite double `value`, as MySQL does. */
   static fromDouble(value: number): Decimal {
     return Decimal.parse(String(value)) ?? Decimal.zero;
   }
@@ -58,13 +58,13 @@ export class Decimal {
     return this.coefficient > 0 ? 1 : this.coefficient < 0 ? -1 : 0;
   }
 
-  /** Digits in front of the point, without leading zeros. */
+  /** The number of digits before the point, without leading zeros. */
   get integerDigits(): number {
     const digits = digitCount(this.coefficient) - this.scale;
     return digits > 0 ? digits : 0;
   }
 
-  /** True when DECIMAL(65,30) cannot hold the integer part next to its fraction. */
+  /** Whether the value exceeds 65 integer digits, or the 81 digits in total that MySQL computes with. */
   get isOutOfRange(): boolean {
     if (typeof this.coefficient === 'number') return false;
     return this.integerDigits > MAX_DECIMAL_PRECISION || this.integerDigits + this.scale > WORDS * DIGITS_PER_WORD;
@@ -89,13 +89,13 @@ export class Decimal {
     return new Decimal(subtractInts(scaled(this, scale), scaled(other, scale)), scale);
   }
 
-  /** Exact up to 30 digits behind the point, rounded there. */
+  /** Returns the product, rounded to at most 30 fraction digits. */
   mul(other: Decimal): Decimal {
     const product = new Decimal(multiplyInts(this.coefficient, other.coefficient), this.scale + other.scale);
     return product.scale > MAX_DECIMAL_SCALE ? product.round(MAX_DECIMAL_SCALE) : product;
   }
 
-  /** The quotient rounded half away from zero at `scale` digits. Undefined when the divisor is zero. */
+  /** Returns the quotient, rounded half away from zero to `scale` digits, or undefined if the divisor is zero. */
   div(other: Decimal, scale: number): Decimal | undefined {
     if (other.coefficient === 0) return undefined;
     const shift = scale - this.scale + other.scale;
@@ -104,7 +104,7 @@ export class Decimal {
     return new Decimal(roundedQuotient(dividend, divisor), scale);
   }
 
-  /** Remainder with the sign of the dividend. Undefined when the divisor is zero. */
+  /** Returns the remainder with the sign of the dividend, or undefined if the divisor is zero. */
   mod(other: Decimal): Decimal | undefined {
     if (other.coefficient === 0) return undefined;
     const scale = Math.max(this.scale, other.scale);
@@ -116,19 +116,22 @@ export class Decimal {
     return new Decimal(canonicalInt(BigInt(dividend) % BigInt(divisor)), scale);
   }
 
-  /** The integer part of the quotient (DIV). Undefined when the divisor is zero. */
+  /** Returns the integer part of the quotient (DIV), or undefined if the divisor is zero. */
   intDiv(other: Decimal): bigint | undefined {
     if (other.coefficient === 0) return undefined;
     const scale = Math.max(this.scale, other.scale);
     return BigInt(scaled(this, scale)) / BigInt(scaled(other, scale));
   }
 
-  /** Half away from zero at `scale` digits behind the point (negative: in front of it); pads with zeros when longer. */
+  /**
+   * Rounds half away from zero to `scale` fraction digits, or pads with zeros. A negative scale rounds before the
+   * point.
+   */
   round(scale: number): Decimal {
     return rescale(this, scale, 'half-up');
   }
 
-  /** Towards zero. */
+  /** Rounds towards zero. */
   truncate(scale: number): Decimal {
     return rescale(this, scale, 'truncate');
   }
@@ -143,7 +146,7 @@ export class Decimal {
     return this.sign < 0 && whole.compare(this) !== 0 ? whole.sub(Decimal.one) : whole;
   }
 
-  /** Negative, zero or positive; the scale does not matter. */
+  /** Returns a negative number, zero or a positive number, regardless of scale. */
   compare(other: Decimal): number {
     const left = this.coefficient;
     const right = other.coefficient;
@@ -158,7 +161,7 @@ export class Decimal {
     return this.compare(other) === 0;
   }
 
-  /** The nearest double. */
+  /** Returns the nearest double. */
   toNumber(): number {
     if (typeof this.coefficient === 'number' && this.scale < 16) {
       return this.coefficient / (SMALL_POWERS[this.scale] as number);
@@ -166,12 +169,12 @@ export class Decimal {
     return Number(this.toString());
   }
 
-  /** Rounded half away from zero to an integer. */
+  /** Rounds half away from zero to an integer. */
   toBigInt(): bigint {
     return BigInt(this.scale === 0 ? this.coefficient : this.round(0).coefficient);
   }
 
-  /** MySQL's text: all digits of the scale, a zero in front of a bare point. */
+  /** Formats the value as MySQL does, with all digits of its scale and at least one digit before the point. */
   toString(): string {
     const { scale } = this;
     const digits = String(this.coefficient);
@@ -182,7 +185,7 @@ export class Decimal {
     return `${sign}${magnitude.slice(0, point)}.${magnitude.slice(point)}`;
   }
 
-  /** The value without trailing zeros behind the point: one form per number, for hashing and grouping. */
+  /** Removes trailing fraction zeros, which gives each number a single form for hashing and grouping. */
   normalized(): Decimal {
     if (this.scale === 0) return this;
     let { scale } = this;
@@ -200,14 +203,14 @@ export class Decimal {
     return scale === this.scale ? this : new Decimal(coefficient, scale);
   }
 
-  /** The largest value of DECIMAL(precision, scale), with the given sign. */
+  /** Returns the value of DECIMAL(precision, scale) with the largest magnitude and the given sign. */
   static limit(precision: number, scale: number, negative: boolean): Decimal {
     const magnitude = power(precision) - 1n;
     return new Decimal(canonicalInt(negative ? -magnitude : magnitude), scale);
   }
 }
 
-/** Decimal digits of an integer, 0 for zero. */
+/** Returns the number of decimal digits in an integer, which is 0 for zero. */
 export function digitCount(value: number | bigint): number {
   if (typeof value === 'number') {
     const size = Math.abs(value);
@@ -220,8 +223,8 @@ export function digitCount(value: number | bigint): number {
 }
 
 /**
- * The longest prefix of `text` that is a number: value and its length, leading spaces included. The value is undefined
- * when there is none; exponents beyond what DECIMAL can hold saturate.
+ * Parses the longest numeric prefix of `text`, and returns its value and its length, including leading spaces. The
+ * value is undefined if there is no number. Exponents beyond the range of DECIMAL are clamped.
  */
 export function parseDecimalPrefix(text: string): { readonly value: Decimal | undefined; readonly length: number } {
   const plain = plainDecimal(text);
@@ -229,8 +232,8 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
   const match = /^[ \t\n\v\f\r]*([+-]?)(?:(\d+)(?:\.(\d*))?|\.(\d+))(?:[eE]([+-]?\d+))?/.exec(text);
   if (match === null) return { value: undefined, length: 0 };
   const [whole, sign, written = '', afterInteger = '', bare = '', exponentText] = match;
-  const integer = written.replace(/^0+/, '').slice(0, TELLING_DIGITS);
-  const fraction = (afterInteger === '' ? bare : afterInteger).slice(0, TELLING_DIGITS);
+  const integer = written.replace(/^0+/, '').slice(0, MAX_PARSED_DIGITS);
+  const fraction = (afterInteger === '' ? bare : afterInteger).slice(0, MAX_PARSED_DIGITS);
   const exponent = exponentText === undefined ? 0 : Math.max(-1000, Math.min(1000, Number(exponentText)));
   const digits = integer + fraction;
   let coefficient = digits.length <= 15 ? Number(digits) : canonicalInt(BigInt(digits));
@@ -239,10 +242,13 @@ export function parseDecimalPrefix(text: string): { readonly value: Decimal | un
   return { value, length: whole.length };
 }
 
-/** On either side of the point. Whatever the exponent, more are rounded away, or the number is too large without them. */
-const TELLING_DIGITS = 1300;
+/**
+ * The number of digits read on each side of the point. For any exponent, further digits would be rounded away or
+ * overflow.
+ */
+const MAX_PARSED_DIGITS = 1300;
 
-/** As files and clients write most numbers: a few digits, perhaps with a minus and a point, and nothing else. */
+/** A fast path for short numbers with at most a minus sign and a point. */
 function plainDecimal(text: string): Decimal | undefined {
   const { length } = text;
   if (length > 15) return undefined;
@@ -291,7 +297,7 @@ function multiplyInts(left: number | bigint, right: number | bigint): number | b
   return canonicalInt(BigInt(left) * BigInt(right));
 }
 
-/** The coefficient at a scale that is not smaller than the value's own. */
+/** Returns the coefficient at `scale`, which must not be below the value's own. */
 function scaled(value: Decimal, scale: number): number | bigint {
   const shift = scale - value.scale;
   if (shift === 0) return value.coefficient;

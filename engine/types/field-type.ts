@@ -1,4 +1,4 @@
-/** The type of a column or expression: what MySQL's protocol and metadata call a field. */
+/** The type of a column or expression, which MySQL's protocol calls a field. */
 
 import type { Charset, Collation } from '../charset/collation.ts';
 
@@ -65,22 +65,22 @@ export interface FieldType {
   /** Fraction digits of decimals (0–30), reals (31 = unspecified) and temporal values (0–6, microseconds). */
   readonly scale: number;
   /**
-   * Set for DECIMAL expressions whose values may have more fraction digits than `scale`, such as quotients: the most that they have.
-   * Columns of tables never have it.
+   * The maximum number of fraction digits of a DECIMAL expression whose values may have more than `scale`, such as a
+   * quotient. Table columns never have it.
    */
   readonly computedScale?: number | undefined;
   /** The character set and collation of character strings; binary for everything else. */
   readonly charset: Charset;
   readonly collation: Collation;
-  /** Member texts of ENUM and SET, in declaration order; empty otherwise. */
+  /** The members of an ENUM or SET in declaration order, and otherwise empty. */
   readonly elements: readonly string[];
-  /** Bytes that are a geometry: of which kind, and in which reference system where it must be a certain one. */
+  /** For a spatial type, the geometry type and the required SRID, if any. */
   readonly geometry?: { readonly kind: string; readonly srid?: number | undefined } | undefined;
-  /** A BIT value that reads as a number, as IFNULL and its kin answer it. */
+  /** Marks a BIT value that is displayed as a number, as IFNULL and similar functions return it. */
   readonly inDigits?: true | undefined;
 }
 
-/** BIT columns read as the bytes of their value. */
+/** Returns whether values of this type are BIT values that convert to strings as raw bytes. */
 export function isBitString(type: FieldType): boolean {
   return type.name === 'bit' && type.inDigits !== true;
 }

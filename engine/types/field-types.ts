@@ -20,7 +20,7 @@ const NO_ELEMENTS: readonly string[] = [];
 
 type Parts = Partial<Omit<FieldType, 'name' | 'class' | 'nullable' | 'geometry' | 'inDigits'>>;
 
-/** Without a spread, which is slow: a statement may have a type made for each of many thousand values. */
+/** Avoids an object spread, which is slow, because a statement may create a type for each of thousands of values. */
 function make(name: TypeName, typeClass: TypeClass, parts: Parts, nullable = true): FieldType {
   return {
     name,
@@ -54,7 +54,7 @@ const INTEGER_WIDTHS = {
 
 export type IntegerName = keyof typeof INTEGER_WIDTHS;
 
-/** Bytes of each integer type. */
+/** The storage size of each integer type in bytes. */
 export const INTEGER_BYTES: Readonly<Record<IntegerName, number>> = {
   tinyint: 1,
   smallint: 2,
@@ -102,10 +102,10 @@ function temporal(name: TypeName, typeClass: TypeClass, width: number, fsp: numb
   return make(name, typeClass, { length: fsp > 0 ? width + 1 + fsp : width, scale: fsp });
 }
 
-/** Bytes of the TEXT and BLOB family. */
+/** The capacities of the TEXT and BLOB types in bytes. */
 export const TEXT_BYTES = { tiny: 255, plain: 65_535, medium: 16_777_215, long: 4_294_967_295 } as const;
 
-/** Characters of a TEXT type that holds `maxBytes`. */
+/** Returns the length in characters of a TEXT type that holds `maxBytes`. */
 function textLength(maxBytes: number, collation: Collation): number {
   return Math.floor(maxBytes / charsetOf(collation).maxBytes);
 }
@@ -134,7 +134,7 @@ export const fieldTypes = {
   datetime: (fsp = 0) => temporal('datetime', 'datetime', 19, fsp),
   timestamp: (fsp = 0) => temporal('timestamp', 'datetime', 19, fsp),
   time: (fsp = 0) => temporal('time', 'time', 10, fsp),
-  /** Lengths are characters. A binary collation makes the binary twin of the type. */
+  /** Lengths are in characters. The binary collation gives the corresponding binary type. */
   char: (length = 1, collation = defaultCollation) => text('char', length, collation),
   varchar: (length: number, collation = defaultCollation) => text('varchar', length, collation),
   tinytext: (collation = defaultCollation) => text('tinytext', textLength(TEXT_BYTES.tiny, collation), collation),
@@ -193,7 +193,7 @@ export function asNullable(type: FieldType): FieldType {
   return withNullable(type, true);
 }
 
-/** Characters as MySQL counts them: code points. */
+/** Counts characters as MySQL does, in code points. */
 export function characterCount(value: string): number {
   let count = value.length;
   for (let i = 0; i < value.length - 1; i++) {

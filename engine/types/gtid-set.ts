@@ -1,11 +1,12 @@
 /**
- * Sets of global transaction ids: runs of numbers by source. Immutable. Texts are MySQL's
- * (`3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:9`), bytes those of PREVIOUS_GTIDS and COM_BINLOG_DUMP_GTID.
+ * Immutable GTID sets, stored as intervals of transaction numbers for each source UUID. The text form is MySQL's
+ * (`3e11fa47-71ca-11e1-9e33-c80aa9429562:1-5:9`), and the binary form is that of PREVIOUS_GTIDS and
+ * COM_BINLOG_DUMP_GTID.
  */
 
 import { ByteReader, ByteWriter } from '../../base/index.ts';
 
-/** First and last number of a run, both included. */
+/** An inclusive interval of transaction numbers. */
 type Run = readonly [bigint, bigint];
 
 const SOURCE = /^[0-9a-f]{8}(?:-[0-9a-f]{4}){3}-[0-9a-f]{12}$/;
@@ -14,7 +15,10 @@ const SOURCE_BYTES = 16;
 const MAX_NUMBER = 2n ** 63n - 1n;
 
 export class GtidSet {
-  /** By source in its text form, which orders like the bytes; runs are disjoint, apart and ascending. */
+  /**
+   * Keyed by the text of the source UUID, which sorts like its bytes. Intervals are ascending, and neither overlap nor
+   * touch.
+   */
   readonly #runs: ReadonlyMap<string, readonly Run[]>;
 
   private constructor(runs: ReadonlyMap<string, readonly Run[]>) {
@@ -27,7 +31,7 @@ export class GtidSet {
     return first > last ? GtidSet.empty : new GtidSet(new Map([[source.toLowerCase(), [[first, last]]]]));
   }
 
-  /** Undefined where the text is none. */
+  /** Returns undefined if the text is malformed. */
   static parse(text: string): GtidSet | undefined {
     const found = new Map<string, Run[]>();
     for (const part of text.toLowerCase().replace(/\s+/g, '').split(',')) {
@@ -40,7 +44,7 @@ export class GtidSet {
     return GtidSet.#from(found);
   }
 
-  /** Throws AssertionError where the bytes end early. */
+  /** Throws AssertionError if the input is truncated. */
   static fromBytes(bytes: Uint8Array): GtidSet {
     const reader = new ByteReader(bytes);
     const found = new Map<string, Run[]>();
@@ -70,7 +74,7 @@ export class GtidSet {
     return this.#runs.get(source)?.some(([first, last]) => first <= number && number <= last) === true;
   }
 
-  /** The largest number of `source`; 0 for none. */
+  /** Returns the largest transaction number of `source`, or 0 if there is none. */
   last(source: string): bigint {
     return this.#runs.get(source)?.at(-1)?.[1] ?? 0n;
   }

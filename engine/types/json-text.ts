@@ -1,4 +1,7 @@
-/** JSON as MySQL prints it: `, ` and `: ` between parts, doubles always with a point or exponent, temporals quoted. */
+/**
+ * Serializes JSON as MySQL prints it: with `, ` and `: ` as separators, doubles always with a point or an exponent, and
+ * temporal values in quotes.
+ */
 
 import { clockText, type DateTime } from './date-time.ts';
 import { Decimal } from './decimal.ts';
@@ -36,7 +39,9 @@ function jsonDoubleText(value: number): string {
   return /[.e]/.test(text) ? text : `${text}.0`;
 }
 
-/** Without quotes: JSON_UNQUOTE of a temporal value. Datetimes and times always show six digits of fraction. */
+/**
+ * Formats a temporal value without quotes, as JSON_UNQUOTE does. Datetimes and times always have six fraction digits.
+ */
 export function temporalText(node: JsonTemporal): string {
   if (typeof node.value === 'number') return `${node.value < 0 ? '-' : ''}${clockText(Math.abs(node.value), 6)}`;
   const value: DateTime = node.value;

@@ -37,7 +37,7 @@ export type JsonObject = ReadonlyMap<string, JsonNode>;
 
 export interface JsonTemporal {
   readonly kind: 'date' | 'datetime' | 'timestamp' | 'time';
-  /** Microseconds for 'time', as everywhere. */
+  /** For the kind 'time', a number of microseconds. */
   readonly value: DateTime | number;
 }
 
@@ -48,7 +48,7 @@ export interface JsonOpaque {
   readonly bytes: Uint8Array;
 }
 
-/** Nesting beyond which MySQL refuses a document (3157). */
+/** MySQL rejects deeper documents with error 3157. */
 export const MAX_JSON_DEPTH = 100;
 
 export class Json {
@@ -86,7 +86,7 @@ function compareSized(left: SizedMember, right: SizedMember): number {
   return left.bytes - right.bytes || compareCodePoints(left.key, right.key);
 }
 
-/** An object from members in any order; a later member replaces an earlier one of the same key. */
+/** Builds an object from members in any order. If a key is repeated, the last member wins. */
 export function jsonObject(members: Iterable<readonly [string, JsonNode]>): JsonObject {
   const sized: SizedMember[] = [];
   for (const [key, value] of members) sized.push({ key, value, bytes: Buffer.byteLength(key) });
@@ -98,7 +98,7 @@ export function jsonObject(members: Iterable<readonly [string, JsonNode]>): Json
 
 const MEMBERS_PER_SLICE = 2048;
 
-/** The same of very many. */
+/** Like `jsonObject` for very many members, yielding while it sorts them. */
 export async function largeJsonObject(
   members: Iterable<readonly [string, JsonNode]>,
   yieldPoint: YieldPoint,

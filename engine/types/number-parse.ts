@@ -1,15 +1,18 @@
-/** Numbers at the start of texts, as MySQL reads them in numeric contexts: leading spaces, the longest prefix. */
+/**
+ * Parses the numeric prefix of a string as MySQL does in a numeric context: it skips leading spaces and takes the
+ * longest prefix.
+ */
 
 const DOUBLE_PREFIX = /^[ \t\n\v\f\r]*[+-]?(?:\d+(?:\.\d*)?|\.\d+)(?:[eE][+-]?\d+)?/;
 const ONLY_SPACES = /^[ \t\n\v\f\r]*$/;
 
 export interface NumberPrefix<T> {
   readonly value: T;
-  /** Something other than spaces was left over, or there was no number: 1292 'Truncated incorrect DOUBLE value'. */
+  /** Whether there was no number, or something other than spaces followed it. This gives warning 1292. */
   readonly truncated: boolean;
 }
 
-/** 0 when there is no number. Beyond the range of doubles the largest one, truncated. */
+/** The value is 0 if there is no number. One beyond the range of DOUBLE is clamped and marked as truncated. */
 export function parseDoublePrefix(text: string): NumberPrefix<number> {
   const match = DOUBLE_PREFIX.exec(text);
   if (match === null) return { value: 0, truncated: true };

@@ -1,32 +1,32 @@
-/** Text of doubles and floats as MySQL prints them. */
+/** Formats DOUBLE and FLOAT values as MySQL prints them. */
 
-/** Characters that CAST and CONCAT give a double and a float before they choose the exponent form. */
+/** The widths above which CAST and CONCAT switch to exponential notation. */
 const DOUBLE_CAST_WIDTH = 23;
 const FLOAT_CAST_WIDTH = 12;
 
-/** The shortest text that reads back as `value`, as results show it. */
+/** Returns the shortest text that converts back to `value`, as result sets show it. */
 export function doubleText(value: number): string {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
   return gcvt(value.toExponential(), Number.POSITIVE_INFINITY);
 }
 
-/** FLOAT columns as results show them: six significant digits. */
+/** Formats a FLOAT for a result set, with six significant digits. */
 export function floatText(value: number): string {
   return floatInWidth(value, Number.POSITIVE_INFINITY);
 }
 
-/** A double that becomes a string value (CAST, CONCAT, a CHAR column). */
+/** Formats a double that is converted to a string, as by CAST, CONCAT or a CHAR column. */
 export function doubleCastText(value: number): string {
   if (value === 0) return Object.is(value, -0) ? '-0' : '0';
   return gcvt(value.toExponential(), DOUBLE_CAST_WIDTH);
 }
 
-/** A float that becomes a string value. */
+/** Formats a float that is converted to a string. */
 export function floatCastText(value: number): string {
   return floatInWidth(value, FLOAT_CAST_WIDTH);
 }
 
-/** As many digits as fit `width` characters; undefined when not even one does. */
+/** Formats a double with as many digits as fit into `width` characters. Returns undefined if not even one fits. */
 export function doubleTextInWidth(value: number, width: number): string | undefined {
   const full = doubleText(value);
   if (full.length <= width) return full;
@@ -42,7 +42,7 @@ function floatInWidth(value: number, width: number): string {
   return gcvt(trimZeros(sixDigits(value)), width);
 }
 
-/** d.ddddde±x, halves to the even digit. */
+/** Returns the form d.ddddde±x, rounded half to even. */
 function sixDigits(value: number): string {
   const exact = value.toExponential(25);
   const at = exact.indexOf('.') + 6;
@@ -57,8 +57,8 @@ function trimZeros(exponential: string): string {
 }
 
 /**
- * MySQL's choice between plain digits and d.ddde±x: plain while the point stands at most 15 digits away or inside the
- * digits, and the text fits `width`. `exponential` is JavaScript's form.
+ * Chooses between plain and exponential notation as MySQL does. Plain notation is used if the point is inside the
+ * digits or at most 15 places away, and the text fits `width`. `exponential` is the output of `toExponential`.
  */
 function gcvt(exponential: string, width: number): string {
   const at = exponential.indexOf('e');
@@ -79,7 +79,7 @@ function plainDigits(digits: string, exponent: number): string | undefined {
   return `${digits.slice(0, exponent + 1)}.${digits.slice(exponent + 1)}`;
 }
 
-/** DOUBLE(M,D) and FLOAT(M,D): exactly `scale` digits behind the point. */
+/** Formats DOUBLE(M,D) and FLOAT(M,D) with exactly `scale` fraction digits. */
 export function fixedText(value: number, scale: number): string {
   const text =
     Math.abs(value) < 1e21 ? value.toFixed(scale) : `${BigInt(value)}${scale > 0 ? `.${'0'.repeat(scale)}` : ''}`;

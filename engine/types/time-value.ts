@@ -1,4 +1,7 @@
-/** TIME values: microseconds between −838:59:59 and 838:59:59 (MySQL's str_to_time and number_to_time). */
+/**
+ * Parses and formats TIME values, following MySQL's str_to_time and number_to_time. A value is a number of microseconds
+ * between −838:59:59 and 838:59:59.
+ */
 
 import { clockText, MICROS_PER_DAY, MICROS_PER_HOUR, MICROS_PER_MINUTE, MICROS_PER_SECOND } from './date-time.ts';
 import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './date-time-parse.ts';
@@ -7,11 +10,11 @@ import { dateTimeFromNumber, LENIENT_DATES, parseDateTime } from './date-time-pa
 export const MAX_TIME_MICROS = 838 * MICROS_PER_HOUR + 59 * MICROS_PER_MINUTE + 59 * MICROS_PER_SECOND;
 
 export interface ParsedTime {
-  /** Within the limits of TIME. */
+  /** The value, clamped to the range of TIME. */
   readonly value: number;
-  /** Something was left over behind the value. */
+  /** Whether characters followed the value. */
   readonly truncated: boolean;
-  /** The value was cut to the limits. */
+  /** Whether the value was clamped. */
   readonly outOfRange: boolean;
 }
 
@@ -24,14 +27,17 @@ export function clampTime(micros: number): number {
   return Math.max(-MAX_TIME_MICROS, Math.min(MAX_TIME_MICROS, micros));
 }
 
-/** hhmmss as a number, fraction left out: what TIME gives in a numeric context. */
+/** Returns the number hhmmss without the fraction, which is the value of a TIME in a numeric context. */
 export function timeToNumber(micros: number): number {
   const seconds = Math.floor(Math.abs(micros) / MICROS_PER_SECOND);
   const value = Math.floor(seconds / 3600) * 10_000 + (Math.floor(seconds / 60) % 60) * 100 + (seconds % 60);
   return micros < 0 ? 0 - value : value;
 }
 
-/** Undefined when the text is no time. `cutsFraction`: digits behind the microseconds do not round them. */
+/**
+ * Returns undefined if the string is not a time. With `cutsFraction`, digits beyond microseconds are truncated instead
+ * of rounded.
+ */
 export function parseTime(text: string, cutsFraction = false): ParsedTime | undefined {
   const trimmed = text.trim();
   const negative = trimmed.startsWith('-');
@@ -46,10 +52,10 @@ export function parseTime(text: string, cutsFraction = false): ParsedTime | unde
   return parseClock(body, negative, cutsFraction);
 }
 
-/** More digits in a row are no time at all. */
+/** A field above this value makes the string invalid. */
 const MAX_DIGITS = 2 ** 32 - 1;
 
-/** `[days ]hh[:mm[:ss]]`, `hhmmss`, with a fraction behind it. */
+/** Parses `[days ]hh[:mm[:ss]]` or `hhmmss`, with an optional fraction. */
 function parseClock(body: string, negative: boolean, cutsFraction: boolean): ParsedTime | undefined {
   const match =
     /^(?:(\d+)\s+)?(\d+)\s*:(\d+)(?::(\d+))?(?:\.(\d*))?/.exec(body) ??
@@ -80,14 +86,14 @@ function bounded(micros: number, truncated: boolean): ParsedTime {
   return { value, truncated, outOfRange: value !== micros };
 }
 
-/** Digits behind the point as microseconds, rounded half up at the seventh. */
+/** Converts fraction digits to microseconds, rounding half up at the seventh digit. */
 export function fractionMicros(digits: string): number {
   if (digits === '') return 0;
   const micros = Number(digits.slice(0, 6).padEnd(6, '0'));
   return digits.charCodeAt(6) >= 53 ? micros + 1 : micros;
 }
 
-/** From a number of the form hhmmss, or YYYYMMDDhhmmss whose date is dropped. Undefined when it is no time. */
+/** Parses the number hhmmss, or YYYYMMDDhhmmss without its date. Returns undefined if it is not a valid time. */
 export function timeFromNumber(value: number): ParsedTime | undefined {
   const magnitude = Math.abs(value);
   if (magnitude > 8_385_959) {

@@ -1,15 +1,15 @@
 /**
- * Time zones by name, from the runtime's own time zone data. Offsets are looked up in transitions that are found once
- * per zone and year, because asking the runtime costs microseconds and a row asks for every TIMESTAMP it holds.
+ * Time zones, based on the runtime's Intl data. The transitions of a zone are computed once for each year and cached,
+ * because an Intl call takes microseconds and every TIMESTAMP value needs an offset.
  */
 
 import { partitionPoint } from '../../base/index.ts';
 
 export interface TimeZone {
   readonly name: string;
-  /** Offset in seconds that holds at the UTC instant. */
+  /** Returns the offset in seconds east of UTC at an instant. */
   offsetSecondsAt(utcMicros: number): number;
-  /** UTC microseconds of a local wall-clock instant (given as if it were UTC); for gaps and overlaps MySQL's choice. */
+  /** Converts a local time to UTC, both in microseconds since the epoch. Gaps and overlaps are resolved as in MySQL. */
   toUtcMicros(localMicros: number): number;
 }
 
@@ -37,7 +37,7 @@ class FixedTimeZone implements TimeZone {
 }
 
 interface Transition {
-  /** UTC seconds from which `offset` holds. */
+  /** The UTC second from which `offset` applies. */
   readonly from: number;
   readonly offset: number;
 }
@@ -45,7 +45,7 @@ interface Transition {
 class NamedTimeZone implements TimeZone {
   readonly name: string;
   readonly #format: Intl.DateTimeFormat;
-  /** Transitions of a slice of YEAR_SECONDS, beginning with its start. */
+  /** The transitions in each period of YEAR_SECONDS. The first entry is the start of the period. */
   readonly #slices = new Map<number, readonly Transition[]>();
 
   constructor(name: string, format: Intl.DateTimeFormat) {
@@ -69,7 +69,9 @@ class NamedTimeZone implements TimeZone {
     return offset;
   }
 
-  /** In a gap the instant the clock jumped to; in an overlap the earlier instant, as MySQL chooses. */
+  /**
+   * As in MySQL, a time in a gap maps to the instant of the transition, and an ambiguous time to the earlier instant.
+   */
   toUtcMicros(localMicros: number): number {
     const before = this.offsetSecondsAt(localMicros - MAX_OFFSET_SECONDS * MICROS_PER_SECOND);
     const early = localMicros - before * MICROS_PER_SECOND;
@@ -98,13 +100,13 @@ class NamedTimeZone implements TimeZone {
     return transitions;
   }
 
-  /** The first second after `low` whose offset is no longer that of `low`. */
+  /** Returns the first second after `low` that has a different offset. */
   #bisect(low: number, high: number): number {
     const offset = this.#ask(low);
     return partitionPoint(low + 1, high, (instant) => this.#ask(instant) === offset);
   }
 
-  /** The runtime's answer: the local wall clock of the instant, read as if it were UTC, minus the instant. */
+  /** Asks Intl for the offset at an instant, which is the local time read as UTC minus the instant. */
   #ask(utcSeconds: number): number {
     const parts = new Map(
       this.#format.formatToParts(utcSeconds * 1000).map(({ type, value }) => [type, Number(value)]),
@@ -147,7 +149,10 @@ function namedZone(name: string): TimeZone | undefined {
   }
 }
 
-/** `+hh:mm` from −13:59 to +14:00, or a name of the IANA database; undefined when it is neither. Names are kept as given. */
+/**
+ * Resolves an offset from −13:59 to +14:00 or an IANA name, which keeps its spelling. Returns undefined for anything
+ * else.
+ */
 export function findTimeZone(name: string): TimeZone | undefined {
   const known = zones.get(name);
   if (known !== undefined) return known;

@@ -1,9 +1,7 @@
 /**
- * A batch: rows as columns. The unit that operators hand to each other and that expressions are evaluated on.
- *
- * A `Vector` holds one column's values in the representation of `datum.ts`. The row store decodes straight into such
- * vectors; a columnar source may bring vectors of another `kind` later, so code outside `engine/vector` and the kernels
- * reads values through `at` or takes `values` only after checking `kind`.
+ * A batch is a set of rows stored as column vectors. Operators exchange batches, and expressions are evaluated on them.
+ * A `Vector` holds the values of one column in the representation of `datum.ts`, and scans decode rows directly into
+ * such vectors.
  */
 
 import type { Datum } from '../types/datum.ts';

@@ -1,4 +1,7 @@
-/** Rows kept by an operator (build side of a join, sort input, materialised results), as growing columns. */
+/**
+ * RowStore, a growable columnar buffer for the rows that an operator keeps, such as the build side of a join. Also has
+ * the helpers that slice, gather and measure batches.
+ */
 
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
@@ -38,7 +41,7 @@ export class RowStore {
     this.#length++;
   }
 
-  /** Rows `start` … `end` − 1 as a batch of their own. */
+  /** Copies the rows `start` to `end` − 1 into a new batch. */
   slice(start: number, end: number): Batch {
     const last = Math.min(end, this.#length);
     return {
@@ -47,7 +50,7 @@ export class RowStore {
     };
   }
 
-  /** The given rows in the given order. */
+  /** Copies the given rows, in the given order. */
   gather(rows: ArrayLike<number>): Batch {
     return {
       length: rows.length,
@@ -55,7 +58,7 @@ export class RowStore {
     };
   }
 
-  /** All rows as one batch that shares the store's arrays: valid until the next append. */
+  /** Returns all rows as one batch that shares the store's arrays. It is valid until the next append. */
   view(): Batch {
     return { length: this.#length, columns: this.columns.map((values, c) => plainVector(this.types[c]!, values)) };
   }
@@ -99,8 +102,8 @@ export function nullVector(type: FieldType, length: number): Vector {
 }
 
 /**
- * A row to be copied and filled in. V8 has several kinds of arrays, and compiles everything that a row passes anew for each kind
- * that it meets: `map` makes three of them, copies of this are of one.
+ * Returns a template row of NULLs to copy and fill in. Copies all have the same V8 elements kind, which avoids
+ * recompiling the code that they pass through; `map` would produce three kinds.
  */
 export function nullRow(width: number): Datum[] {
   const row: Datum[] = [];
@@ -111,7 +114,7 @@ export function nullRow(width: number): Datum[] {
 const NO_VALUES = nullRow(1);
 NO_VALUES.pop();
 
-/** To be appended to; of the same kind, whatever they will hold. */
+/** Returns empty arrays to append to, which keep the same V8 elements kind whatever they hold. */
 export function emptyVectors(count: number): Datum[][] {
   const vectors: Datum[][] = [];
   for (let i = 0; i < count; i++) vectors.push(NO_VALUES.slice());
@@ -122,7 +125,7 @@ export function rowAt(batch: Batch, index: number): Datum[] {
   return batch.columns.map((column) => column.values[index]!);
 }
 
-/** Heap bytes of a column's values, roughly. */
+/** Returns the estimated heap size of a column's values. */
 export function valuesBytes(values: readonly Datum[]): number {
   let bytes = 0;
   for (let i = 0; i < values.length; i++) {
@@ -132,7 +135,7 @@ export function valuesBytes(values: readonly Datum[]): number {
   return bytes;
 }
 
-/** Heap bytes of a batch, roughly. */
+/** Returns the estimated heap size of a batch. */
 export function batchBytes(batch: Batch): number {
   let bytes = 16 * batch.length;
   for (const column of batch.columns) bytes += valuesBytes(column.values);

@@ -1,6 +1,6 @@
 /**
- * Typed arrays, all zeros, that a statement needs for a while. Memory of its own costs each a microsecond, more than sorting a
- * dozen rows does, so small ones are cut from a common piece, which goes with the last of them.
+ * Allocates short-lived, zeroed typed arrays from a shared slab. A separate ArrayBuffer costs about a microsecond,
+ * which is more than sorting a dozen rows. A slab is freed together with its last array.
  */
 
 const SHARED_BYTES = 32 << 10;
@@ -9,7 +9,7 @@ const LONGEST_SHARE = SHARED_BYTES / 8;
 let memory = new ArrayBuffer(0);
 let used = SHARED_BYTES;
 
-/** Where in `memory`, which may be another one afterwards. */
+/** Reserves bytes and returns their offset in `memory`, which it may replace with a new slab. */
 function take(bytes: number): number {
   if (used + bytes >= SHARED_BYTES) {
     memory = new ArrayBuffer(SHARED_BYTES);
