@@ -1,4 +1,4 @@
-/** Enforces on this gateway the explicit locks that sessions of other gateways hold. See `lock-keeper.ts`. */
+/** Enforces on this gateway the explicit locks that sessions of other gateways hold. See `explicit-locks.ts`. */
 
 import { claimAll, type LocalLocks } from './explicit-locks.ts';
 import type { ExclusiveClaim } from './metadata-locks.ts';

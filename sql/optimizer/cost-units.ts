@@ -1,6 +1,6 @@
 /**
  * The cost model. One unit is the work of reading one row in key order from the cache and decoding it. The optimizer's
- * choices, the costs that EXPLAIN shows and the decision to move a query to a worker process all use these figures.
+ * choices, the costs that EXPLAIN shows and the decision to move a query to a worker process all use these costs.
  */
 
 import type { IndexInfo } from '../../engine/index.ts';

@@ -38,7 +38,7 @@ function partOf(
 }
 
 /** Removes duplicate OR conditions, which arise because pushdown runs more than once. */
-export function withoutTwins(conditions: readonly Expression[]): readonly Expression[] {
+export function withoutDuplicateOrs(conditions: readonly Expression[]): readonly Expression[] {
   const kept: Expression[] = [];
   for (const condition of conditions) {
     const isOr = condition.kind === 'call' && condition.name === 'or';

@@ -26,7 +26,7 @@ import type {
 } from '../../plan/logical-plan.ts';
 import { join, select } from '../../plan/plan-builders.ts';
 import { mapChildren } from '../../plan/plan-walk.ts';
-import { impliedBy, withoutTwins } from './implied-conditions.ts';
+import { impliedBy, withoutDuplicateOrs } from './implied-conditions.ts';
 import { rejectsNull } from './null-rejection.ts';
 
 export function pushDownPredicates(plan: LogicalPlan): LogicalPlan {
@@ -41,7 +41,7 @@ function push(plan: LogicalPlan, conditions: readonly Expression[]): LogicalPlan
     case 'data-source': {
       const movable = conditions.filter((condition) => !isVolatile(condition));
       const fixed = conditions.filter(isVolatile);
-      const all = withoutTwins([...plan.conditions, ...movable]);
+      const all = withoutDuplicateOrs([...plan.conditions, ...movable]);
       return select({ ...plan, conditions: all }, fixed);
     }
     case 'projection':
