@@ -156,8 +156,9 @@ export class StatementDispatcher implements StatementRunner {
     xa.check(statement, traits);
     const error = traits.refusedOnReadOnlyServer ? readOnlyServerError(server.globals, access) : undefined;
     if (error !== undefined) throw error;
+    if (!traits.refusedInReadOnlyTransaction) return traits.commitsImplicitly ? transaction.commit() : undefined;
     const refuseIf = (isReadOnly: boolean): void => {
-      if (isReadOnly && traits.refusedInReadOnlyTransaction) throw sqlErrors.cantExecuteInReadOnlyTransaction();
+      if (isReadOnly) throw sqlErrors.cantExecuteInReadOnlyTransaction();
     };
     if (!traits.commitsImplicitly) return refuseIf(transaction.isReadOnly);
     // The commit ends a READ ONLY transaction, so only the session's default can still refuse the statement.
