@@ -4,8 +4,7 @@
  * transaction, read from a snapshot at the commit of the schema change.
  */
 
-import type { Ts } from '../../base/index.ts';
-import { type Task } from '../../base/index.ts';
+import type { Task, Ts } from '../../base/index.ts';
 import { recordRanges } from '../../engine/index.ts';
 import type { DdlJob } from '../../sql/index.ts';
 import { ChangesGone, type Storage } from '../../tikv-lite/index.ts';

@@ -3,8 +3,7 @@
  * like the whole input. Each level of recursion uses a different hash seed.
  */
 
-import type { ValueOrPromise } from '../../base/index.ts';
-import { type SpillBlock } from '../../base/index.ts';
+import type { SpillBlock, ValueOrPromise } from '../../base/index.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';

@@ -11,7 +11,7 @@ import {
 } from '../../base/index.ts';
 import { type CallOptions, pdpb } from '../../base/rpc/index.ts';
 import type { AdminAnswer, AdminQuestion } from '../client/pd-admin.ts';
-import { type PdClient } from '../client/pd-client.ts';
+import type { PdClient } from '../client/pd-client.ts';
 import {
   type GcState,
   PdError,

@@ -1,7 +1,7 @@
 /** The calls of pdpb.PD that only the leader serves. */
 
 import type { Clock } from '../../base/index.ts';
-import { type Handlers, pdpb } from '../../base/rpc/index.ts';
+import type { Handlers, pdpb } from '../../base/rpc/index.ts';
 import type { PlacementDriver } from '../server/placement-driver.ts';
 import { clusterHandlers } from './cluster-handlers.ts';
 import { gcHandlers } from './gc-handlers.ts';

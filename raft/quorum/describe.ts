@@ -1,5 +1,5 @@
 /** Formats quorums for logs, as in `(1 2)&&(3)`. */
-import { type JointConfig, type VoterSet } from './quorum.ts';
+import type { JointConfig, VoterSet } from './quorum.ts';
 
 export function describeVoters(voters: VoterSet): string {
   return `(${[...voters].sort((a, b) => a - b).join(' ')})`;

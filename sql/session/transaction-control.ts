@@ -309,7 +309,7 @@ export class TransactionControl implements StatementTransaction {
       transaction: () => defined(this.#transaction, 'a transaction has written'),
       view: () => defined(this.#view, 'a view'),
       snapshot: this.#snapshot(viewTs, this.#settings.reads()),
-      yieldTurn: async () => {
+      yieldPoint: async () => {
         await yieldNow(this.#settings.timers);
         this.#checkInterrupted();
       },

@@ -49,7 +49,7 @@ export interface RepairedViewParts {
   /** The snapshot alone. */
   readonly snapshot: Reader;
   /** Lets other sessions run between two batches of rows. */
-  readonly yieldTurn: () => Promise<void>;
+  readonly yieldPoint: () => Promise<void>;
 }
 
 export class RepairedView implements Reader {
@@ -176,7 +176,7 @@ export class RepairedView implements Reader {
     for (const key of keys) {
       if (batch.push(key) < ROWS_PER_READ) continue;
       await this.#compare(table, batch);
-      await this.#parts.yieldTurn();
+      await this.#parts.yieldPoint();
       batch = [];
     }
     await this.#compare(table, batch);

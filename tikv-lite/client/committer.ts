@@ -27,7 +27,7 @@ import { isRetryable, keyFailure, mayHaveRun, regionFailure, waitAfter } from '.
 import { ageMsOf, type Beating, keepAlive, MANAGED_TTL_MS } from './heart-beats.ts';
 import { MAX_NEW_KEYS } from './membuffer.ts';
 import { lockingKeys, type ManyMutations, manyMutationsOf, mutationsOf, type Writes } from './mutations.ts';
-import { forEachRegion, inParallel, inPieces, inTurns } from './region-groups.ts';
+import { forEachRegion, inParallel, inPieces, runYielding } from './region-groups.ts';
 import { type CommitBound, MAX_REMOTE_VALUE_BYTES, TransactionError } from './storage.ts';
 
 export interface Committing extends Writes {
@@ -299,7 +299,7 @@ class Committer implements Beating {
   async #prewritePieces(mode: PrewriteMode): Promise<Ts | undefined> {
     if (this.#few !== undefined) return this.#prewriteAll(this.#few, mode, this.#prewritten);
     const many = this.#many!;
-    await inTurns(this.#context.timers, this.#batch.pieces, () => {
+    await runYielding(this.#context.timers, this.#batch.pieces, () => {
       if (this.#begun === many.length) return undefined;
       this.#checkInterrupted();
       const from = this.#begun;
@@ -431,7 +431,7 @@ class Committer implements Beating {
     /** Where the pieces that are under way begin. */
     const open = new Set<number>();
     let at = 0;
-    return inTurns(this.#context.timers, this.#batch.pieces, () => {
+    return runYielding(this.#context.timers, this.#batch.pieces, () => {
       if (at >= this.#begun) return undefined;
       const start = at;
       open.add(start);

@@ -100,7 +100,11 @@ export async function inParallel<T>(
  * Begins one piece of work in each turn of the event loop, with at most `width` of them under way, until `begin` answers none.
  * Throws the first failure, once all that began have ended.
  */
-export async function inTurns(timers: Timers, width: number, begin: () => Promise<void> | undefined): Promise<void> {
+export async function runYielding(
+  timers: Timers,
+  width: number,
+  begin: () => Promise<void> | undefined,
+): Promise<void> {
   const underWay = new Set<Promise<void>>();
   let failure: { readonly error: unknown } | undefined;
   while (failure === undefined) {

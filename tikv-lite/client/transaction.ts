@@ -606,7 +606,7 @@ function changedSince(key: Key, locking: Locking, commitTs: Ts): TransactionErro
 /** Drops pessimistic locks; the sooner the better, but failing is harmless: they expire. */
 export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly Key[]): ValueOrPromise<void> {
   if (context.router.isRemote) return releaseSlowly(context, startTs, keys);
-  if (keys.length > KEYS_PER_SLICE) return releaseInTurns(context, startTs, keys);
+  if (keys.length > KEYS_PER_SLICE) return releaseInSlices(context, startTs, keys);
   let pending: Promise<unknown>[] | undefined;
   for (const key of keys) {
     const released = releaseHere(context, startTs, key);
@@ -617,7 +617,7 @@ export function releaseLocks(context: ClientContext, startTs: Ts, keys: readonly
   return pending === undefined ? undefined : Promise.all(pending).then(() => undefined);
 }
 
-async function releaseInTurns(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
+async function releaseInSlices(context: ClientContext, startTs: Ts, keys: readonly Key[]): Promise<void> {
   for (let at = 0; at < keys.length; at += RELEASED_PER_SLICE) {
     await releaseSlowly(context, startTs, keys.slice(at, at + RELEASED_PER_SLICE));
     await yieldNow(context.timers);

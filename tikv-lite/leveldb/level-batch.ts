@@ -48,12 +48,12 @@ export class LevelBatch {
 
   async write({ rising, scattered }: PendingWrites, sync: boolean, timers: Timers): Promise<void> {
     for (let at = this.#addRising(rising, 0); at < rising.length; at = this.#addRising(rising, at))
-      await this.#nextTurn(timers);
-    for (const rest = scattered.entries(); !this.#addScattered(rest); ) await this.#nextTurn(timers);
+      await this.#endSlice(timers);
+    for (const rest = scattered.entries(); !this.#addScattered(rest); ) await this.#endSlice(timers);
     return this.#batch.write({ sync });
   }
 
-  #nextTurn(timers: Timers): Promise<void> {
+  #endSlice(timers: Timers): Promise<void> {
     this.#roomBytes = BYTES_PER_SLICE;
     return yieldNow(timers);
   }

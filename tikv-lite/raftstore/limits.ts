@@ -46,7 +46,7 @@ export const MAX_HELD_MESSAGES = 1024;
 /** Free disk space below which writes are refused with 'disk-full'. */
 export const MIN_FREE_DISK_BYTES = 16 << 20;
 /** Rounds of the loop in one turn of the event loop, before others get theirs. */
-export const MAX_ROUNDS_PER_TURN = 16;
+export const MAX_ROUNDS_PER_ITERATION = 16;
 
 export const DEFAULT_SEGMENT_BYTES = 16 << 20;
 export const MIN_SEGMENT_BYTES = 256 << 10;

@@ -17,7 +17,7 @@ import { CommitBroadcast } from './commit-broadcast.ts';
 import { DiskSpace } from './disk-space.ts';
 import type { FlowControl } from './flow-control.ts';
 import { afterBusyTurns } from './group-commit.ts';
-import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_TURN } from './limits.ts';
+import { MAX_ENGINE_PENDING_BYTES, MAX_ROUNDS_PER_ITERATION } from './limits.ts';
 import { type LogItem, writeLength } from './log/log-items.ts';
 import type { RaftLog } from './log/raft-log.ts';
 import { ApplyBatch } from './peer/apply-batch.ts';
@@ -222,7 +222,7 @@ export class StoreLoop<P extends LoopPeer> {
     let rounds = 0;
     this.#host.sender().prepare();
     while (this.#canProceed() && this.#round({ admitsProposals: true })) {
-      if (++rounds < MAX_ROUNDS_PER_TURN) continue;
+      if (++rounds < MAX_ROUNDS_PER_ITERATION) continue;
       this.schedule();
       break;
     }

@@ -129,7 +129,7 @@ export class LeaderWrites {
     command: (reader: MvccReader) => R,
   ): Promise<R> {
     try {
-      const newest = await this.#readInTurns(ticket, await this.#run(ticket, keysToRead));
+      const newest = await this.#readInSlices(ticket, await this.#run(ticket, keysToRead));
       return await this.#run(ticket, command, newest);
     } catch (error) {
       this.release(ticket);
@@ -137,7 +137,7 @@ export class LeaderWrites {
     }
   }
 
-  async #readInTurns(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
+  async #readInSlices(ticket: LatchTicket, keys: readonly Key[]): Promise<NewestRecords> {
     const { read, timers } = this.#parts;
     const found = new Map<Key, Uint8Array | undefined>();
     for (let at = 0; at < keys.length; at += RECORDS_PER_SLICE) {

@@ -5,9 +5,9 @@
 
 import type { PhysicalHashJoin, PhysicalPlan } from '../../plan/physical-plan.ts';
 import { firstRow, HashedSide, inFormOf, keyTerm } from './join-step.ts';
-import { JoinTable } from './join-table.ts';
+import type { JoinTable } from './join-table.ts';
 import { RowsSource } from './source.ts';
-import { type Sink, type Stream } from './stream.ts';
+import type { Sink, Stream } from './stream.ts';
 import { type Columns, isNull, type Term, TermWriter } from './term.ts';
 import { atTheirPlaces, keptColumns } from './wanted-columns.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type DiskError } from '../../../base/index.ts';
+import type { DiskError } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const text = (value: string): Uint8Array => new TextEncoder().encode(value);

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Connection } from '../../../base/index.ts';
+import type { Connection } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 async function connected(seed: number): Promise<{

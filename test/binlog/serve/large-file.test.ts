@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Ts } from '../../../base/index.ts';
+import type { Ts } from '../../../base/index.ts';
 import { EVENT, ServedLog } from '../../../binlog/index.ts';
 import { GtidSet } from '../../../engine/index.ts';
 import type { DumpClient } from '../../../sql/index.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type StoreId } from '../../../base/index.ts';
+import type { StoreId } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { SyntheticCluster } from '../support/synthetic-cluster.ts';
 

@@ -2,7 +2,7 @@
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type StoreId } from '../../../base/index.ts';
+import type { StoreId } from '../../../base/index.ts';
 import type { PdError } from '../../../pd/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { aStore } from '../support/fixtures.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, type RegionId, type StoreId, type Ts } from '../../../base/index.ts';
+import type { Key, RegionId, StoreId, Ts } from '../../../base/index.ts';
 import { LocalPdClient, PdError, type PdErrorKind, PlacementDriver } from '../../../pd/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
 import { aHeartbeat, aPeer, aRegion, aStore } from '../support/fixtures.ts';

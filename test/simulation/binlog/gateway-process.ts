@@ -8,7 +8,7 @@ import { type ClusterStorage, openClusterStorage } from '../../../tikv-lite/inde
 import { Host } from '../cluster/host.ts';
 import { linksOf } from '../cluster/links.ts';
 import { type ClusterWorld, type Process, StartFailed } from '../cluster/world.ts';
-import { type SimulatedMachine } from '../env/index.ts';
+import type { SimulatedMachine } from '../env/index.ts';
 import { LogLink } from './log-link.ts';
 import type { NodeProcess } from './node-process.ts';
 import { isRefusal } from './tables.ts';

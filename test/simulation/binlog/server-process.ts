@@ -14,7 +14,7 @@ import {
   type Storage,
 } from '../../../tikv-lite/index.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
-import { type SimulatedMachine } from '../env/index.ts';
+import type { SimulatedMachine } from '../env/index.ts';
 
 export interface ServerLife {
   readonly storage: Storage;

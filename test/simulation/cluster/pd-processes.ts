@@ -4,7 +4,7 @@ import { defined } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import { type DriverComponents, DriverProcess, SOUND_DRIVER } from '../drivers/driver-process.ts';
-import { type SimulatedWorld } from '../env/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 import type { Fabric } from './fabric.ts';
 import { Host } from './host.ts';
 import type { RemotePd } from './remote-pd.ts';

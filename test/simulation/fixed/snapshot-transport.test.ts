@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
+import type { PeerId, RegionId, StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor } from '../../../pd/index.ts';
 import type { RegionMessage } from '../../../tikv-lite/index.ts';
 import { Fabric } from '../cluster/fabric.ts';

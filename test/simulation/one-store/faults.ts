@@ -1,7 +1,7 @@
 /** What goes wrong on one machine, one planned fault after another. */
 
 import { SeededRandom } from '../../../base/index.ts';
-import { type SimulatedWorld } from '../env/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 import type { PlannedFault } from '../support/plan.ts';
 import type { Trace } from '../support/trace.ts';
 import type { StoreProcess } from './process.ts';

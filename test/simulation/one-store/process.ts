@@ -15,7 +15,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
-import { type SimulatedMachine } from '../env/index.ts';
+import type { SimulatedMachine } from '../env/index.ts';
 import { regionOver } from '../support/region-over.ts';
 import type { Components } from './components.ts';
 

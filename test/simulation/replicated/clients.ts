@@ -6,7 +6,7 @@
 import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';
 import { RegionError } from '../../../tikv-lite/index.ts';
 import { checkRegisters, type RegisterOperation } from '../check/register.ts';
-import { type SimulatedWorld } from '../env/index.ts';
+import type { SimulatedWorld } from '../env/index.ts';
 import { CheckFailed } from '../support/outcome.ts';
 import type { Components } from './components.ts';
 import type { Node, NodeLife } from './node.ts';

@@ -14,7 +14,7 @@ import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
-import { type SimulatedMachine } from '../env/index.ts';
+import type { SimulatedMachine } from '../env/index.ts';
 import type { Components } from './components.ts';
 
 const SEGMENT_BYTES = 1 << 20;

@@ -3,7 +3,7 @@
  * the production code, from the bytes of a heartbeat on; the stores hold nothing.
  */
 
-import { type StoreId } from '../../../base/index.ts';
+import type { StoreId } from '../../../base/index.ts';
 import { encodeMessage, pdpb } from '../../../base/rpc/index.ts';
 import { PlacementDriver, type RegionFlow, type RegionInstruction, type ScheduleConfig } from '../../../pd/index.ts';
 import { regionHeartbeatFromProto, regionHeartbeatToProto } from '../../../pd/rpc/convert-heartbeat.ts';

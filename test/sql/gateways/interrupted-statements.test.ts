@@ -4,7 +4,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { defined, type StoreId } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
-import { type SimulatedWorld } from '../../simulation/env/index.ts';
+import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { Stores } from '../../tikv-lite/client/stores.ts';
 import { FIRST_REGION } from '../../tikv-lite/raftstore/cluster.ts';
 import { openGateway, run, type TwoSessions } from './gateway-over-stores.ts';

@@ -34,7 +34,7 @@ import { type ResolvedTsOptions, ResolvedTsWorker } from '../../../tikv-lite/txn
 import { SafeTimestamps } from '../../../tikv-lite/txn/safe-timestamps.ts';
 import { StoreKvService } from '../../../tikv-lite/txn/store-kv-service.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
-import { type SimulatedMachine } from '../../simulation/env/index.ts';
+import type { SimulatedMachine } from '../../simulation/env/index.ts';
 import { Cluster, type ClusterOptions, FIRST_REGION } from '../raftstore/cluster.ts';
 import { bytes, text } from './cluster.ts';
 

@@ -5,7 +5,7 @@ import { LocalPdClient, type LossAnswer, PlacementDriver, type RecoveryRecord } 
 import { PdWorker } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { aStore } from '../../pd/support/fixtures.ts';
-import { type SimulatedMachine } from '../../simulation/env/index.ts';
+import type { SimulatedMachine } from '../../simulation/env/index.ts';
 import { Cluster, FIRST_REGION } from '../raftstore/cluster.ts';
 
 const FIGURES = {

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Ts } from '../../../base/index.ts';
+import type { Ts } from '../../../base/index.ts';
 import { TxnOwners } from '../../../tikv-lite/server/txn-owners.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, type PeerId, type RegionId } from '../../../../base/index.ts';
+import type { Key, PeerId, RegionId } from '../../../../base/index.ts';
 import { MemoryEngine, openStore, RegionError, type Store } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../../simulation/env/index.ts';

@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { type Key, type RegionId } from '../../../../base/index.ts';
+import type { Key, RegionId } from '../../../../base/index.ts';
 import { MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
 import { encodeWrite } from '../../../../tikv-lite/raftstore/command-codec.ts';
 import { openRaftLog } from '../../../../tikv-lite/raftstore/log/replay.ts';
