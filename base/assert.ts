@@ -1,12 +1,15 @@
-/** Assertions stay on in production: a broken invariant must stop the store before it spreads. */
+/**
+ * Assertions. They stay enabled in production, because a broken invariant must stop the store before the damage
+ * spreads.
+ */
 
 export class AssertionError extends Error {
   override readonly name = 'AssertionError';
 }
 
 /**
- * Throws AssertionError when `condition` is false. For invariants only, never for user input. On a hot path a message with
- * figures is a function, or it would be put together at each call.
+ * Throws AssertionError if `condition` is false. Use it for invariants only, never for user input. On a hot path, pass
+ * a message that contains values as a function, so that it is not built on every call.
  */
 export function assert(condition: boolean, message: string | (() => string)): asserts condition {
   if (!condition) throw new AssertionError(typeof message === 'string' ? message : message());
@@ -17,7 +20,7 @@ export function assertNever(value: never): never {
   throw new AssertionError(`unexpected variant: ${JSON.stringify(value)}`);
 }
 
-/** Unwraps a value that an invariant says is there. */
+/** Returns a value that an invariant guarantees to be defined. Throws AssertionError otherwise. */
 export function defined<T>(value: T | undefined | null, message: string): T {
   if (value === undefined || value === null) throw new AssertionError(message);
   return value;

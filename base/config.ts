@@ -1,8 +1,10 @@
 /**
- * Configuration from four sources, later ones win: defaults, one TOML file, the environment, command line flags.
- * Every key is validated; an unknown one is refused with its name, so that a typing error never passes silently.
+ * Loads the configuration from four sources, of which later ones override earlier ones: defaults, one TOML file,
+ * environment variables and command line flags. Every key is validated, and an unknown key is an error, so a typo never
+ * goes unnoticed.
  *
- * A setting `sql-port` in table `[server]` is the TOML key `server.sql-port` and the variable SHOAL_SERVER_SQL_PORT.
+ * The setting `sql-port` in the table `[server]` is the TOML key `server.sql-port` and the variable
+ * SHOAL_SERVER_SQL_PORT.
  */
 
 import { parse } from 'smol-toml';
@@ -35,15 +37,15 @@ function parseToml(text: string, path: string): Tree {
   }
 }
 
-/** Text of an environment variable as the value TOML would give it. */
+/** Converts the text of an environment variable to the value that TOML would give it. */
 function parseScalar(text: string): unknown {
   if (text === 'true' || text === 'false') return text === 'true';
   return /^-?\d+(\.\d+)?$/.test(text) ? Number(text) : text;
 }
 
 /**
- * What Kubernetes tells every container of a Service whose name begins with `shoal`: SHOAL_SERVICE_HOST, SHOAL_PD_PORT=tcp://…,
- * SHOAL_PORT_4000_TCP_ADDR and the like. None of it is meant for Shoal.
+ * Recognizes the variables that Kubernetes sets in every container for a Service whose name begins with `shoal`, such
+ * as SHOAL_SERVICE_HOST, SHOAL_PD_PORT=tcp://… and SHOAL_PORT_4000_TCP_ADDR. They are not Shoal settings.
  */
 function isOfService(name: string, text: string | undefined): boolean {
   if (/_SERVICE_(HOST|PORT(_\w+)?)$/.test(name) || /_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name))
@@ -81,11 +83,11 @@ function describe(issue: z.core.$ZodIssue): string {
 export interface ConfigSources {
   readonly file?: { readonly path: string; readonly text: string } | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
-  /** Values of flags that were given, in the shape of the schema. */
+  /** The values of the flags that were given, in the shape of the schema. */
   readonly flags: Readonly<Record<string, unknown>>;
 }
 
-/** Merges and validates the sources. Throws ConfigError naming the key and what is wrong with it. */
+/** Merges and validates the sources. Throws a ConfigError that names the key and the problem. */
 export function loadConfig<Schema extends z.ZodType>(schema: Schema, sources: ConfigSources): z.infer<Schema> {
   const defaults = schema.parse({}) as Tree;
   const fromFile = sources.file === undefined ? {} : parseToml(sources.file.text, sources.file.path);

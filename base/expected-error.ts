@@ -1,6 +1,6 @@
 /**
- * An error that is an answer rather than a surprise: whoever gets it decides by its kind what to do next. It carries no
- * stack, which would cost more than everything else that is done to refuse a request.
+ * The base class of errors that are a normal outcome, which callers handle according to their kind. They have no stack
+ * trace, because capturing one would cost more than all the other work of rejecting a request.
  */
 export class ExpectedError extends Error {
   constructor(message: string) {

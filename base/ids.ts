@@ -1,4 +1,4 @@
-/** Branded identifiers: what must not be mixed cannot be mixed. */
+/** Branded types for keys, timestamps and ids, so that the compiler rejects code that mixes them up. */
 
 declare const brand: unique symbol;
 type Brand<T, Name extends string> = T & { readonly [brand]: Name };
@@ -6,12 +6,12 @@ type Brand<T, Name extends string> = T & { readonly [brand]: Name };
 /**
  * A key of the key-value layer: a binary string with one character (0–255) per byte.
  *
- * Strings of that kind compare like bytes with `<`, hash in maps and B-trees without a copy (V8 stores them one byte
- * per character) and cannot be changed by a callee. They become bytes at the disk and network edges only.
+ * Such strings compare bytewise with `<`, work as keys of maps and B-trees without a copy (V8 stores one byte per
+ * character), and are immutable. They are converted to bytes only for the disk and the network.
  */
 export type Key = Brand<string, 'Key'>;
 
-/** A timestamp of the placement driver: physical milliseconds << 18 | logical counter. 0 means none. */
+/** A timestamp from PD (TSO): physical milliseconds << 18 | logical counter. 0 means none. */
 export type Ts = Brand<bigint, 'Ts'>;
 
 export type RegionId = Brand<number, 'RegionId'>;
@@ -22,7 +22,7 @@ export type IndexId = Brand<number, 'IndexId'>;
 export type ColumnId = Brand<number, 'ColumnId'>;
 export type DatabaseId = Brand<number, 'DatabaseId'>;
 
-/** No key is smaller: the lower end of the key space. */
+/** The smallest key, which is the start of the key space. */
 export const MIN_KEY = '' as Key;
 
 export const NO_TS = 0n as Ts;
@@ -30,10 +30,10 @@ export const MAX_TS = 0xffff_ffff_ffff_ffffn as Ts;
 
 const LOGICAL_BITS = 18n;
 const LOGICAL_MASK = (1n << LOGICAL_BITS) - 1n;
-/** Timestamps of one physical millisecond. */
+/** The number of timestamps in one physical millisecond. */
 export const LOGICALS_PER_MS = Number(1n << LOGICAL_BITS);
 
-/** `physicalMs` whole, `logical` below LOGICALS_PER_MS. */
+/** `physicalMs` must be an integer, and `logical` must be less than LOGICALS_PER_MS. */
 export function composeTs(physicalMs: number, logical: number): Ts {
   return ((BigInt(physicalMs) << LOGICAL_BITS) | BigInt(logical)) as Ts;
 }
@@ -46,13 +46,13 @@ export function logicalOf(ts: Ts): number {
   return Number(ts & LOGICAL_MASK);
 }
 
-/** `byMs` before `ts`; NO_TS when there was nothing so early. */
+/** Returns the timestamp `byMs` before `ts`, or NO_TS if that would be negative. */
 export function earlierTs(ts: Ts, byMs: number): Ts {
   const by = composeTs(byMs, 0);
   return ts > by ? ((ts - by) as Ts) : NO_TS;
 }
 
-/** Half-open: `start` belongs to the range, `end` does not. An absent end means the end of the key space. */
+/** A half-open range that includes `start` and excludes `end`. An absent `end` means the end of the key space. */
 export interface KeyRange {
   readonly start: Key;
   readonly end?: Key | undefined;
@@ -63,7 +63,7 @@ export interface KvPair {
   readonly value: Uint8Array;
 }
 
-/** What the keys and values take. */
+/** Returns the total size of the keys and values. */
 export function bytesOfPairs(pairs: readonly KvPair[]): number {
   let bytes = 0;
   for (const { key, value } of pairs) bytes += key.length + value.length;

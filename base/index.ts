@@ -1,4 +1,4 @@
-/** The public face of `base`. */
+/** The public exports of `base`. */
 
 export { AssertionError, assert, assertNever, defined } from './assert.ts';
 export { ByteReader } from './codec/byte-reader.ts';

@@ -1,4 +1,7 @@
-/** The log: pino, one JSON line per event, for people where standard error is a terminal. Never statements at info level, never secrets. */
+/**
+ * Logging with pino: one JSON line per event, or a human-readable line if standard error is a terminal. SQL statements
+ * must not be logged at info level, and secrets must never be logged.
+ */
 
 import { isatty } from 'node:tty';
 import { type DestinationStream, type Logger as PinoLogger, pino } from 'pino';
@@ -9,17 +12,20 @@ export type LogLevel = 'trace' | 'debug' | 'info' | 'warn' | 'error' | 'fatal' |
 
 export interface LogOptions {
   readonly level: LogLevel;
-  /** Standard error by default, so that standard output stays for the ready line. */
+  /** Defaults to standard error, which keeps standard output free for the ready line. */
   readonly destination?: DestinationStream;
 }
 
-/** Fields whose values never reach the log, wherever they appear at the first two levels. */
+/** Fields whose values are redacted, at the first two levels of a log entry. */
 const SECRETS = ['password', 'authenticationString', 'privateKey'];
 
-/** Lines that wait until standard error takes them again, as on a full disk; beyond it new ones are dropped. */
+/**
+ * The most output to buffer while standard error is not writable, for example on a full disk. Further lines are
+ * dropped.
+ */
 const MAX_WAITING_BYTES = 1 << 20;
 
-/** Nobody has to read the log for the server to go on. */
+/** The server keeps running even if its log cannot be written. */
 function standardError(): DestinationStream {
   const stream = pino.destination({ dest: 2, sync: true, maxLength: MAX_WAITING_BYTES, retryEAGAIN: () => false });
   stream.on('error', () => undefined);

@@ -1,4 +1,7 @@
-/** The metrics registry: prom-client, one registry per process, names `shoal_<folder>_<what>_<unit>`. */
+/**
+ * The Prometheus metrics registry, based on prom-client. There is one per process, and metrics are named
+ * `shoal_<folder>_<what>_<unit>`.
+ */
 
 import { Counter, collectDefaultMetrics, Gauge, Histogram, type Metric, Registry } from 'prom-client';
 import type { ValueOrPromise } from './value-or-promise.ts';
@@ -6,9 +9,9 @@ import type { ValueOrPromise } from './value-or-promise.ts';
 export type { Counter, Gauge, Histogram };
 
 export interface HistogramFigures {
-  /** Upper ends of the buckets, ascending. */
+  /** The upper bounds of the buckets, in ascending order. */
   readonly bounds: readonly number[];
-  /** One more than there are bounds: what lies above them all comes last. */
+  /** One count per bound, followed by the count of values above the last bound. */
   readonly counts: ArrayLike<number> & Iterable<number>;
   readonly sum: number;
 }
@@ -16,7 +19,7 @@ export interface HistogramFigures {
 export class Metrics {
   readonly #registry = new Registry();
 
-  /** Adds the process's own figures: CPU, memory, event loop delay, garbage collection. */
+  /** Adds the standard process metrics: CPU, memory, event loop delay and garbage collection. */
   collectProcessFigures(): void {
     collectDefaultMetrics({ register: this.#registry, prefix: 'shoal_' });
   }
@@ -35,21 +38,21 @@ export class Metrics {
     });
   }
 
-  /** A counter for each value of a label; `read` is called when the metrics are scraped. */
+  /** Registers a counter with one label. `read` is called when the metrics are scraped. */
   countersBy(label: string, name: string, help: string, read: () => ReadonlyMap<string | number, number>): void {
     this.#add(name, help, 'counter', () =>
       Array.from(read(), ([value, count]) => ({ value: count, labels: { [label]: value } })),
     );
   }
 
-  /** The same with a gauge. */
+  /** Like `countersBy`, but for a gauge. */
   gaugesBy(label: string, name: string, help: string, read: () => ValueOrPromise<ReadonlyMap<string, number>>): void {
     this.#add(name, help, 'gauge', async () =>
       Array.from(await read(), ([value, level]) => ({ value: level, labels: { [label]: value } })),
     );
   }
 
-  /** A histogram that somebody else keeps; `read` is called when the metrics are scraped. */
+  /** Registers a histogram whose data the caller maintains. `read` is called when the metrics are scraped. */
   histogramOf(name: string, help: string, read: () => HistogramFigures): void {
     this.#add(name, help, 'histogram', () => {
       const { bounds, counts, sum } = read();
@@ -76,12 +79,12 @@ export class Metrics {
     this.#registry.registerMetric(metric as unknown as Metric);
   }
 
-  /** `buckets` in the unit the name ends with, usually seconds. */
+  /** `buckets` are in the unit that ends the metric name, usually seconds. */
   histogram(name: string, help: string, buckets: readonly number[]): Histogram {
     return new Histogram({ name, help, buckets: [...buckets], registers: [this.#registry] });
   }
 
-  /** The Prometheus text format. */
+  /** Renders all metrics in the Prometheus text format. */
   render(): Promise<string> {
     return this.#registry.metrics();
   }

@@ -1,4 +1,4 @@
-/** What a process has opened, to be closed in reverse. */
+/** A stack of open resources, which are closed in reverse order. */
 export class Opened {
   readonly #closers: (() => Promise<void>)[] = [];
 

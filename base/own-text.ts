@@ -1,9 +1,12 @@
-/** V8 copies shorter parts by itself. */
+/** V8 already copies substrings that are shorter than this. */
 const SHORTEST_SHARED = 13;
-/** Longer texts count for enough wherever they are kept. */
+/** Longer strings are not copied, because their own length already dominates the memory accounting. */
 const LONGEST_COPIED = 1 << 18;
 
-/** The same text, for those who keep it: a part that was cut out of a long one keeps all of that in memory. */
+/**
+ * Returns a copy of a string that does not reference its source. In V8, a substring keeps the whole source string
+ * alive, so call this before storing one for a long time.
+ */
 export function ownText(text: string): string {
   return text.length < SHORTEST_SHARED || text.length > LONGEST_COPIED ? text : ` ${text}`.slice(1);
 }

@@ -1,16 +1,17 @@
 /**
- * A Map and a Set that stay, of entries that come and go: locks, open transactions.
+ * A long-lived Map and Set for short-lived entries, such as locks and open transactions.
  *
- * V8 makes the table of a Map anew after a few deletions, among the old objects if the last one was there, and the table that it
- * leaves keeps its entries alive until the next full collection. So everything that ever passed through a lasting Map would be
- * copied twice and grow old. These take a new one now and then, which is young.
+ * V8 reallocates the hash table of a Map after a few deletions. If the previous table was in the old generation, so is
+ * the new one, and the abandoned table keeps its entries alive until the next full garbage collection. Every entry of a
+ * long-lived Map would therefore be copied twice and promoted. These classes periodically switch to a new Map or Set,
+ * which is in the young generation.
  *
- * Who adds entries while going through them may miss what happens from then on.
+ * If entries are added during an iteration, the iterator may miss all later changes.
  */
 
-/** Renewed after so many entries have come, and as many as are there. */
+/** The collection is replaced once the number of insertions exceeds its size by this much. */
 const RENEWAL = 64;
-/** More are no passers-by. */
+/** A larger collection is not replaced, because its entries are not short-lived. */
 const MAX_COPIED = 1024;
 
 function isDue(added: number, size: number): boolean {

@@ -1,4 +1,4 @@
-/** A line of the log for people in front of a terminal: `14:03:07 warn  what happened: why (field value, …)`. */
+/** Formats a log line for a terminal: `14:03:07 warn  message: cause (field value, …)`. */
 
 const LEVELS: Readonly<Record<number, string>> = {
   10: 'trace',
@@ -17,7 +17,9 @@ interface LogLine {
   readonly error?: unknown;
 }
 
-/** What would move the cursor or change colours is spelled out: texts of clients come along. */
+/**
+ * Escapes control characters. Log lines can contain text from clients, which must not move the cursor or change colors.
+ */
 function printable(text: string): string {
   return text.replace(
     /[\u0000-\u001f\u007f-\u009f]/g,
@@ -29,7 +31,7 @@ function shown(value: unknown): string {
   return printable(typeof value === 'string' ? value : JSON.stringify(value));
 }
 
-/** `json`: one line as pino writes it. */
+/** `json` is one line of pino's output. */
 export function readableLine(json: string): string {
   const { time, level, msg = '', err, error, ...fields } = JSON.parse(json) as LogLine;
   const at = new Date(time).toTimeString().slice(0, 8);

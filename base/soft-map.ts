@@ -1,8 +1,11 @@
-/** What was derived from an object and can be derived again: it goes with the object, or earlier when the heap gets full. */
+/**
+ * A weak cache for values that are derived from an object and can be recomputed. An entry is dropped with its key, or
+ * earlier if the heap is nearly full.
+ */
 
 const all: { forget(): void }[] = [];
 
-/** For constants of modules: the maps themselves stay as long as the process. */
+/** Use it only for module-level constants, because a SoftMap itself is never garbage-collected. */
 export class SoftMap<K extends object, V> {
   #entries = new WeakMap<K, V>();
 

@@ -1,4 +1,7 @@
-/** A text out of very many short parts: joined by `+` each of them would take 32 bytes until the text is first read. */
+/**
+ * Builds a string from very many short parts. With `+`, V8 would keep a 32-byte rope node per part until the string is
+ * first read.
+ */
 
 const PARTS_PER_PIECE = 4096;
 

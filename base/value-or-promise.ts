@@ -1,6 +1,6 @@
 /**
- * Local reads answer synchronously, remote ones later. `ValueOrPromise` lets one interface serve both without
- * charging the local path for an await (55 ns and a microtask hop each).
+ * Helpers for results that may be synchronous or asynchronous. Local reads return at once and remote reads return a
+ * promise. `ValueOrPromise` lets one interface serve both, without the cost of an await on the local path.
  */
 
 export type ValueOrPromise<T> = T | Promise<T>;
@@ -9,18 +9,21 @@ export function isPromise<T>(value: ValueOrPromise<T>): value is Promise<T> {
   return value instanceof Promise;
 }
 
-/** Applies `next` now when the value is here, else when it arrives. */
+/** Applies `next` immediately to a plain value, or to the result of a promise when it resolves. */
 export function chain<T, U>(value: ValueOrPromise<T>, next: (value: T) => ValueOrPromise<U>): ValueOrPromise<U> {
   return value instanceof Promise ? value.then(next) : next(value);
 }
 
-/** For answers that a caller may take no interest in: only who waits for one hears that it failed. */
+/**
+ * Marks a result that the caller may ignore. A failure is seen by code that awaits it, but is not an unhandled
+ * rejection.
+ */
 export function optional<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
   if (value instanceof Promise) value.catch(() => undefined);
   return value;
 }
 
-/** Runs `last` when `run` is over, whatever came of it. */
+/** Calls `last` when `run` has finished, like a `finally` block. */
 export function whateverComes<T>(run: () => ValueOrPromise<T>, last: () => void): ValueOrPromise<T> {
   let done: ValueOrPromise<T>;
   try {

@@ -1,4 +1,4 @@
-/** The version of this package, as in package.json. A bundle has texts in the place of all this. */
+/** The version of this package, from package.json. The bundler replaces this module with constants. */
 
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,5 +11,5 @@ const packageFile = join(import.meta.dirname, '..', '..', 'package.json');
 
 export const version = (JSON.parse(readFileSync(packageFile, 'utf8')) as PackageFile).version;
 
-/** Of the sources that a bundle was made from: programs with the same one understand each other's plans. */
+/** Identifies the sources that a bundle was built from. Processes with the same build can exchange query plans. */
 export const build = 'sources';

@@ -1,4 +1,4 @@
-/** `npm run build`: generates the protocol messages, compiles and bundles, when a source changed. */
+/** `npm run build`: generates the protobuf code, then compiles and bundles the sources if any of them has changed. */
 import { spawnSync } from 'node:child_process';
 import { existsSync, readdirSync, readFileSync, rmSync, statSync, utimesSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { join } from 'node:path';
 const root = join(import.meta.dirname, '..');
 export const compiler = join(root, 'node_modules', 'typescript', 'bin', 'tsc');
 const stamp = join(root, 'dist', '.built');
-/** As in tsconfig.json. */
+/** Must match tsconfig.json. */
 const buildInfo = join(root, 'dist', '.tsbuildinfo');
 
 function modifiedMs(path) {
@@ -22,7 +22,10 @@ function newestSourceMs(folder) {
   return newest;
 }
 
-/** What was compiled from sources that are gone, whole folders of them too; the rest stays, and so only changes are compiled. */
+/**
+ * Deletes compiled files and folders whose sources no longer exist. The other output stays, so the build remains
+ * incremental.
+ */
 function removeLeftovers(folder) {
   const compiled = join(root, 'dist', folder);
   if (!existsSync(compiled)) return;
@@ -34,16 +37,16 @@ function removeLeftovers(folder) {
   }
 }
 
-/** The compiler takes for granted that what it once wrote is still there. */
-function isWhole(folder) {
+/** Returns whether every source has its output file. The incremental compiler does not notice missing output. */
+function hasAllOutput(folder) {
   return readdirSync(join(root, folder), { withFileTypes: true }).every((entry) => {
     const name = join(folder, entry.name);
-    if (entry.isDirectory()) return isWhole(name);
+    if (entry.isDirectory()) return hasAllOutput(name);
     return !/\.c?ts$/.test(name) || existsSync(join(root, 'dist', name.replace(/ts$/, 'js')));
   });
 }
 
-/** Exits when the compiler finds an error. */
+/** Exits the process if the compiler reports an error. */
 export async function build() {
   const { generateProtobuf } = await import('./protobuf.mjs');
   await generateProtobuf();
@@ -51,10 +54,10 @@ export async function build() {
   const { include } = JSON.parse(readFileSync(project, 'utf8'));
   const sources = include.map((folder) => join(root, folder)).filter(existsSync);
   if (modifiedMs(stamp) >= Math.max(modifiedMs(project), ...sources.map(newestSourceMs))) return;
-  // A source that changes meanwhile is newer than the stamp.
+  // The stamp gets the start time, so that a source edited during the build triggers another build.
   const startedAt = new Date();
   for (const folder of include) removeLeftovers(folder);
-  if (!include.every(isWhole)) rmSync(buildInfo, { force: true });
+  if (!include.every(hasAllOutput)) rmSync(buildInfo, { force: true });
   const { status } = spawnSync(process.execPath, [compiler, '-p', project], { stdio: ['ignore', 2, 2] });
   if (status !== 0) process.exit(status ?? 1);
   const { bundle } = await import('./bundle.mjs');

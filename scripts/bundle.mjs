@@ -1,9 +1,10 @@
 /**
- * Puts what runs into a few files, `dist/program/`: the library, the command and its helper. Loading some 900 modules one by
- * one is half of what a start costs. Packages are inside, with their licences, but for the native storage engine.
+ * Bundles the library, the `shoal` command and its helper process into a few files in `dist/program/`, because loading
+ * hundreds of modules separately slows down startup. Dependencies are bundled with their licences, except for the
+ * native storage engine.
  *
- * The code is CommonJS, which every Node and every test runner loads. ES modules get the same objects through a file of
- * their own, so that a program that mixes both has one library.
+ * The output is CommonJS, which every Node version and test runner can load. An ES module wrapper re-exports the same
+ * objects, so an application that uses both formats gets one instance of the library.
  */
 import { createHash } from 'node:crypto';
 import { readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,12 +13,13 @@ import { build } from 'rolldown';
 
 const root = join(import.meta.dirname, '..');
 const target = join(root, 'dist', 'program');
-/** Installed beside it, and loaded only for data on disk. */
+/** Installed as a dependency, and loaded only for a database on disk. */
 const EXTERNAL = ['classic-level'];
 
 /**
- * Files that others share export getters, which V8 keeps in a dictionary once two files use the same names: each call into such a file
- * is a search and two calls. No export of ours changes; those of packages that are made at their first use stay getters.
+ * Replaces the export getters of shared chunks with plain values. V8 keeps the getters in a dictionary once two chunks
+ * use the same names, which makes every call into the chunk a lookup and two calls. Shoal's exports never change.
+ * Exports that a dependency initializes lazily remain getters.
  */
 const EXPORTS_AS_VALUES = `
 module.exports = {};
@@ -25,7 +27,7 @@ for (const [name, value] of Object.entries(exports))
   Object.defineProperty(module.exports, name, value === undefined ? { get: () => exports[name] } : { value });
 `;
 
-/** Tells programs of other sources apart, wherever they were built. */
+/** Returns a hash of the sources, which identifies a build regardless of where it was made. */
 function digestOf(folders) {
   const hash = createHash('sha256');
   const add = (folder) => {
@@ -50,7 +52,7 @@ function versionText(version) {
   };
 }
 
-/** The folder of the package that a module belongs to; undefined for our own. */
+/** Returns the folder of the npm package that contains a module, or undefined for Shoal's own modules. */
 function packageOf(module) {
   const [before, scope, name] = module.split(/(?<=.*\/node_modules)\/([^/]+)\/([^/]+)/);
   if (scope === undefined) return undefined;
@@ -66,7 +68,7 @@ function licenceOf(folder) {
 
 function licencesOf(modules) {
   const folders = new Set(modules.map(packageOf).filter((folder) => folder !== undefined));
-  const intro = 'These packages are part of the files beside this one, each under its own licence.\n';
+  const intro = 'The following packages are bundled into the files in this directory, each under its own licence.\n';
   return [intro, ...[...folders].sort().map(licenceOf)].join(`\n${'-'.repeat(80)}\n\n`);
 }
 
@@ -77,7 +79,7 @@ export async function bundle() {
     cwd: root,
     input: { index: 'embedded/index.ts', main: 'cli/main.ts', helper: 'cli/helper.ts' },
     platform: 'node',
-    // The global `Buffer` is a getter, which V8 calls at each use.
+    // Imports `Buffer` explicitly, because the global is a getter that V8 calls on every use.
     transform: { target: 'node20.19', inject: { Buffer: ['node:buffer', 'Buffer'] } },
     external: EXTERNAL,
     plugins: [versionText(version)],
@@ -85,9 +87,9 @@ export async function bundle() {
     output: {
       dir: target,
       format: 'cjs',
-      // Jest refuses import().
+      // Jest does not support import().
       dynamicImportInCjs: false,
-      // Names stay, for stack traces and profiles.
+      // Names are not mangled, to keep stack traces and profiles readable.
       minify: { compress: true, mangle: false, codegen: { removeWhitespace: true } },
       footer: ({ isEntry, isDynamicEntry }) => (isEntry || isDynamicEntry ? '' : EXPORTS_AS_VALUES),
       minifyInternalExports: false,

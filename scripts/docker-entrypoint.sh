@@ -20,7 +20,7 @@ warn() {
   echo "shoal: $1" >&2
 }
 
-# The init script runs at every start until there is a database, so steps that must not be repeated ask this first.
+# The init script runs at every start until there is a database, so steps that must not be repeated check this first.
 is_new() {
   [ ! -e "${SHOAL_SERVER_DATA_DIR:-shoal-data}/pd" ]
 }
@@ -85,7 +85,7 @@ if [ "${1:-}" = start ] && [ -z "${SHOAL_SERVER_INIT:-}" ]; then
     warn "GENERATED ROOT PASSWORD: $MYSQL_ROOT_PASSWORD"
   fi
   if [ -z "${MYSQL_ROOT_PASSWORD:-}${MYSQL_PASSWORD:-}${MYSQL_ALLOW_EMPTY_PASSWORD:-}${MYSQL_RANDOM_ROOT_PASSWORD:-}" ]; then
-    warn 'nobody outside this container can log in; set MYSQL_ROOT_PASSWORD'
+    warn 'no account can log in from outside this container; set MYSQL_ROOT_PASSWORD'
   fi
   SHOAL_SERVER_INIT=$(mktemp)
   export SHOAL_SERVER_INIT

@@ -1,9 +1,9 @@
 /**
- * Makes a fresh clone ready: installs the packages that the lock file names, then builds what changed. Runs before
- * `npm start`, `npm test` and the other commands, with nothing but Node and npm present.
+ * Prepares a fresh clone: installs the packages from the lock file, then builds what has changed. It runs before `npm
+ * start`, `npm test` and the other commands, and needs only Node and npm.
  *
- * It is npm's `prepare`, too: before `npm pack`, after `npm ci` in a clone, and where the package is installed from git. In
- * an install it installs nothing, so the two cannot call each other.
+ * It is also npm's `prepare` script, which runs before `npm pack`, after `npm ci` in a clone, and when the package is
+ * installed from git. During an install it does not install again, which would recurse.
  */
 import { spawnSync } from 'node:child_process';
 import { existsSync, lstatSync, readFileSync } from 'node:fs';
@@ -13,9 +13,10 @@ import { build, compiler } from './build.mjs';
 const root = join(import.meta.dirname, '..');
 
 function install() {
-  // What an npm that runs this was told (--dry-run, --omit, NODE_ENV=production) is not for this one.
+  // Overrides settings inherited from an outer npm command (--dry-run, --omit, NODE_ENV=production).
   const args = ['ci', '--include=dev', '--no-dry-run', '--no-audit', '--no-fund', '--loglevel=error'];
-  // Standard output belongs to whoever asked: `npm pack` prints a file name. On Windows npm is a script of the shell.
+  // Output goes to standard error, because `npm pack` prints its file name to standard output. On Windows, npm needs a
+  // shell.
   const options = { cwd: root, stdio: ['ignore', 2, 2], shell: process.platform === 'win32' };
   const { status } = spawnSync('npm', args, options);
   if (status === 0) return;
@@ -23,7 +24,7 @@ function install() {
   process.exit(status ?? 1);
 }
 
-/** Whether node_modules holds what the lock file names, as npm itself wrote down when it installed. */
+/** Returns whether node_modules matches the lock file, according to the record that npm wrote during the install. */
 function isInstalled() {
   const record = join(root, 'node_modules', '.package-lock.json');
   if (!existsSync(record)) return false;
@@ -37,10 +38,10 @@ function isInstalled() {
 
 const isPacking = ['pack', 'publish'].includes(process.env['npm_command']);
 const isInstalling = process.env['npm_lifecycle_event'] === 'prepare' && !isPacking;
-/** A linked node_modules belongs to another checkout of the same repository, which installs it. */
+/** A symlinked node_modules belongs to another checkout of this repository, which manages it. */
 const isLinked = lstatSync(join(root, 'node_modules'), { throwIfNoEntry: false })?.isSymbolicLink() === true;
 if (!isInstalling && !isLinked && !isInstalled()) install();
-// After `npm ci --omit=dev` there is nothing to compile with: whoever asks for that brings a dist.
+// After `npm ci --omit=dev` there is no compiler, so the user must supply a prebuilt dist.
 if (!isInstalling || existsSync(compiler)) await build();
 if (process.env['npm_lifecycle_event'] === 'prepare' && existsSync(compiler)) {
   const { writeTypes } = await import('./types.mjs');

@@ -1,6 +1,6 @@
 /**
- * Generates TypeScript from base/rpc/proto with Node alone: protobufjs parses the files, this script turns what it read
- * into descriptors, and ts-proto writes the code. The output is not kept in git; it is made again when a source changes.
+ * Generates TypeScript from base/rpc/proto without protoc: protobufjs parses the files, this script converts the result
+ * to descriptors, and ts-proto writes the code. The output is not in git, and is regenerated when a source changes.
  */
 import { spawnSync } from 'node:child_process';
 import { createHash } from 'node:crypto';
@@ -49,7 +49,7 @@ function sourceDigest(names) {
   return hash.digest('hex');
 }
 
-/** Full names ('.package.Message.Nested') of all types, with the descriptor type of a field that refers to them. */
+/** Maps the full name of every type ('.package.Message.Nested') to the descriptor type of a field that refers to it. */
 function collectTypes(protobuf, namespace, types) {
   for (const object of namespace.nestedArray) {
     if (object instanceof protobuf.Enum) types.set(object.fullName, ENUM);
@@ -153,7 +153,7 @@ function fileDescriptor(protobuf, types, { name, parsed }) {
   };
 }
 
-/** A file comes after those it imports. */
+/** Sorts the files so that each follows its imports. */
 function inDependencyOrder(files) {
   const ordered = [];
   const add = (file) => {

@@ -1,7 +1,7 @@
 /**
  * `node scripts/run-suites.mjs ci | all | NAME…`: runs the suites of `suites.mjs` and ends with `N passed, N failed`.
  *
- * No suite is ever left out: one that cannot run, runs out of time, or ends with an error counts as failed.
+ * No suite is ever skipped. One that cannot start, times out or exits with an error counts as failed.
  */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { CI, MORE } from './suites.mjs';
 const root = join(import.meta.dirname, '..');
 const AT_ONCE = 2;
 const MINUTE_MS = 60_000;
-/** CI ends itself before this, so that it can still say what failed. */
+/** The CI run stops itself at this time, before it would be killed, so that it can still report what failed. */
 const CI_LIMIT_MS = 29.5 * MINUTE_MS;
 const EXCERPT_LINES = 80;
 const FAILURE_LINE = /(^|[^a-z])(not ok|✖|FAIL|failed:|different:|Error:)/;
@@ -45,7 +45,7 @@ function countsOf(output, hasSucceeded) {
   return { passed, failed: hasSucceeded ? failed : Math.max(1, failed) };
 }
 
-/** The lines of the output that tell of failures, or else its end. */
+/** Returns the lines of the output that report failures, followed by its last lines. */
 function excerptOf(output) {
   const lines = output.split('\n');
   let remaining = 0;
@@ -56,12 +56,12 @@ function excerptOf(output) {
   return [...told.slice(0, EXCERPT_LINES), '…', ...lines.slice(-20)].map((line) => line.slice(0, 400)).join('\n');
 }
 
-/** Ends a suite with all servers that it has started. */
+/** Kills a suite and all the servers that it started. */
 function killGroup(child) {
   try {
     process.kill(-child.pid, 'SIGKILL');
   } catch {
-    // All of them have ended already.
+    // All of them have already exited.
   }
 }
 
@@ -113,7 +113,7 @@ async function run({ name, command: [program, ...args], env, minutes }) {
   if (failed > 0) failures.push(`== ${name} failed${remark}; its whole output is in ${path}\n${excerptOf(output)}`);
 }
 
-// Every command builds what is missing, and two of them must not do that at once.
+// Builds first, because every suite's command builds what is missing and two builds must not run concurrently.
 if (suites[0]?.alone !== true) await run({ name: 'build', command: ['node', 'scripts/prepare.mjs'], minutes: 10 });
 const waiting = [...suites];
 const running = new Map();

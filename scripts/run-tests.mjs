@@ -1,7 +1,7 @@
 /**
- * Runs the compiled unit tests: `npm test` all of them, `npm test -- raft engine/types` those whose path contains one of
- * the words. Two processes at a time: the suite is planned for two cores. Files of one folder share a process, as loading
- * the code and getting it warm costs more than most of them do.
+ * Runs the compiled unit tests. `npm test` runs all of them, and `npm test -- raft engine/types` runs those whose path
+ * contains one of the words. Two processes run at a time, because the suite is sized for two cores. The files of one
+ * folder share a process, because loading and warming up the code takes longer than most tests.
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, rmSync, writeFileSync } from 'node:fs';
@@ -13,7 +13,7 @@ const tests = join(root, 'dist', 'test');
 const shared = join(root, 'dist', 'test-processes');
 const sourcePositions = pathToFileURL(join(import.meta.dirname, 'source-positions.mjs')).href;
 /**
- * Files named `*.slow.test.ts` run with `--slow`, or where a word asks for them. Files named `*.external.test.ts` need data
+ * Files named `*.slow.test.ts` run with `--slow`, or if a word matches them. Files named `*.external.test.ts` need data
  * that is not in the repository, and run only with `--external`.
  */
 const isSlow = process.argv.includes('--slow');
@@ -31,14 +31,20 @@ if (files.length === 0) {
 }
 
 const MAX_FILES_PER_PROCESS = 30;
-/** For all tests of a process: one that fails may leave something open, which would keep its process for ever. */
+/**
+ * The timeout for all tests of one process. A failing test may leave a handle open, which would keep the process alive
+ * forever.
+ */
 const LIMIT_MS = words.length > 0 || isSlow ? 900_000 : 300_000;
-/** They look at whole processes, or keep a core busy for long. */
+/**
+ * Test files in these folders get their own process, because they inspect whole processes or use a core for a long
+ * time.
+ */
 const ALONE = ['cli', 'simulation'];
 
 /**
- * Most code of a short test runs too briefly to pay for V8's compiling, which has no core of its own here: these take a quarter off the CPU.
- * Later versions of Node do not know the budget.
+ * V8 flags that reduce JIT and GC work. Most code in a short test runs too briefly to repay compilation, which has no
+ * spare core here. Node versions after 20 do not have --interrupt-budget.
  */
 const FOR_SHORT_TESTS = [
   '--v8-pool-size=1',
@@ -53,7 +59,7 @@ function folderOf(name) {
   return name.split('/')[0];
 }
 
-/** Lists of files, each for one process. */
+/** Returns one list of files per process. */
 function processes() {
   const lists = [];
   const open = new Map();
@@ -71,7 +77,10 @@ function processes() {
   return lists;
 }
 
-/** The file to run for a list: its only one, or one that runs each as a suite, so that `before` and `after` stay its own. */
+/**
+ * Returns the entry file for a list: its only file, or a generated one that runs each file as a suite, which keeps
+ * their `before` and `after` hooks separate.
+ */
 function entryOf(list, number) {
   const [first] = list;
   if (list.length === 1) return join('dist', 'test', first);

@@ -1,6 +1,6 @@
 /**
- * Stacks name places in the TypeScript, as with `--enable-source-maps`, which reads the map of each module when that is loaded:
- * a third of the time that a process of tests takes to begin. Here maps are read when a stack is.
+ * Maps stack traces to TypeScript source positions. Unlike `--enable-source-maps`, which reads every module's source
+ * map at load time and slows down startup, it reads a map only when a stack trace is formatted.
  */
 import { readFileSync } from 'node:fs';
 import { SourceMap } from 'node:module';

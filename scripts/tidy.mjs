@@ -49,7 +49,7 @@ const impure = [
   [/\bset(Timeout|Interval|Immediate)\s*\(/, 'a timer'],
   [/\bprocess\.(nextTick|hrtime)\b/, 'process.nextTick or hrtime'],
 ];
-/** What only tests, benchmarks and scripts use; anything else that is imported becomes part of the package. */
+/** Packages that only tests, benchmarks and scripts may use. Any other imported package is bundled into the release. */
 const NOT_SHIPPED = ['fast-check', 'node-sql-parser', 'protobufjs', 'rolldown', 'ts-proto', 'typescript'];
 const notShipped = ['test/', 'bench/'];
 const MAX_LINES = 1000;

@@ -1,6 +1,6 @@
 /**
- * The types of the library in one file, `dist/program/index.d.mts` and `.d.cts`: what `embedded/index.ts` names, without what is
- * marked as internal. Only the package needs them.
+ * Writes the library's type declarations as single files, `dist/program/index.d.mts` and `.d.cts`. They contain the
+ * exports of `embedded/index.ts`, except those marked as internal. Only the published package needs them.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';

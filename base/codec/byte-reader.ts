@@ -1,4 +1,6 @@
-/** Reads what `ByteWriter` writes. Every method throws AssertionError when the bytes end too early. */
+/**
+ * Decodes the binary records that `ByteWriter` writes. Every method throws AssertionError if the input is too short.
+ */
 
 import { AssertionError } from '../assert.ts';
 import type { Key } from '../ids.ts';
@@ -37,7 +39,7 @@ export class ByteReader {
     return this;
   }
 
-  /** The next byte without moving on; undefined at the end. */
+  /** Returns the next byte without consuming it, or undefined at the end. */
   peek(): number | undefined {
     return this.#bytes[this.#position];
   }
@@ -74,7 +76,7 @@ export class ByteReader {
     return this.#view.getFloat64(this.#take(8), true);
   }
 
-  /** LEB128 as a number while it is safe, else as a bigint. */
+  /** Reads an unsigned LEB128 varint. Returns a number if it is a safe integer, and a bigint otherwise. */
   uvarint(): number | bigint {
     let value = 0;
     let unit = 1;
@@ -104,7 +106,7 @@ export class ByteReader {
     return BigInt(this.uvarint());
   }
 
-  /** Zig-zag LEB128 as a number while it is safe, else as a bigint. */
+  /** Reads a zigzag LEB128 varint. Returns a number if it is a safe integer, and a bigint otherwise. */
   varint(): number | bigint {
     const raw = this.uvarint();
     if (typeof raw === 'number') return raw % 2 === 0 ? raw / 2 : -(raw + 1) / 2;
@@ -112,7 +114,7 @@ export class ByteReader {
     return value >= -9007199254740991n && value <= 9007199254740991n ? Number(value) : value;
   }
 
-  /** A view of the next bytes, not a copy. */
+  /** Returns a view of the next bytes, not a copy. */
   bytes(length: number): Buffer {
     const start = this.#take(length);
     return this.#bytes.subarray(start, start + length);
@@ -128,7 +130,7 @@ export class ByteReader {
     return this.#bytes.toString('utf8', start, start + length);
   }
 
-  /** A view of zig-zag length and bytes. */
+  /** Reads a zigzag varint length and returns a view of that many bytes. */
   compactBytes(): Buffer {
     return this.bytes(Number(this.varint()));
   }
@@ -149,7 +151,7 @@ export class ByteReader {
   #take(count: number): number {
     const start = this.#position;
     if (!(count >= 0) || start + count > this.#bytes.length) {
-      throw new AssertionError(`record ends early: ${count} bytes wanted at ${start} of ${this.#bytes.length}`);
+      throw new AssertionError(`truncated record: need ${count} bytes at offset ${start} of ${this.#bytes.length}`);
     }
     this.#position = start + count;
     return start;

@@ -1,4 +1,4 @@
-/** Builds byte records: a growing buffer with the number formats of TiKV and TiDB. */
+/** A growable buffer for encoding binary records, with the number formats of TiKV and TiDB. */
 
 import { assert } from '../assert.ts';
 import { partOf, writeUtf8 } from './bytes.ts';
@@ -20,7 +20,7 @@ export class ByteWriter {
     return this.#length;
   }
 
-  /** Discards what was written. The buffer is kept, unless it has grown beyond `keepBytes`. */
+  /** Discards the contents. The buffer is kept, unless it has grown beyond `keepBytes`. */
   clear(keepBytes = Number.POSITIVE_INFINITY): void {
     this.#length = 0;
     if (this.#bytes.length <= keepBytes) return;
@@ -34,7 +34,7 @@ export class ByteWriter {
     this.#length = length;
   }
 
-  /** What was written, without a copy. It is valid until the next write. */
+  /** A view of the contents, not a copy. It is valid until the next write. */
   get written(): Buffer {
     return partOf(this.#bytes, 0, this.#length);
   }
@@ -48,7 +48,7 @@ export class ByteWriter {
     return at;
   }
 
-  /** A copy of what was written. */
+  /** Returns a copy of the contents. */
   toBytes(): Buffer {
     return Buffer.from(this.#bytes.subarray(0, this.#length));
   }
@@ -80,7 +80,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Into room that was written before, for what was not known then. */
+  /** Overwrites four bytes that were written earlier, with a value that was not known at that time. */
   setU32le(at: number, value: number): void {
     this.#view.setUint32(at, value, true);
   }
@@ -113,7 +113,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** LEB128; 0 ≤ value < 2^64. */
+  /** Writes an unsigned LEB128 varint, 0 ≤ value < 2^64. */
   uvarint(value: number | bigint): this {
     this.#reserve(10);
     let rest = value;
@@ -128,7 +128,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Zig-zag LEB128; −2^63 ≤ value < 2^63. */
+  /** Writes a zigzag LEB128 varint, −2^63 ≤ value < 2^63. */
   varint(value: number | bigint): this {
     if (typeof value === 'number' && value >= -0x8000_0000 && value < 0x8000_0000) {
       return this.uvarint(((value << 1) ^ (value >> 31)) >>> 0);
@@ -144,7 +144,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A binary string, one byte per character. */
+  /** Writes a binary string, one byte per character. */
   binaryString(value: string): this {
     this.#reserve(value.length);
     this.#bytes.write(value, this.#length, 'latin1');
@@ -158,7 +158,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Zig-zag length, then the bytes. */
+  /** Writes the length as a zigzag varint, then the bytes. */
   compactBytes(value: Uint8Array): this {
     return this.varint(value.length).bytes(value);
   }
@@ -179,7 +179,7 @@ export class ByteWriter {
   #reserve(extra: number): void {
     const needed = this.#length + extra;
     if (needed <= this.#bytes.length) return;
-    // The few bytes behind a large value must not have it copied again.
+    // The extra sixteenth keeps a few bytes written after a large value from causing another copy of it.
     const grown = Buffer.allocUnsafeSlow(Math.max(needed + (needed >>> 4), this.#bytes.length * 2));
     grown.set(this.#bytes.subarray(0, this.#length));
     this.#bytes = grown;

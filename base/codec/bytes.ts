@@ -1,6 +1,7 @@
 /**
- * Texts into and out of buffers, and views, for code that does it for every row. `write`, `toString` and `subarray` look at their
- * arguments first, which takes a third of their time or more; here these are known to be right.
+ * Fast string conversions and buffer views, for code that runs once per row. Buffer's `write`, `toString` and
+ * `subarray` spend a third or more of their time on validating arguments. These functions skip that, so the caller must
+ * pass valid ones.
  */
 
 interface Coders {
@@ -10,19 +11,19 @@ interface Coders {
   latin1Write(this: Uint8Array, text: string, at: number, room: number): number;
 }
 
-/** What `toString` and `write` call. */
+/** The native methods that `toString` and `write` call. */
 const { utf8Slice, latin1Slice, utf8Write, latin1Write } = Buffer.prototype as Coders;
 
 type BufferView = new (memory: ArrayBufferLike, start: number, length: number) => Buffer;
 
-/** What `subarray` calls. */
+/** The constructor that `subarray` calls. */
 const View = Reflect.get(Buffer, Symbol.species) as BufferView;
 
 export function bufferOver(memory: ArrayBufferLike, start: number, length: number): Buffer {
   return new View(memory, start, length);
 }
 
-/** The same bytes, no copy of them; `start ≤ end ≤ bytes.length`. */
+/** Returns a view of the bytes, not a copy. Requires `start ≤ end ≤ bytes.length`. */
 export function partOf(bytes: Uint8Array, start: number, end: number): Buffer {
   return new View(bytes.buffer, bytes.byteOffset + start, end - start);
 }
@@ -31,7 +32,7 @@ export function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Fewer bytes are copied before a native call has begun. */
+/** Up to this length, a JavaScript loop copies faster than a native call. */
 const LOOPED_BYTES = 384;
 
 export function copyBytes(source: DataView, from: number, target: DataView, to: number, length: number): void {
@@ -50,17 +51,17 @@ export function readUtf8(bytes: Uint8Array, start: number, end: number): string 
   return utf8Slice.call(bytes, start, end);
 }
 
-/** One character per byte. */
+/** Reads a binary string, one character per byte. */
 export function readBinary(bytes: Uint8Array, start: number, end: number): string {
   return latin1Slice.call(bytes, start, end);
 }
 
-/** Answers the number of bytes; there is room for three per character. */
+/** Returns the number of bytes written. The caller must reserve three bytes per character. */
 export function writeUtf8(bytes: Uint8Array, at: number, text: string): number {
   return utf8Write.call(bytes, text, at, bytes.length - at);
 }
 
-/** One byte per character, for which there is room. */
+/** Writes one byte per character. The caller must reserve the space. */
 export function writeBinary(bytes: Uint8Array, at: number, text: string): number {
   return latin1Write.call(bytes, text, at, bytes.length - at);
 }

@@ -1,4 +1,4 @@
-/** Conversions between keys (binary strings) and bytes, and the usual neighbours of a key. */
+/** Converts between keys (binary strings) and bytes, and computes successor keys. */
 
 import type { Key, KeyRange } from '../ids.ts';
 import { writeBinary } from './bytes.ts';
@@ -12,10 +12,10 @@ export function keyToBytes(key: Key): Buffer {
 }
 
 const LONGEST_LENT_KEY = 128;
-/** By length. */
+/** Reusable buffers, indexed by their length. */
 const lent = new Array<Buffer | undefined>(LONGEST_LENT_KEY + 1).fill(undefined);
 
-/** The same for those who copy them at once: the next call overwrites them. */
+/** Like `keyToBytes`, but returns a shared buffer that the next call overwrites. The caller must copy it at once. */
 export function lentKeyBytes(key: Key): Buffer {
   if (key.length > LONGEST_LENT_KEY) return keyToBytes(key);
   const bytes = (lent[key.length] ??= Buffer.allocUnsafeSlow(key.length));
@@ -23,17 +23,17 @@ export function lentKeyBytes(key: Key): Buffer {
   return bytes;
 }
 
-/** Bytes of a text key part; only for ASCII constants and tests. */
+/** Converts text to a key. Only for ASCII constants and tests. */
 export function keyOf(text: string): Key {
   return keyFromBytes(Buffer.from(text, 'utf8'));
 }
 
-/** The smallest key greater than `key`. */
+/** Returns the smallest key greater than `key`. */
 export function nextKey(key: Key): Key {
   return `${key}\0` as Key;
 }
 
-/** The smallest key greater than every key that starts with `prefix`; undefined when there is none. */
+/** Returns the smallest key greater than every key that starts with `prefix`, or undefined if there is none. */
 export function prefixNextKey(prefix: Key): Key | undefined {
   for (let i = prefix.length - 1; i >= 0; i--) {
     const code = prefix.charCodeAt(i);

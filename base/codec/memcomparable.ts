@@ -1,6 +1,6 @@
 /**
- * Encodings whose byte order is the order of the values, on binary strings (one character per byte), as TiKV and TiDB
- * write them in keys. Nothing here writes TiDB's type flag; that is the business of the key's owner.
+ * The memcomparable encodings that TiKV and TiDB use in keys: encoded values sort bytewise in the order of the values.
+ * They work on binary strings (one character per byte). TiDB's type flag is not written here; the caller adds it.
  */
 
 import { AssertionError } from '../assert.ts';
@@ -13,8 +13,8 @@ const SIGN_BIT = 0x80000000;
 const TWO_32 = 0x1_0000_0000;
 
 /**
- * Groups of 8 bytes, the last one padded with zeros, each followed by a marker 0xFF − pad count. Order-preserving, and
- * no encoded value is a prefix of another.
+ * Encodes bytes as groups of 8, the last one padded with zeros, each followed by the marker 0xFF − pad count. The
+ * encoding preserves order, and no encoded value is a prefix of another.
  */
 export function encodeBytes(value: string): string {
   let encoded = '';
@@ -25,13 +25,13 @@ export function encodeBytes(value: string): string {
   return encoded + value.slice(at) + PADS[GROUP - rest] + MARKERS[rest];
 }
 
-/** A decoded value and where the next one starts. */
+/** A decoded value and the offset where the next one starts. */
 export interface Decoded<T> {
   readonly value: T;
   readonly end: number;
 }
 
-/** Throws AssertionError when the bytes at `at` are no group encoding. */
+/** Throws AssertionError if the bytes at `at` are not a valid result of `encodeBytes`. */
 export function decodeBytes(encoded: string, at = 0): Decoded<string> {
   let value = '';
   for (let group = at; ; group += GROUP + 1) {
@@ -43,14 +43,14 @@ export function decodeBytes(encoded: string, at = 0): Decoded<string> {
   }
 }
 
-/** Where the group encoding that starts at `at` ends, without decoding it. */
+/** Returns the end offset of the `encodeBytes` value that starts at `at`, without decoding it. */
 export function skipBytes(encoded: string, at: number): number {
   let end = at + GROUP + 1;
   while (encoded.charCodeAt(end - 1) === 0xff) end += GROUP + 1;
   return end;
 }
 
-/** For descending order: every byte inverted. */
+/** Inverts every byte, which reverses the sort order. */
 export function invertBytes(encoded: string): string {
   let inverted = '';
   for (let i = 0; i < encoded.length; i++) inverted += String.fromCharCode(255 - encoded.charCodeAt(i));
@@ -70,7 +70,7 @@ function words(high: number, low: number): string {
   );
 }
 
-/** 8 bytes from two unsigned 32-bit halves. */
+/** Encodes two unsigned 32-bit halves as 8 bytes, big-endian. */
 export function encodeUint64Halves(high: number, low: number): string {
   return words(high, low);
 }
@@ -85,30 +85,30 @@ function readWord(encoded: string, at: number): number {
   );
 }
 
-function checkRoom(encoded: string, at: number): void {
+function checkLength(encoded: string, at: number): void {
   if (encoded.length < at + 8) throw new AssertionError('truncated 64-bit integer in a key');
 }
 
-/** 8 bytes, big-endian; 0 ≤ value < 2^64. */
+/** Encodes 0 ≤ value < 2^64 as 8 bytes, big-endian. */
 export function encodeUint64(value: number | bigint): string {
   if (typeof value === 'number') return words(Math.floor(value / TWO_32), value >>> 0);
   return words(Number((value >> 32n) & 0xffff_ffffn), Number(value & 0xffff_ffffn));
 }
 
 export function decodeUint64(encoded: string, at = 0): bigint {
-  checkRoom(encoded, at);
+  checkLength(encoded, at);
   return (BigInt(readWord(encoded, at)) << 32n) | BigInt(readWord(encoded, at + 4));
 }
 
-/** The canonical int form: a number while it is safe. */
+/** Returns a number if the value is a safe integer, and a bigint otherwise. */
 export function decodeUint64Int(encoded: string, at = 0): number | bigint {
-  checkRoom(encoded, at);
+  checkLength(encoded, at);
   const high = readWord(encoded, at);
   if (high < 0x200000) return high * TWO_32 + readWord(encoded, at + 4);
   return decodeUint64(encoded, at);
 }
 
-/** 8 bytes big-endian with the sign bit inverted; −2^63 ≤ value < 2^63. */
+/** Encodes −2^63 ≤ value < 2^63 as 8 bytes, big-endian, with the sign bit inverted. */
 export function encodeInt64(value: number | bigint): string {
   if (typeof value === 'number') {
     const high = Math.floor(value / TWO_32);
@@ -118,12 +118,12 @@ export function encodeInt64(value: number | bigint): string {
   return words((Number(bits >> 32n) ^ SIGN_BIT) >>> 0, Number(bits & 0xffff_ffffn));
 }
 
-/** The canonical int form: a number while it is safe. */
+/** Returns a number if the value is a safe integer, and a bigint otherwise. */
 export function decodeInt64(encoded: string, at = 0): number | bigint {
-  checkRoom(encoded, at);
+  checkLength(encoded, at);
   const high = (readWord(encoded, at) ^ SIGN_BIT) | 0;
   const low = readWord(encoded, at + 4);
-  // A product would be a double to V8, and an object wherever it goes.
+  // Keeps small values as V8 small integers (Smi). The multiplication below gives a heap-allocated double.
   if (high === 0 && (low | 0) >= 0) return low | 0;
   if (high >= -0x200000 && high < 0x200000) {
     const value = high * TWO_32 + low;
@@ -134,7 +134,9 @@ export function decodeInt64(encoded: string, at = 0): number | bigint {
 
 const scratch = new DataView(new ArrayBuffer(8));
 
-/** The bits of a double, sign bit set for v ≥ 0, all bits inverted for v < 0; −0 is encoded as 0. */
+/**
+ * Encodes the bits of a double, with the sign bit set for v ≥ 0 and all bits inverted for v < 0. −0 is encoded as 0.
+ */
 export function encodeDouble(value: number): string {
   scratch.setFloat64(0, value + 0);
   const high = scratch.getUint32(0);
@@ -144,7 +146,7 @@ export function encodeDouble(value: number): string {
 }
 
 export function decodeDouble(encoded: string, at = 0): number {
-  checkRoom(encoded, at);
+  checkLength(encoded, at);
   const high = readWord(encoded, at);
   const low = readWord(encoded, at + 4);
   const positive = high >= SIGN_BIT;

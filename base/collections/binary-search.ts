@@ -1,4 +1,4 @@
-/** Binary search. */
+/** Binary search over an index range or a sorted array. */
 
 /**
  * Returns the first index in [from, to) for which `isBefore` is false, or `to` if there is none. `isBefore` must be true for all

@@ -1,6 +1,7 @@
 /**
- * Everything that is not a function of its input reaches the code through `Env`. `real/` binds Node, `simulated/` binds
- * a seeded virtual world; nothing else in the tree may touch the clock, timers, randomness, disk or network.
+ * The interfaces to everything nondeterministic: the clock, timers, randomness, disk and network. Code reaches these
+ * only through `Env`, which makes deterministic simulation testing possible. `real/` implements them on Node, and the
+ * simulator implements them from a seed.
  */
 
 import type { Scheduler } from '../scheduler/scheduler.ts';
@@ -13,21 +14,21 @@ export interface Env {
   readonly disk: Disk;
   readonly network: Network;
   readonly host: Host;
-  /** Absent where nobody collects spans. */
+  /** Absent if tracing is disabled. */
   readonly tracer?: Tracer | undefined;
 }
 
-/** What the process may use of its machine. */
+/** The machine resources that are available to the process. */
 export interface Host {
-  /** What the heap of JavaScript's values may grow to; beyond it the process dies. */
+  /** The maximum size of the JavaScript heap. The process dies if it is exceeded. */
   readonly heapLimitBytes: number;
-  /** What the heap holds now, garbage included. */
+  /** Returns the current size of the heap, including garbage. */
   heapUsedBytes(): number;
-  /** A full collection, over when the call returns. */
+  /** Runs a full garbage collection synchronously. */
   collectGarbage?(): void;
-  /** Memory of the machine, or of the container where that has less. */
+  /** The memory of the machine, or the container's limit if that is lower. */
   readonly memoryBytes: number;
-  /** For files that nobody misses after a restart. */
+  /** A directory for files that need not survive a restart. */
   readonly temporaryDirectory: string;
   readonly processors: number;
   /** The environment variables of the process. */
@@ -37,11 +38,11 @@ export interface Host {
 }
 
 export interface Clock {
-  /** Wall clock, milliseconds since the Unix epoch, whole. May jump. */
+  /** Returns the wall-clock time in whole milliseconds since the Unix epoch. It may jump. */
   nowMs(): number;
-  /** Wall clock in microseconds since the Unix epoch, whole. For NOW(6) and the like. */
+  /** Returns the wall-clock time in whole microseconds since the Unix epoch, for NOW(6) and the like. */
   nowMicros(): number;
-  /** Never goes back; only differences mean anything. Milliseconds with a fraction. */
+  /** Returns a monotonic time in fractional milliseconds. Only differences are meaningful. */
   monotonicMs(): number;
 }
 
@@ -52,18 +53,18 @@ export interface TimerHandle {
 export interface Timers {
   /** Runs `callback` once, `delayMs` from now. */
   after(delayMs: number, callback: () => void): TimerHandle;
-  /** Runs `callback` in a later turn of the event loop, after pending I/O was seen. */
+  /** Runs `callback` in a later iteration of the event loop, after pending I/O has been polled. */
   nextTurn(callback: () => void): void;
   /** Divides this event loop's time among long tasks. */
   readonly scheduler: Scheduler;
 }
 
 export interface Random {
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   float(): number;
-  /** Uniform whole number in [0, bound). */
+  /** Returns a uniformly distributed integer in [0, bound). */
   below(bound: number): number;
-  /** `length` fresh random bytes; cryptographically strong in the real environment. */
+  /** Returns `length` random bytes. They are cryptographically strong in the real environment. */
   bytes(length: number): Uint8Array;
 }
 
@@ -83,36 +84,45 @@ export interface DiskFile {
   readonly path: string;
   size(): Promise<number>;
   /**
-   * Reads up to `length` bytes at `offset`; shorter only at the end of the file. Whoever reads much may give the buffer that they
-   * go into, of which the answer is a part then.
+   * Reads `length` bytes at `offset`, or fewer at the end of the file. If `into` is given, the bytes are read into that
+   * buffer and the result is a view of it.
    */
   read(offset: number, length: number, into?: Buffer): Promise<Uint8Array>;
-  /** Like `read`, and the caller waits for it: for files that the system has in memory, mostly. */
+  /** Like `read`, but synchronous. For data that is usually in the page cache. */
   readNow(offset: number, length: number): Uint8Array;
-  /** Writes all buffers one behind the other from `offset` on. Rejects with DiskError and writes nothing further. */
+  /**
+   * Writes the buffers consecutively from `offset` on. On failure it rejects with DiskError and writes nothing further.
+   */
   write(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
-  /** Like `write` and `sync` in one: what it wrote survives a power cut once it resolves. */
+  /** Combines `write` and `sync`. Once it resolves, the data survives a power failure. */
   writeDurably(offset: number, buffers: readonly Uint8Array[]): Promise<void>;
-  /** fdatasync: contents written so far survive a power cut. */
+  /** Like fdatasync: makes everything written so far survive a power failure. */
   sync(): Promise<void>;
   truncate(size: number): Promise<void>;
-  /** Reserves space so that later writes inside `size` change no metadata. */
+  /** Preallocates space, so that later writes within `size` change no file metadata. */
   allocate(size: number): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Paths are absolute or relative to the process; directories are made durable by `syncDirectory`. */
+/**
+ * The file system. Paths are absolute or relative to the working directory. Directory entries are made durable by
+ * `syncDirectory`.
+ */
 export interface Disk {
   /**
-   * `isStreamed`: an empty file that is written from its start to its end, one write at a time, and not read before it is closed.
-   * It need not go through the system's cache. `isReadOnly`: the file is only read, so it may be write-protected.
+   * `isStreamed` means that the file is empty, is written sequentially with one write at a time, and is not read before
+   * it is closed. Such writes may bypass the page cache. `isReadOnly` means that the file is only read, so it may be
+   * write-protected.
    */
   open(
     path: string,
     options: { readonly create: boolean; readonly isStreamed?: boolean; readonly isReadOnly?: boolean },
   ): Promise<DiskFile>;
   readFile(path: string): Promise<Uint8Array | undefined>;
-  /** Replaces a small file atomically and durably (write aside, sync, rename, sync directory). */
+  /**
+   * Replaces a small file atomically and durably: writes a temporary file, syncs it, renames it and syncs the
+   * directory.
+   */
   replaceFile(path: string, contents: Uint8Array): Promise<void>;
   list(directory: string): Promise<readonly string[]>;
   /** New directories are accessible only to their owner. With `isPrivate`, an existing one is changed to be so, where that is allowed. */
@@ -120,9 +130,12 @@ export interface Disk {
   rename(from: string, to: string): Promise<void>;
   remove(path: string): Promise<void>;
   syncDirectory(path: string): Promise<void>;
-  /** Exclusive across processes while held; DiskError ELOCKED names the holder when taken. */
+  /**
+   * Takes a lock that is exclusive across processes. If it is already held, rejects with DiskError ELOCKED, which names
+   * the holder.
+   */
   lock(path: string): Promise<{ release(): Promise<void> }>;
-  /** Bytes that can still be written below `path`. */
+  /** Returns the available space of the file system that contains `path`. */
   freeBytes(path: string): Promise<number>;
 }
 
@@ -134,7 +147,7 @@ export interface Address {
 /** A reliable ordered byte stream. */
 export interface Connection {
   readonly remote: Address;
-  /** Returns false when the peer reads too slowly; `onDrain` tells when to go on. */
+  /** Returns false if the peer reads too slowly (backpressure). `onDrain` signals when to continue. */
   write(bytes: Uint8Array): boolean;
   close(): void;
   onData(listener: (bytes: Uint8Array) => void): void;

@@ -1,6 +1,6 @@
 /**
- * The heap itself as the last word on memory. Accounts work with estimates and know nothing of each other; whoever is about to
- * make something large, or something that stays, asks here, too.
+ * Checks the real heap usage, as a last defense against running out of memory. The memory trackers use estimates and
+ * are independent of each other, so code that is about to allocate something large or long-lived also checks here.
  */
 
 import { forgetSoftMaps } from '../soft-map.ts';
@@ -8,16 +8,21 @@ import type { Host } from './env.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-/** The part of a heap's limit that is for young objects, and of no use to those that last. */
+/** The part of the heap limit that belongs to the young generation and is not available to long-lived objects. */
 export const YOUNG_BYTES = 48 * MEGABYTE;
 
-/** What has to stay free of the rest. V8 gives up long before it is full: above four fifths, once collecting takes most of its time. */
+/**
+ * How much of the old generation must stay free. V8 aborts long before the heap is full: above 80 percent, once garbage
+ * collection takes most of its time.
+ */
 interface Margin {
   readonly share: number;
   readonly mostBytes: number;
 }
 
-/** Where the first is touched garbage is collected; what lives then has to leave the second. */
+/**
+ * Reaching the SHORT margin triggers a garbage collection. The objects that survive it must leave the FULL margin free.
+ */
 const SHORT: Margin = { share: 0.2, mostBytes: 256 * MEGABYTE };
 const FULL: Margin = { share: 0.3, mostBytes: 384 * MEGABYTE };
 
@@ -26,23 +31,26 @@ function touches({ share, mostBytes }: Margin, host: Host, moreBytes: number): b
   return host.heapUsedBytes() + moreBytes > oldBytes - Math.min(mostBytes, share * oldBytes);
 }
 
-/** Keeps what is worth more than a collection of garbage, and less than a statement that fails. */
+/** A cache that is dropped only if a garbage collection frees too little and a statement would otherwise fail. */
 export interface Keeper {
-  /** Answers whether there was anything. */
+  /** Drops the cached data. Returns whether there was any. */
   giveUp(): boolean;
 }
 
 const keepers = new Set<WeakRef<Keeper>>();
 const goneKeepers = new FinalizationRegistry<WeakRef<Keeper>>((keeper) => keepers.delete(keeper));
 
-/** For as long as it lives. */
+/** Registers a cache. The reference is weak, so it need not be unregistered. */
 export function askWhenHeapIsFull(keeper: Keeper): void {
   const reference = new WeakRef(keeper);
   keepers.add(reference);
   goneKeepers.register(keeper, reference);
 }
 
-/** Costs a full collection where the heap is nearly full, and nothing otherwise. */
+/**
+ * Returns whether the heap can take `bytes` more. If it is nearly full, this drops caches and runs a full garbage
+ * collection. Otherwise it is cheap.
+ */
 export function hasHeapRoom(host: Host, bytes: number): boolean {
   if (!touches(SHORT, host, bytes)) return true;
   forgetSoftMaps();
@@ -54,7 +62,7 @@ export function hasHeapRoom(host: Host, bytes: number): boolean {
   return !touches(FULL, host, bytes);
 }
 
-/** For those who need little and go on in any case. */
+/** Clears the soft maps if the heap is nearly full. For callers that allocate little and continue in any case. */
 export function relieveHeap(host: Host): void {
   if (touches(SHORT, host, 0)) forgetSoftMaps();
 }

@@ -1,39 +1,39 @@
 /**
- * Waits that may be called off. Whoever waits says how to find out; one timer looks for all who wait in one place, and
- * runs only while somebody does.
+ * Waits that can be cancelled by polling. Each waiter supplies a check that throws to cancel the wait. One timer runs
+ * the checks of all waiters of an instance, and only while there are any.
  */
 
 import { PassingSet } from '../passing.ts';
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { Timers } from './env.ts';
 
-/** How often is looked. */
-const LOOK_MS = 100;
+/** The interval between checks. */
+const POLL_MS = 100;
 
 interface Wait {
   readonly check: () => void;
-  readonly callOff: (reason: unknown) => void;
+  readonly cancel: (reason: unknown) => void;
 }
 
 export class InterruptibleWaits {
   readonly #timers: Timers;
   readonly #waits = new PassingSet<Wait>();
-  #isLooking = false;
+  #isPolling = false;
 
   constructor(timers: Timers) {
     this.#timers = timers;
   }
 
   /**
-   * What `work` comes to, or what `check` throws before that; then the rest of the work, and its failure, are nobody's.
-   * Without `check`, and for what is here already, the work itself.
+   * Settles like `work`, unless `check` throws first. In that case it rejects with that error, and the result or
+   * failure of `work` is ignored. Without `check`, or if `work` is not a promise, returns `work` itself.
    */
   until<T>(work: ValueOrPromise<T>, check: (() => void) | undefined): ValueOrPromise<T> {
     if (check === undefined || !isPromise(work)) return work;
     return new Promise((resolve, reject) => {
-      const wait: Wait = { check, callOff: reject };
+      const wait: Wait = { check, cancel: reject };
       this.#waits.add(wait);
-      this.#lookLater();
+      this.#schedulePoll();
       work.then(
         (value) => {
           this.#waits.delete(wait);
@@ -47,24 +47,24 @@ export class InterruptibleWaits {
     });
   }
 
-  #lookLater(): void {
-    if (this.#isLooking) return;
-    this.#isLooking = true;
-    this.#timers.after(LOOK_MS, () => {
-      this.#isLooking = false;
-      this.#look();
+  #schedulePoll(): void {
+    if (this.#isPolling) return;
+    this.#isPolling = true;
+    this.#timers.after(POLL_MS, () => {
+      this.#isPolling = false;
+      this.#poll();
     });
   }
 
-  #look(): void {
+  #poll(): void {
     for (const wait of this.#waits) {
       try {
         wait.check();
       } catch (reason) {
         this.#waits.delete(wait);
-        wait.callOff(reason);
+        wait.cancel(reason);
       }
     }
-    if (this.#waits.size > 0) this.#lookLater();
+    if (this.#waits.size > 0) this.#schedulePoll();
   }
 }

@@ -1,21 +1,22 @@
 /**
- * A disk in memory, whose files are gone with the process. Nothing is ever unsynced; `copy` is what a power cut would leave
- * now, and takes no time: both disks share the pages that neither writes to. Space that was only reserved takes none.
+ * An in-memory `Disk`, whose files are lost when the process exits. Every write counts as synced, so `copy` returns the
+ * state that a power failure would leave. Copies are cheap, because pages are copy-on-write. Preallocated space uses no
+ * memory.
  */
 
 import { type Disk, DiskError, type DiskFile } from './env.ts';
 
 const PAGE_BYTES = 8192;
-/** What is read where nothing was written; nobody writes to what they have read. */
+/** Returned for ranges that were never written. Callers do not modify the bytes that they read. */
 const ZEROS = new Uint8Array(1 << 20);
 
 interface Page {
   readonly bytes: Uint8Array;
-  /** Who may write to it; all others copy it first. */
+  /** Identifies the file that may modify the page. Other files copy it first. */
   readonly owner: object;
 }
 
-/** A file's contents as they are stored and moved: its size, and its pages by number. Missing pages are zeros. */
+/** The serializable contents of a file: its size and its pages by number. Missing pages are all zeros. */
 export interface FileImage {
   readonly size: number;
   readonly pages: ReadonlyMap<number, Uint8Array>;
@@ -24,7 +25,7 @@ export interface FileImage {
 class MemoryFile {
   size = 0;
   #pages = new Map<number, Page>();
-  /** Changes with every copy, so that old pages are nobody's. */
+  /** Replaced on every copy, so that neither file owns the shared pages. */
   #owner = {};
 
   copy(): MemoryFile {
@@ -42,7 +43,7 @@ class MemoryFile {
   static of({ size, pages }: FileImage): MemoryFile {
     const file = new MemoryFile();
     file.size = size;
-    // Nobody's: an image may be opened many times.
+    // No file owns these pages, because an image may be opened many times.
     for (const [number, bytes] of pages) file.#pages.set(number, { bytes, owner: pages });
     return file;
   }
@@ -95,7 +96,7 @@ class MemoryFile {
   #writable(number: number): Uint8Array {
     const page = this.#pages.get(number);
     if (page?.owner === this.#owner) return page.bytes;
-    // Not slice(): that of a Buffer copies nothing.
+    // slice() would not do, because it does not copy a Buffer.
     const bytes = new Uint8Array(PAGE_BYTES);
     if (page !== undefined) bytes.set(page.bytes);
     this.#pages.set(number, { bytes, owner: this.#owner });
@@ -107,13 +108,13 @@ function isBelow(path: string, directory: string): boolean {
   return path.startsWith(`${directory}/`);
 }
 
-/** Every operation is done when its call returns; the promise is there for the interface. */
+/** Every operation completes before its call returns. The promises only satisfy the interface. */
 export class MemoryDisk implements Disk {
   #files = new Map<string, MemoryFile>();
   readonly #directories = new Set<string>();
   readonly #locks = new Set<string>();
 
-  /** Of all files as of now. Locks are not copied: nobody holds them there. */
+  /** Returns a snapshot of all files. Locks are not copied. */
   copy(): MemoryDisk {
     const copy = new MemoryDisk();
     copy.#files = new Map([...this.#files].map(([path, file]) => [path, file.copy()]));
@@ -194,7 +195,7 @@ export class MemoryDisk implements Disk {
   async syncDirectory(): Promise<void> {}
 
   async lock(path: string): Promise<{ release(): Promise<void> }> {
-    if (this.#locks.has(path)) throw new DiskError('ELOCKED', `${path} is held already`);
+    if (this.#locks.has(path)) throw new DiskError('ELOCKED', `${path} is already locked`);
     this.#locks.add(path);
     return {
       release: async () => {

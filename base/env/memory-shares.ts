@@ -1,29 +1,35 @@
 /**
- * How a server divides the memory that its process has. Values are held several times on their way (as read, as computed, as
- * garbage), so statements and caches get about half of the heap. Plans have shares in the rest, beside code and the collector.
+ * The memory budgets of a server, derived from the memory of its process. A value exists in several copies while it is
+ * processed (as read, as computed, as garbage), so statements and caches together get about half of the heap. Plans,
+ * code and the garbage collector share the remainder.
  */
 
 import type { Host } from './env.ts';
 
 const MEGABYTE = 1024 * 1024;
 
-/** Heap of a server that does nothing. */
+/** The heap size of an idle server. */
 const IDLE_BYTES = 64 * MEGABYTE;
 const MIN_SHARED_BYTES = 32 * MEGABYTE;
 
-/** Memory outside of the heap: sockets, the storage engine's buffers and cache. */
+/** The share of memory that is used outside the heap, by sockets and by the storage engine's buffers and cache. */
 const OUTSIDE_SHARE = 0.3;
 
 export interface MemoryShares {
-  /** What the operators of all running statements may hold together, and those of one of them. */
+  /** The memory limit for the operators of all running statements together, and for those of a single statement. */
   readonly statementsBytes: number;
   readonly statementBytes: number;
-  /** What caches of stored data may hold together. */
+  /** The memory limit for all caches of stored data together. */
   readonly cacheBytes: number;
-  /** Trees and plans of running statements; and what is kept of them for later, by the texts of queries and of prepared statements each. */
+  /**
+   * The memory limit for the syntax trees and plans of running statements, and the limit for each of the two plan
+   * caches (query texts and prepared statements).
+   */
   readonly planBytes: number;
   readonly keptPlansBytes: number;
-  /** The longest single value or packet that can be worked with: several copies of it are there at a time. */
+  /**
+   * The size of the largest single value or packet that can be processed. Several copies of it exist at the same time.
+   */
   readonly valueBytes: number;
 }
 

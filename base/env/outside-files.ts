@@ -1,13 +1,13 @@
 /**
- * Files of the machine that are not the database's own: statements name them, and others wrote them or are going to read them.
- * Paths are absolute.
+ * Access to files that do not belong to the database and that SQL statements name, as LOAD DATA INFILE and SELECT …
+ * INTO OUTFILE do. Paths are absolute.
  */
 
-/** What the system refuses, in its own numbers and words: MySQL's messages tell both. */
+/** An operating system error with its errno and text, both of which appear in MySQL's error messages. */
 export class OutsideFileError extends Error {
   override readonly name = 'OutsideFileError';
   readonly errno: number;
-  /** As strerror() has it. */
+  /** The text that strerror() returns. */
   readonly reason: string;
   constructor(errno: number, reason: string) {
     super(reason);
@@ -21,37 +21,37 @@ export interface OutsideFile {
   readonly sizeBytes: number;
 }
 
-/** A file on its way in, from its start to its end. */
+/** A file that is read sequentially. */
 export interface SourceFile {
-  /** Undefined at the end. */
+  /** Returns the next chunk, or undefined at the end. */
   next(): Promise<Uint8Array | undefined>;
-  /** Also while `next` waits for somebody to write to a pipe. */
+  /** May be called while `next` is waiting for data from a pipe. */
   close(): Promise<void>;
 }
 
-/** A regular file that is read at any place. */
+/** A regular file that is opened for random-access reads. */
 export interface PlacedFile {
   readonly sizeBytes: number;
-  /** Fewer bytes where the file has become shorter. */
+  /** Returns fewer bytes if the file has been truncated. */
   read(offset: number, length: number): Promise<Uint8Array>;
   close(): Promise<void>;
 }
 
-/** A file on its way out, from its start to its end. */
+/** A new file that is written sequentially. */
 export interface NewFile {
   append(bytes: Uint8Array): Promise<void>;
   close(): Promise<void>;
 }
 
-/** Everything here rejects with OutsideFileError. */
+/** All methods reject with OutsideFileError on failure. */
 export interface OutsideFiles {
-  /** Where a path leads once all symbolic links are followed. */
+  /** Resolves all symbolic links in a path. */
   realPath(path: string): Promise<string>;
   describe(path: string): Promise<OutsideFile>;
-  /** Refuses a symbolic link at the end of the path, so that nobody puts one there after `realPath`. */
+  /** Refuses a symbolic link as the last path component, so that one cannot be swapped in after `realPath`. */
   open(path: string): Promise<SourceFile>;
-  /** Like `open`, for regular files. */
+  /** Like `open`, but for random access to a regular file. */
   openPlaces(path: string): Promise<PlacedFile>;
-  /** Refuses whatever is there already, a symbolic link that leads nowhere included. */
+  /** Fails if the path already exists, even as a dangling symbolic link. */
   create(path: string): Promise<NewFile>;
 }

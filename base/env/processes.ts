@@ -1,39 +1,44 @@
-/** Other processes of this program on the same machine, which end with the one that started them. */
+/** Interfaces for child processes that run scripts of this program and exit when their parent does. */
 
 import type { Connection } from './env.ts';
 
 export interface ProcessEnding {
-  /** Undefined when a signal ended it. */
+  /** The exit code, or undefined if a signal ended the process. */
   readonly code: number | undefined;
   readonly signal: string | undefined;
-  /** The end of what it wrote to its standard error. */
+  /** The last part of its standard error output. */
   readonly lastWords: string;
 }
 
 export interface ChildProcess {
   readonly processId: number | undefined;
-  /** To the connection that the child finds in its `ParentLink`. */
+  /** The other end is the connection in the child's `ParentLink`. */
   readonly connection: Connection;
-  /** Tells the child that it should give up the work of this number (whole, from 1 on), even while its event loop is busy. */
+  /**
+   * Asks the child to abort the job with this number (an integer from 1 up). This works even while the child's event
+   * loop is busy.
+   */
   interrupt(work: number): void;
-  /** Asks for a sign of life, which a process gives also while its event loop is busy. */
+  /** Sends a liveness probe. The child replies even while its event loop is busy. */
   probe(): void;
-  /** Probes since the last sign of life. */
+  /** The number of probes sent since the last reply. */
   readonly unansweredProbes: number;
-  /** Ends it at once, whatever it does. */
+  /** Kills the process immediately. */
   kill(): void;
-  /** How it ended; resolves also when it could not be started. */
+  /** Resolves when the process has exited, or if it could not be started. */
   readonly ending: Promise<ProcessEnding>;
 }
 
 export interface Processes {
-  /** Runs a script of this program; `heapMegabytes` is what its heap may grow to. */
+  /** Runs a script of this program with a heap limit of `heapMegabytes`. */
   start(script: string, heapMegabytes: number, ...scriptArguments: readonly string[]): ChildProcess;
 }
 
-/** The child's side. */
+/** The child's end of the link to its parent. */
 export interface ParentLink {
   readonly connection: Connection;
-  /** Whether the parent interrupted this work. Numbers may come again after 1024 others. */
+  /**
+   * Returns whether the parent has interrupted this job. Interrupts are kept in 1024 slots, indexed by the job number.
+   */
   isInterrupted(work: number): boolean;
 }

@@ -1,6 +1,6 @@
 /**
- * Work that comes round again and again until it is closed. Rounds never overlap: the interval counts from the end of one
- * to the beginning of the next, and one that fails does not keep the next from coming.
+ * A periodic background task that runs until it is closed. Rounds never overlap, because the interval is measured from
+ * the end of one to the start of the next. A failed round does not stop later ones.
  */
 
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
@@ -9,9 +9,9 @@ import type { TimerHandle, Timers } from './env.ts';
 export interface RoundsOptions {
   readonly timers: Timers;
   readonly intervalMs: number;
-  /** A round that may fail rejects; one that throws at once is broken, and so is the process. */
+  /** Reports a failure by rejecting. A synchronous exception is treated as a bug and crashes the process. */
   readonly round: () => ValueOrPromise<void>;
-  /** Told why a round rejected. */
+  /** Called with the error when a round rejects. */
   readonly failed?: (error: unknown) => void;
 }
 
@@ -29,24 +29,24 @@ export class Rounds {
     return this.#isClosed;
   }
 
-  /** The first round begins when an interval is over. Called once; after `close` it does nothing. */
+  /** Starts the first round after one interval. Call it once. It does nothing after `close`. */
   start(): void {
     if (this.#isClosed) return;
     this.#timer = this.#options.timers.after(this.#options.intervalMs, () => this.#run());
   }
 
-  /** The first round begins within the call. */
+  /** Starts the first round synchronously. */
   startNow(): void {
     if (!this.#isClosed) this.#run();
   }
 
-  /** No further round begins; one under way looks at `isClosed` if it is to end early. */
+  /** Prevents further rounds. A running round can check `isClosed` to stop early. */
   close(): void {
     this.#isClosed = true;
     this.#timer?.cancel();
   }
 
-  /** Resolves when the round under way is over, whatever became of it. */
+  /** Resolves when the running round has finished, whether or not it failed. */
   async untilIdle(): Promise<void> {
     await this.#underWay;
   }

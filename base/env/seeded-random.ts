@@ -1,4 +1,7 @@
-/** A small fast generator for reproducible runs: xoshiro128** seeded through splitmix32. Not for secrets. */
+/**
+ * A small, fast random number generator for reproducible runs: xoshiro128** seeded by splitmix32. It is not
+ * cryptographically secure.
+ */
 
 import type { Random } from './env.ts';
 
@@ -45,7 +48,10 @@ export class SeededRandom implements Random {
     return bytes;
   }
 
-  /** An independent generator for one component, so that a new consumer does not shift all others. */
+  /**
+   * Returns an independent generator for one component, so that adding a consumer does not change the numbers that the
+   * others get.
+   */
   fork(): SeededRandom {
     return new SeededRandom(this.#next());
   }

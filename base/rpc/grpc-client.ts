@@ -1,6 +1,6 @@
 /**
- * A connection to one address and the clients of its services. It connects when it is first used and connects again by
- * itself; calls made while the address cannot be reached fail with 'unavailable'.
+ * A gRPC channel to one address, and the clients of its services. It connects on first use and reconnects
+ * automatically. Calls fail with 'unavailable' while the address is unreachable.
  */
 
 import { Client, connectivityState, Metadata } from '@grpc/grpc-js';
@@ -62,14 +62,14 @@ export class GrpcChannel {
     });
   }
 
-  /** The methods of a service the other side offers. */
+  /** Returns a client for a service of the server. */
   client<S extends ServiceDefinition>(service: S): ServiceClient<S> {
     const methods: Record<string, unknown> = {};
     for (const [name, method] of Object.entries(service.methods)) methods[name] = this.#method(service, method);
     return methods as ServiceClient<S>;
   }
 
-  /** Resolves when the address answers; rejects with 'unavailable' when it refuses, or has not answered in time. */
+  /** Resolves once the channel is connected. Rejects with 'unavailable' if the connection fails or times out. */
   ready(options: CallOptions): Promise<void> {
     const channel = this.#client.getChannel();
     const deadline = this.#clock.nowMs() + options.timeoutMs;
@@ -78,9 +78,9 @@ export class GrpcChannel {
         reject(new RpcError('unavailable', `no connection to ${this.address}: ${reason}`));
       const look = (error?: Error): void => {
         const state = channel.getConnectivityState(true);
-        if (error !== undefined) refuse('no answer in time');
+        if (error !== undefined) refuse('timed out');
         else if (state === connectivityState.READY) resolve();
-        else if (state === connectivityState.TRANSIENT_FAILURE) refuse('it refuses');
+        else if (state === connectivityState.TRANSIENT_FAILURE) refuse('the connection attempt failed');
         else if (state === connectivityState.SHUTDOWN) refuse('closed');
         else channel.watchConnectivityState(state, deadline, look);
       };

@@ -1,6 +1,6 @@
 /**
- * A gRPC server: services are added as handlers by method; unknown services and methods answer UNIMPLEMENTED, an error
- * that is no RpcError answers INTERNAL. Pings of clients are answered, however many they send.
+ * A gRPC server with one handler per method. Unknown services and methods return UNIMPLEMENTED, and errors other than
+ * RpcError return INTERNAL. Keepalive pings from clients are not rate-limited.
  */
 
 import type { Http2Server, Settings } from 'node:http2';
@@ -57,7 +57,7 @@ export class GrpcServer {
   ) {
     this.#security = options.security;
     this.#logger = options.logger;
-    // Without channelz a server forgets its sessions and cannot close them.
+    // channelz stays enabled, because without it the server does not track its sessions and cannot close them.
     this.#server = new Server({
       'grpc.max_receive_message_length': MAX_MESSAGE_BYTES,
       'grpc.max_send_message_length': -1,
@@ -67,7 +67,7 @@ export class GrpcServer {
     widenWindows(this.#server);
   }
 
-  /** Before `listen`. */
+  /** Must be called before `listen`. */
   add<S extends ServiceDefinition>(service: S, handlers: Handlers<S>): void {
     const definition: Record<string, GrpcServiceDefinition[string]> = {};
     const implementation: Record<string, UntypedHandleCall> = {};
@@ -80,7 +80,7 @@ export class GrpcServer {
         responseStream: method.responseStream,
         requestSerialize: serializerOf(method.requestType),
         requestDeserialize: deserializerOf(method.requestType),
-        responseSerialize: this.#answerSerializer(method.responseType, pathOf(service, method)),
+        responseSerialize: this.#responseSerializer(method.responseType, pathOf(service, method)),
         responseDeserialize: deserializerOf(method.responseType),
       };
       implementation[name] = this.#handleWith(method, handler, pathOf(service, method));
@@ -88,7 +88,7 @@ export class GrpcServer {
     if (Object.keys(definition).length > 0) this.#server.addService(definition, implementation);
   }
 
-  /** Answers the address with the port that was chosen when `address` has port 0. */
+  /** Returns the bound address, which has the chosen port if `address` has port 0. */
   async listen(address: Address): Promise<Address> {
     const port = await new Promise<number>((resolve, reject) => {
       this.#server.bindAsync(textOf(address), serverCredentials(this.#security), (error, chosen) =>
@@ -98,26 +98,26 @@ export class GrpcServer {
     return { host: address.host, port };
   }
 
-  /** For what a service keeps beside its calls. */
+  /** Registers a listener for `close`, so that a service can release its own resources. */
   onClose(listener: () => void): void {
     this.#closeListeners.push(listener);
   }
 
-  /** Ends every call; the other sides see 'cancelled' or 'unavailable'. */
+  /** Ends every call. The clients see 'cancelled' or 'unavailable'. */
   close(): Promise<void> {
     this.#server.forceShutdown();
     for (const listener of this.#closeListeners) listener();
     return Promise.resolve();
   }
 
-  /** grpc-js ends the call of an answer that cannot be written, and tells nobody why. */
-  #answerSerializer(type: AnyMessageType, path: string): (message: Message) => Buffer {
+  /** Logs encoding errors, because grpc-js ends the call without reporting the cause. */
+  #responseSerializer(type: AnyMessageType, path: string): (message: Message) => Buffer {
     const serialize = serializerOf(type);
     return (message) => {
       try {
         return serialize(message);
       } catch (error) {
-        this.#logger?.error({ err: error, path }, 'an answer could not be encoded');
+        this.#logger?.error({ err: error, path }, 'failed to encode a gRPC response');
         throw error;
       }
     };
@@ -131,7 +131,7 @@ export class GrpcServer {
 
   #unary(handler: AnyHandler, path: string): handleUnaryCall<Message, Message> {
     const fail = (error: unknown, callback: Reply) => {
-      if (!(error instanceof RpcError)) this.#logger?.error({ err: error, path }, 'a call failed');
+      if (!(error instanceof RpcError)) this.#logger?.error({ err: error, path }, 'a gRPC handler failed');
       callback(statusOf(error));
     };
     return (call, callback) => {
@@ -153,15 +153,15 @@ export class GrpcServer {
   }
 }
 
-/** What grpc-js keeps to itself. */
+/** Private members of the grpc-js server. */
 interface ServerParts {
   readonly commonServerOptions: { settings?: Settings };
   createHttp2Server(credentials: unknown): Http2Server;
 }
 
 /**
- * How much a client may have on the way to a server: 64 KiB in Node, which a network with a delay of some milliseconds
- * makes a few megabytes a second. grpc-js has an option for clients only.
+ * Raises the HTTP/2 flow control window of a server. Node's default of 64 KiB limits throughput to a few megabytes per
+ * second if the network has a few milliseconds of latency. grpc-js offers this option only for clients.
  */
 function widenWindows(server: Server): void {
   const parts = server as unknown as ServerParts;
@@ -200,7 +200,10 @@ const bidirectional =
     handler(stream);
   };
 
-/** A stream that is destroyed would end without a status, and its client would wait for one. */
+/**
+ * Emits an error instead of destroying the stream. A destroyed stream sends no status, and the client would keep
+ * waiting for one.
+ */
 function failStream(
   call: ServerWritableStream<Message, Message> | ServerDuplexStream<Message, Message>,
   error: RpcError,
@@ -209,7 +212,7 @@ function failStream(
 }
 
 function closeWith<In, Out>(stream: GrpcStream<In, Out>, call: GrpcCall): void {
-  call.on('cancelled', () => stream.closed(new RpcError('cancelled', 'the other side went away')));
+  call.on('cancelled', () => stream.closed(new RpcError('cancelled', 'the client cancelled the call or disconnected')));
   call.on('error', (error) => stream.closed(error));
   call.on('finish', () => stream.closed(undefined));
 }

@@ -1,4 +1,4 @@
-/** `MessageStream` over the four kinds of streams of grpc-js. */
+/** Implements `MessageStream` on the four kinds of grpc-js streams. */
 
 import type { Duplex, Readable, Writable } from 'node:stream';
 import { Metadata } from '@grpc/grpc-js';
@@ -6,11 +6,14 @@ import type { RpcError } from './rpc-error.ts';
 import { RpcError as RpcFailure, rpcErrorOf } from './rpc-error.ts';
 import type { MessageStream } from './service.ts';
 
-/** A call of grpc-js: readable, writable or both; a server's call is an emitter even where it cannot be written. */
+/**
+ * A grpc-js call, which is readable, writable or both. A server-side call is an event emitter even if it is not
+ * writable.
+ */
 export type GrpcCall = Partial<Duplex> & {
   getPeer(): string;
   cancel?(): void;
-  /** Of a server's call. */
+  /** Present only on the server side. */
   readonly metadata?: Metadata;
   sendMetadata?(headers: Metadata): void;
   on: Duplex['on'];
@@ -29,7 +32,7 @@ export class GrpcStream<In, Out> implements MessageStream<In, Out> {
   readonly #closeListeners: ((error: RpcError | undefined) => void)[] = [];
   #closedWith: { readonly error: RpcError | undefined } | undefined;
 
-  /** `fail` ends the call with a status: a server's way to cancel. */
+  /** `fail` cancels the call. On the server side, it does so by ending the call with an error status. */
   constructor(
     call: GrpcCall,
     sides: { readonly readable?: Readable | undefined; readonly writable?: Writable | undefined },
@@ -99,7 +102,7 @@ export class GrpcStream<In, Out> implements MessageStream<In, Out> {
     if (this.#closedWith === undefined) this.#fail(error);
   }
 
-  /** Tells the listeners once. */
+  /** Marks the stream as closed and notifies the listeners. Later calls do nothing. */
   closed(error: unknown): void {
     if (this.#closedWith !== undefined) return;
     this.#closedWith = { error: error === undefined ? undefined : rpcErrorOf(error) };

@@ -1,4 +1,6 @@
-/** The standard health check: SERVING from the first call on, for the server as a whole and each service it names. */
+/**
+ * The standard gRPC health service. It always reports SERVING, for the server as a whole and for each listed service.
+ */
 
 import { type HealthCheckResponse, HealthCheckResponse_ServingStatus, HealthDefinition } from './generated/health.ts';
 import type { GrpcServer } from './grpc-server.ts';
@@ -6,7 +8,7 @@ import { RpcError } from './rpc-error.ts';
 
 const SERVING: HealthCheckResponse = { status: HealthCheckResponse_ServingStatus.SERVING };
 
-/** `services` by full name; '' is the server. */
+/** `services` are full service names. The empty name means the server as a whole. */
 export function addHealthService(server: GrpcServer, services: readonly string[]): void {
   const known = new Set(['', ...services]);
   server.add(HealthDefinition, {

@@ -1,6 +1,6 @@
 /**
- * The public face of `base/rpc`: the messages of the protocols, one namespace per protobuf package, and gRPC. Apart from
- * `base/index.ts`, so that a process that speaks to nobody does not load them.
+ * The public exports of `base/rpc`: gRPC and the protocol messages, with one namespace per protobuf package. They are
+ * separate from `base/index.ts`, so that a process without network peers does not load them.
  */
 
 export * as binlogpb from './generated/binlog.ts';

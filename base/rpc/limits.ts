@@ -1,23 +1,26 @@
-/** Bounds of gRPC connections. */
+/** Size limits and timeouts of gRPC connections. */
 
 /**
- * The largest message that is taken in: any, as in TiKV. Its clients put as many commands into a message as are waiting, and
- * one that is refused ends the stream with everything else on it. Our own senders stay near 4 MiB.
+ * Incoming messages have no size limit, as in TiKV. Its clients batch all waiting commands into one message, and a
+ * rejected message would end the stream with all other requests on it. Shoal's own senders stay near 4 MiB.
  */
 export const MAX_MESSAGE_BYTES = -1;
 /**
- * How often a client asks the other side of a connection for a sign of life, and when it gives it up without one: soon,
- * because after a cut TCP itself waits for longer and longer before it tries again, and a new connection does not.
+ * The keepalive ping interval and timeout of a client. They are short because after a network partition TCP retransmits
+ * with a growing backoff, so a new connection recovers sooner than the old one.
  */
 export const CLIENT_KEEPALIVE_TIME_MS = 1_000;
 export const CLIENT_KEEPALIVE_TIMEOUT_MS = 2_000;
-/** The same of a server, which only wants to get rid of clients that are gone. */
+/** The keepalive ping interval and timeout of a server, which only needs to drop dead clients. */
 export const SERVER_KEEPALIVE_TIME_MS = 3_000;
 export const SERVER_KEEPALIVE_TIMEOUT_MS = 3_000;
-/** Between attempts to connect to an address that does not answer. */
+/** The bounds of the backoff between connection attempts. */
 export const MIN_RECONNECT_MS = 100;
 export const MAX_RECONNECT_MS = 3_000;
-/** How soon a name is looked up again after a connection to its address failed: a pod that moved has a new one. */
+/**
+ * The minimum time before a DNS name is resolved again after a connection failure. A pod that has moved has a new
+ * address.
+ */
 export const MIN_RESOLUTION_MS = 1_000;
-/** Bytes a sender may have on the way in one connection before the receiver has taken them. */
+/** The HTTP/2 flow control window: the number of bytes that a sender may have in flight on one connection. */
 export const FLOW_CONTROL_WINDOW_BYTES = 2 * 1024 * 1024;

@@ -1,12 +1,12 @@
 /**
- * The writer through which every message leaves: one buffer for all, since encoding is one synchronous step, and 64-bit
- * numbers that fit 31 bits (ids, terms, epochs) without the way through a DataView. Together they halve the cost.
+ * The protobuf writer for all outgoing messages. It reuses one buffer, which is safe because encoding is synchronous.
+ * It also writes 64-bit numbers that fit in 31 bits (ids, terms, epochs) without going through a DataView.
  */
 
 import { BinaryWriter } from '@bufbuild/protobuf/wire';
 
 const SMALL = 0x8000_0000n;
-/** Beyond it the buffer is given back, so that one large message does not hold memory for good. */
+/** A larger buffer is released, so that one large message does not hold memory forever. */
 const KEPT_BYTES = 1024 * 1024;
 
 class MessageWriter extends BinaryWriter {
@@ -17,7 +17,7 @@ class MessageWriter extends BinaryWriter {
 
 let shared = new MessageWriter();
 
-/** The bytes of a message, in a buffer of their own. */
+/** Encodes a message into a new buffer. */
 export function encodeMessage<T>(
   type: { encode(message: T, writer?: BinaryWriter): BinaryWriter },
   message: T,

@@ -1,14 +1,15 @@
-/** A stream as an async iterable that reads no faster than its consumer. */
+/** Adapts a message stream to an async iterable, with backpressure. */
 
 import type { RpcError } from './rpc-error.ts';
 import type { MessageStream } from './service.ts';
 
-/** Messages that wait for the consumer before the stream is paused. */
+/** The stream is paused when this many messages are waiting for the consumer. */
 const MAX_WAITING = 2;
 
 /**
- * Iterates over what the other side sends until it ends; throws RpcError when the call broke. To be called in the turn in
- * which the stream was handed over, and iterated once. Leaving the loop early leaves the rest unread.
+ * Iterates over the incoming messages until the stream ends, and throws RpcError if the call fails. Call it
+ * synchronously after receiving the stream, and iterate only once. Leaving the loop early leaves the remaining messages
+ * unread.
  */
 export function messagesOf<In>(stream: MessageStream<In, never>): AsyncIterableIterator<In> {
   const waiting: In[] = [];

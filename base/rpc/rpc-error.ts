@@ -1,4 +1,4 @@
-/** A call that did not end with the status OK. */
+/** The error of a gRPC call that ended with a status other than OK. */
 
 import { status } from '@grpc/grpc-js';
 
@@ -21,7 +21,9 @@ const CODES = {
   unauthenticated: status.UNAUTHENTICATED,
 } as const;
 
-/** gRPC's status codes in words. 'unavailable': the other side cannot be reached, or went away during the call. */
+/**
+ * The names of gRPC's status codes. 'unavailable' means that the peer is unreachable or disconnected during the call.
+ */
 export type RpcErrorCode = keyof typeof CODES;
 
 const NAMES = new Map(Object.entries(CODES).map(([name, code]) => [code as number, name as RpcErrorCode]));
@@ -39,7 +41,7 @@ export function statusCodeOf(error: RpcError): number {
   return CODES[error.code];
 }
 
-/** What grpc-js throws or emits, in our words. */
+/** Converts an error from grpc-js to an RpcError. */
 export function rpcErrorOf(error: unknown): RpcError {
   if (error instanceof RpcError) return error;
   if (!(error instanceof Error)) return new RpcError('unknown', String(error));

@@ -4,14 +4,14 @@ import { isIP } from 'node:net';
 import { checkServerIdentity } from 'node:tls';
 import { ChannelCredentials, type ChannelOptions, ServerCredentials } from '@grpc/grpc-js';
 
-/** PEM texts. Both sides show a certificate that `ca` has signed. */
+/** PEM data. Both sides present a certificate signed by `ca`. */
 export interface RpcSecurity {
   readonly ca: Uint8Array;
   readonly cert: Uint8Array;
   readonly key: Uint8Array;
 }
 
-/** Of a server whose clients show a password instead of a certificate. */
+/** The certificate of a server whose clients authenticate with a password instead of a certificate. */
 export type RpcCertificate = Omit<RpcSecurity, 'ca'>;
 
 export function serverCredentials(security: RpcSecurity | RpcCertificate | undefined): ServerCredentials {

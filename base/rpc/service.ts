@@ -1,7 +1,6 @@
 /**
- * What a service is: the shape of the definitions that are generated beside the messages, and what servers and clients
- * derive from it. A method whose two message types do not fit a caller's needs (hot paths with a codec of their own) may
- * be replaced in a copy of the definition.
+ * The types of the generated gRPC service definitions, and the handler and client types derived from them. A hot path
+ * can use its own codec by replacing a method's message types in a copy of the definition.
  */
 
 import type { BinaryWriter } from '@bufbuild/protobuf/wire';
@@ -10,18 +9,18 @@ import type { RpcError } from './rpc-error.ts';
 
 export interface MessageType<T> {
   encode(message: T, writer?: BinaryWriter): BinaryWriter;
-  /** What it answers may point into `bytes`. */
+  /** The result may contain views of `bytes`. */
   decode(bytes: Uint8Array): T;
 }
 
-/** A message type of which nothing is known. */
+/** A message type with unknown contents. */
 export interface AnyMessageType {
   encode(message: never, writer?: BinaryWriter): BinaryWriter;
   decode(bytes: Uint8Array): unknown;
 }
 
 export interface MethodDefinition {
-  /** As it stands in the path of a call. */
+  /** The name as it appears in the path of a call. */
   readonly name: string;
   readonly requestType: AnyMessageType;
   readonly requestStream: boolean;
@@ -38,34 +37,40 @@ type MessageOf<Type> = Type extends { decode(bytes: Uint8Array): infer T } ? T :
 export type RequestOf<M extends MethodDefinition> = MessageOf<M['requestType']>;
 export type ResponseOf<M extends MethodDefinition> = MessageOf<M['responseType']>;
 
-/** Of a call that a server serves. */
+/** The request headers of a call, on the server side. */
 export interface CallHeaders {
-  /** What the client sent beside its messages, by lower-case name. */
+  /** Returns a value from the client's metadata. `name` must be in lower case. */
   header(name: string): string | undefined;
 }
 
-/** A call as the side sees it that receives `In` and sends `Out`. */
+/** One side of a streaming call, which receives `In` and sends `Out`. */
 export interface MessageStream<In, Out> extends CallHeaders {
-  /** host:port of the other side, or 'unknown'. */
+  /** The peer's host:port, or 'unknown'. */
   readonly peer: string;
-  /** As a server, before the first message. */
+  /** Only on the server side, and only before the first message. */
   sendHeader(name: string, value: string): void;
-  /** Messages that were given to `send` and have not left for the network. */
+  /** The number of messages that were passed to `send` and are still buffered. */
   readonly unsentMessages: number;
   onMessage(listener: (message: In) => void): void;
-  /** The other side sends no more; it may still receive. */
+  /** The listener is called when the peer has finished sending. The peer may still receive. */
   onEnd(listener: () => void): void;
-  /** Every listener is called once, last, whatever way the call ended; without an error when both sides ended it. */
+  /**
+   * Every listener is called exactly once, after all other events, however the call ended. There is no error if both
+   * sides ended it normally.
+   */
   onClose(listener: (error: RpcError | undefined) => void): void;
-  /** False when the other side reads too slowly: send less until `onDrain`. Never throws; does nothing once closed. */
+  /**
+   * Returns false if the peer reads too slowly; the caller should then wait for `onDrain`. Never throws, and does
+   * nothing once the call is closed.
+   */
   send(message: Out): boolean;
   onDrain(listener: () => void): void;
-  /** Stops and starts reading; what is not read makes the sender slow down. */
+  /** Pauses and resumes reading. A paused stream applies backpressure to the sender. */
   pause(): void;
   resume(): void;
-  /** This side sends no more. */
+  /** Finishes sending on this side. */
   end(): void;
-  /** Ends the call at once; as a server with the status of `error`. */
+  /** Ends the call immediately. A server sends the status of `error`. */
   cancel(error?: RpcError): void;
 }
 
@@ -74,8 +79,8 @@ export interface UnaryCall extends CallHeaders {
 }
 
 /**
- * What serves a method: a function of the request for plain calls, which rejects with RpcError for a status other than
- * OK; a function of the stream otherwise.
+ * The handler of a method. For a unary call it takes the request, and rejects with RpcError to return a status other
+ * than OK. For a streaming call it takes the stream.
  */
 export type Handler<M extends MethodDefinition> = M extends { requestStream: false; responseStream: false }
   ? (request: RequestOf<M>, call: UnaryCall) => ValueOrPromise<ResponseOf<M>>
@@ -85,13 +90,13 @@ export type Handler<M extends MethodDefinition> = M extends { requestStream: fal
       ? (stream: MessageStream<RequestOf<M>, never>, reply: (response: ResponseOf<M>) => void) => void
       : (stream: MessageStream<RequestOf<M>, ResponseOf<M>>) => void;
 
-/** Methods without a handler answer UNIMPLEMENTED. */
+/** Methods without a handler return UNIMPLEMENTED. */
 export type Handlers<S extends ServiceDefinition> = {
   readonly [Name in keyof S['methods']]?: Handler<S['methods'][Name]>;
 };
 
 export interface CallOptions {
-  /** The call fails with 'deadline-exceeded' after so long; required, so that no call waits for ever. */
+  /** The call fails with 'deadline-exceeded' after this time. It is required, so that no call waits forever. */
   readonly timeoutMs: number;
 }
 
@@ -106,7 +111,7 @@ type ClientMethod<M extends MethodDefinition> = M extends { requestStream: false
         }
       : () => MessageStream<ResponseOf<M>, RequestOf<M>>;
 
-/** The methods of a service as a client calls them. Plain calls reject with RpcError. */
+/** The client-side methods of a service. Unary calls reject with RpcError. */
 export type ServiceClient<S extends ServiceDefinition> = {
   readonly [Name in keyof S['methods']]: ClientMethod<S['methods'][Name]>;
 };

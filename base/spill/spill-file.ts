@@ -33,7 +33,7 @@ export class SpillFile {
 
   /** Never waits, so the caller must check `whenWritten` regularly. The bytes must not be changed afterwards. */
   append(bytes: Uint8Array, memoryBytes = bytes.length): SpillBlock {
-    assert(!this.#isClosed, 'a spill file is written before it is closed');
+    assert(!this.#isClosed, 'the spill file is closed');
     this.#file ??= this.#files.create();
     return { offset: this.#access((file) => file.append(bytes)), length: bytes.length, memoryBytes };
   }
@@ -70,7 +70,7 @@ export class SpillFile {
   }
 
   #access<T>(action: (file: TemporaryFile) => T): T {
-    const file = defined(this.#file, 'a spill file is read between its first block and its close');
+    const file = defined(this.#file, 'the spill file is empty or closed');
     try {
       return action(file);
     } catch (error) {

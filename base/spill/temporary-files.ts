@@ -1,7 +1,7 @@
 /**
- * Disk space for what does not fit into memory: sorts, hash tables, results and large transactions. Files are written at
- * their end only and read at any place; they go with whoever made them, and what a killed process left is removed at the
- * next start. Nothing here is ever synced.
+ * Temporary files for data that does not fit in memory: sorts, hash tables, results and large transactions. Files are
+ * append-only, allow random reads, and are deleted when they are closed. Files left by a killed process are removed at
+ * the next start. Nothing is ever synced.
  */
 
 import { assert, defined } from '../assert.ts';
@@ -9,18 +9,18 @@ import { type Disk, DiskError, type DiskFile } from '../env/env.ts';
 import type { ValueOrPromise } from '../value-or-promise.ts';
 
 export interface TemporaryFilesOptions {
-  /** Belongs to this object alone: what lies there is removed. Made when it is first needed. */
+  /** A directory for this object alone, because its contents are deleted. It is created on first use. */
   readonly directory: string;
-  /** Bytes of all files together. */
+  /** The limit on the total size of all files. */
   readonly quotaBytes: number;
-  /** Space on the disk that is left to others. */
+  /** The disk space that temporary files must leave free. */
   readonly reserveBytes?: number;
 }
 
-/** Small pieces are collected in buffers of this size. */
+/** Small writes are collected in buffers of this size. */
 const BUFFER_BYTES = 256 * 1024;
 
-/** Bytes that wait for the disk above which `whenWritten` makes the writer wait. */
+/** `whenWritten` makes the writer wait if more than this many bytes are not yet on disk. */
 const MAX_WAITING_BYTES = 4 * 1024 * 1024;
 
 export class TemporaryFiles {
@@ -36,28 +36,28 @@ export class TemporaryFiles {
     this.#options = options;
   }
 
-  /** Removes what a process that was killed has left in the directory. */
+  /** Removes any files that a killed process left in the directory. */
   static async open(disk: Disk, options: TemporaryFilesOptions): Promise<TemporaryFiles> {
     await disk.remove(options.directory);
     return new TemporaryFiles(disk, options);
   }
 
-  /** Bytes in all files. */
+  /** The total size of all files. */
   get usedBytes(): number {
     return this.#usedBytes;
   }
 
-  /** Files that were not closed yet. */
+  /** The number of open files. */
   get fileCount(): number {
     return this.#open.size;
   }
 
-  /** Files made since the start. */
+  /** The number of files created since the start. */
   get madeCount(): number {
     return this.#made;
   }
 
-  /** An empty file. It reaches the disk with its first full buffer. */
+  /** Returns an empty file. It is created on disk when its first buffer is full. */
   create(): TemporaryFile {
     const path = `${this.#options.directory}/${++this.#made}.tmp`;
     const file = new TemporaryFile(path, {
@@ -89,7 +89,7 @@ export class TemporaryFiles {
 
   #grow(path: string, bytes: number): void {
     if (this.#usedBytes + bytes > this.#options.quotaBytes) {
-      throw new DiskError('ENOSPC', `${path}: temporary files hold ${this.#usedBytes} bytes, which is their quota`);
+      throw new DiskError('ENOSPC', `${path}: temporary file quota exceeded (${this.#usedBytes} bytes in use)`);
     }
     this.#usedBytes += bytes;
   }
@@ -97,7 +97,7 @@ export class TemporaryFiles {
   async #requireSpace(path: string): Promise<void> {
     const { directory, reserveBytes = 0 } = this.#options;
     if (reserveBytes > 0 && (await this.#disk.freeBytes(directory)) < reserveBytes) {
-      throw new DiskError('ENOSPC', `${path}: the last ${reserveBytes} bytes of the disk are not for temporary files`);
+      throw new DiskError('ENOSPC', `${path}: temporary files must leave ${reserveBytes} bytes of the disk free`);
     }
   }
 
@@ -109,10 +109,10 @@ export class TemporaryFiles {
   }
 }
 
-/** What a file asks of the space that it is part of. */
+/** The services that a file needs from its `TemporaryFiles`. */
 interface Space {
   open(): Promise<DiskFile>;
-  /** Throws DiskError ENOSPC beyond the quota. */
+  /** Throws DiskError ENOSPC if the quota would be exceeded. */
   grow(bytes: number): void;
   requireSpace(): Promise<void>;
   remove(bytes: number, isOnDisk: boolean): Promise<void>;
@@ -124,7 +124,7 @@ interface Chunk {
   readonly bytes: Uint8Array;
 }
 
-/** Made by `TemporaryFiles.create`. All failures are DiskErrors; after one of them the file can only be closed. */
+/** Created by `TemporaryFiles.create`. All failures are DiskErrors, and after a failure the file can only be closed. */
 export class TemporaryFile {
   readonly path: string;
   readonly #space: Space;
@@ -132,9 +132,9 @@ export class TemporaryFile {
   #sizeBytes = 0;
   /** Everything before this offset can be read from the disk. */
   #writtenBytes = 0;
-  /** On their way to the disk, in the order of their offsets. */
+  /** The chunks that are waiting to be written, in offset order. */
   #waiting: Chunk[] = [];
-  /** Collects short pieces behind what waits. */
+  /** Collects small writes that follow the waiting chunks. */
   #buffer: Chunk | undefined;
   #bufferedBytes = 0;
   #writing: Promise<void> | undefined;
@@ -151,8 +151,8 @@ export class TemporaryFile {
   }
 
   /**
-   * Puts the bytes behind those that are there and answers where they begin. Never waits: writers ask `whenWritten` now and
-   * then. Short pieces are copied; longer ones are kept as they are, so they must not change afterwards.
+   * Appends the bytes and returns their offset. Never waits, so the caller must check `whenWritten` regularly. Small
+   * inputs are copied. Larger ones are not, so they must not be changed afterwards.
    */
   append(bytes: Uint8Array): number {
     this.#requireOpen();
@@ -172,17 +172,17 @@ export class TemporaryFile {
     return offset;
   }
 
-  /** A promise while more waits for the disk than should: writers wait for it. */
+  /** Backpressure: returns a promise while too much data is waiting for the disk. The writer must await it. */
   whenWritten(): Promise<void> | undefined {
     this.#requireOpen();
     if (this.#sizeBytes - this.#writtenBytes <= MAX_WAITING_BYTES) return undefined;
     return this.#writing?.then(() => this.#requireOpen());
   }
 
-  /** The bytes from `offset` on; there must be as many. They may be the writer's own: read only. */
+  /** Reads a range that must lie within the file. The result may be the writer's own buffer and must not be changed. */
   read(offset: number, length: number): ValueOrPromise<Uint8Array> {
     this.#requireOpen();
-    assert(offset >= 0 && offset + length <= this.#sizeBytes, 'a temporary file is read where it was written');
+    assert(offset >= 0 && offset + length <= this.#sizeBytes, 'read beyond the end of a temporary file');
     if (offset + length <= this.#writtenBytes) return this.#readDisk(offset, length);
     for (const chunk of this.#buffer === undefined ? this.#waiting : [...this.#waiting, this.#buffer]) {
       const start = offset - chunk.offset;
@@ -190,17 +190,17 @@ export class TemporaryFile {
     }
     this.#passBuffer();
     this.#startWriting();
-    return defined(this.#writing, 'there is something to write').then(() => this.#readDisk(offset, length));
+    return defined(this.#writing, 'a write must be in progress').then(() => this.#readDisk(offset, length));
   }
 
-  /** Like `read`, for those who cannot wait: a short piece that was written lately is in the system's memory mostly. */
+  /** Like `read`, but synchronous. For small reads of recent data, which is usually in the page cache. */
   readNow(offset: number, length: number): Uint8Array {
     this.#requireOpen();
-    assert(offset >= 0 && offset + length <= this.#sizeBytes, 'a temporary file is read where it was written');
+    assert(offset >= 0 && offset + length <= this.#sizeBytes, 'read beyond the end of a temporary file');
     const written = Math.max(0, Math.min(length, this.#writtenBytes - offset));
-    const parts = written > 0 ? [defined(this.#file, 'what was written has a file').readNow(offset, written)] : [];
-    if (written > 0 && parts[0]?.byteLength !== written) throw new DiskError('EIO', `${this.path} was cut off`);
-    if (written === length) return defined(parts[0], 'all of it was written');
+    const parts = written > 0 ? [defined(this.#file, 'the file must be open').readNow(offset, written)] : [];
+    if (written > 0 && parts[0]?.byteLength !== written) throw new DiskError('EIO', `${this.path} was truncated`);
+    if (written === length) return defined(parts[0], 'the range must be on disk');
     for (const { offset: start, bytes } of this.#buffer === undefined
       ? this.#waiting
       : [...this.#waiting, this.#buffer]) {
@@ -208,10 +208,10 @@ export class TemporaryFile {
       const to = Math.min(offset + length, start + bytes.byteLength);
       if (from < to) parts.push(bytes.subarray(from - start, to - start));
     }
-    return parts.length === 1 ? defined(parts[0], 'it lies in one piece') : Buffer.concat(parts);
+    return parts.length === 1 ? defined(parts[0], 'there must be one part') : Buffer.concat(parts);
   }
 
-  /** Deletes the file. Nothing can be asked of it afterwards. */
+  /** Deletes the file. It cannot be used afterwards. */
   async close(): Promise<void> {
     if (this.#isClosed) return;
     this.#isClosed = true;
@@ -224,7 +224,7 @@ export class TemporaryFile {
 
   #requireOpen(): void {
     if (this.#failure !== undefined) throw this.#failure;
-    assert(!this.#isClosed, 'a temporary file is used before it is closed');
+    assert(!this.#isClosed, 'the temporary file is closed');
   }
 
   #passBuffer(): void {
@@ -236,12 +236,12 @@ export class TemporaryFile {
 
   async #readDisk(offset: number, length: number): Promise<Uint8Array> {
     this.#requireOpen();
-    const bytes = await defined(this.#file, 'what was written has a file').read(offset, length);
-    if (bytes.byteLength < length) throw new DiskError('EIO', `${this.path} was cut off`);
+    const bytes = await defined(this.#file, 'the file must be open').read(offset, length);
+    if (bytes.byteLength < length) throw new DiskError('EIO', `${this.path} was truncated`);
     return bytes;
   }
 
-  /** One write at a time. It never rejects: who uses the file next is told. */
+  /** Runs one write at a time. A failure is stored and thrown by the next operation on the file. */
   #startWriting(): void {
     if (this.#waiting.length > 0) this.#writing ??= this.#writeWaiting();
   }

@@ -1,13 +1,14 @@
 /**
- * Reads character sets, collations and weights from a running MySQL 8.0.30 or newer and writes the data modules of
+ * Reads character sets, collations and weights from a running MySQL 8.0.30 or newer, and writes the data modules in
  * engine/charset/data. Usage: node scripts/collations/make-tables.mjs mysql://root@127.0.0.1:3306
  *
- * Weight tables are runs of code points in variable-length integers (7 bits each, low first; z = zig-zag):
- *   gap from the end of the last run, count, number of weights, z(step of the last weight), the weights
- *   (the first as z(difference to the first weight of the last run)).
- * The root collation of MySQL's UCA 9.0.0 family applies no contractions (none of the canonical decompositions nor the
- * vowel-consonant pairs of Thai, Lao, Tai Viet and Tibetan sorts as one on a real server), so there are none here.
- * Code points in no run have the weight the collation computes (see engine/charset/weight-table.ts).
+ * A weight table is a list of runs of code points, encoded as LEB128 varints (z = zigzag). Each run has:
+ *   the gap since the previous run, the count, the number of weights, z(step of the last weight), the weights
+ * The first weight is stored as z(difference from the first weight of the previous run). Code points in no run have the
+ * weight that the collation computes (see engine/charset/weight-table.ts).
+ *
+ * There are no contractions, because MySQL's root UCA 9.0.0 collation applies none: neither for canonical
+ * decompositions nor for the vowel-consonant pairs of Thai, Lao, Tai Viet and Tibetan.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -28,7 +29,7 @@ function module(file, lines) {
   writeFileSync(join(out, file), `${header}${lines.join('\n')}\n`);
 }
 
-/** Weights of every code point as arrays of 16-bit units. */
+/** Returns the weights of every code point as arrays of 16-bit units. */
 async function allWeights(collation) {
   const table = new Map();
   for (let from = 0; from <= 0x10ffff; from += 0x40000) {

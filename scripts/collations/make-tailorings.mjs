@@ -1,11 +1,11 @@
 /**
- * Reads from a running MySQL 8.0.30 or newer how the collations of single languages differ from the root collation of their
- * family, and writes engine/charset/data/tailorings.ts.
- * Usage: node scripts/collations/make-tailorings.mjs mysql://root@127.0.0.1:3306
+ * Reads from a running MySQL 8.0.30 or newer how each language-specific collation differs from the root collation of
+ * its family, and writes engine/charset/data/tailorings.ts. Usage: node scripts/collations/make-tailorings.mjs
+ * mysql://root@127.0.0.1:3306
  *
- * A tailoring is the weights of the code points that differ, per level, as runs (see runs.mjs), and contractions: letters that
- * sort as one. Japanese and Chinese orders of 0900 are left out, since they list every ideograph; so is the third level of
- * Danish, which puts capitals first and with that changes every letter.
+ * A tailoring consists of the weights that differ, per level and encoded as runs (see runs.mjs), and of contractions
+ * (sequences that sort as one letter). The Japanese and Chinese 0900 collations are omitted, because they list every
+ * ideograph. So is the tertiary level of Danish, which sorts upper case first and therefore changes every letter.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ async function rowsOf(sql) {
 }
 
 const SKIPPED = /^utf8mb4_(ja|zh)_/;
-/** Languages without letters of their own beyond single characters sort pairs of these as one, if any. */
+/** The letters whose combinations are probed for contractions. */
 const LETTERS = [...'abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZčćšžđñČĆŠŽĐÑ'];
 
 async function codePointWeights(collation, last) {
@@ -46,7 +46,7 @@ async function textWeights(collation, texts) {
   return found;
 }
 
-/** Texts whose weights are not those of their parts, one level after the other. */
+/** Finds contractions: strings whose weights, at some level, are not the concatenated weights of their parts. */
 async function contractionsOf(collation, levels) {
   const weights = await textWeights(collation, LETTERS);
   const found = new Map();
@@ -92,7 +92,10 @@ async function tailoring(collation, root, levels, last) {
   return { runs, contractions: Object.fromEntries(contractions), size: changed.size };
 }
 
-/** The basic plane; UCA 5.2.0 alone gives characters beyond it weights of their own, computed ones but for these. */
+/**
+ * The last code point to compare. Only UCA 5.2.0 gives distinct weights to characters beyond the BMP, and above
+ * LAST_OF_520 they are computed.
+ */
 const LAST = 0xffff;
 const LAST_OF_520 = 0x1ffff;
 const implicit = (codePoint) => [0xfbc0 + (codePoint >> 15), (codePoint & 0x7fff) | 0x8000];

@@ -1,4 +1,4 @@
-/** Weights as make-tables.mjs describes them: runs of code points in variable-length integers. */
+/** Encodes weight tables as runs of code points, in the format that make-tables.mjs describes. */
 
 function varint(value) {
   const bytes = [];
@@ -28,7 +28,7 @@ export function level(weights, wanted) {
 
 const same = (a, b) => a.length === b?.length && a.every((weight, i) => weight === b[i]);
 
-/** True when `next` is `first` with `count * step` added to its last weight. */
+/** Returns whether `next` equals `first` with `count * step` added to its last weight. */
 function continues(first, next, count, step) {
   if (first.length !== next.length) return false;
   if (first.length === 0) return step === 0;
@@ -36,7 +36,7 @@ function continues(first, next, count, step) {
   return next.every((weight, i) => weight === first[i] + (i === last ? count * step : 0));
 }
 
-/** Code points with the weights that `computed` gives them are left out. */
+/** Omits code points whose weights are those that `computed` returns. */
 export function encodeRuns(table, computed) {
   const explicit = [...table]
     .filter(([codePoint, weights]) => !same(weights, computed(codePoint)))

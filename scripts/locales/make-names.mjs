@@ -1,6 +1,7 @@
 /**
- * `node scripts/locales/make-names.mjs mysql://root@host:port`: writes engine/expression/temporal/data/time-names.ts, the names of months and days
- * in MySQL's locales, and engine/expression/text/data/number-marks.ts, how they write numbers, as a real server says them.
+ * `node scripts/locales/make-names.mjs mysql://root@host:port` reads locale data from a running MySQL server. It writes
+ * the month and day names to engine/expression/temporal/data/time-names.ts, and the number formats to
+ * engine/expression/text/data/number-marks.ts.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,11 +1,11 @@
 /**
- * Writes a file from its start to its end past the system's cache (O_DIRECT). Through the cache every page has to be found,
- * zeroed, filled and written back, which costs ten times the CPU and pushes out what readers need.
+ * Writes a file sequentially with O_DIRECT, bypassing the page cache. Buffered writes must allocate, zero, fill and
+ * write back every page, which costs far more CPU and evicts data that readers need.
  */
 
 import { constants, promises as fs } from 'node:fs';
 
-/** Offsets, lengths and addresses of such writes are multiples of it. */
+/** The alignment that O_DIRECT requires of offsets, lengths and memory addresses. */
 const PAGE_BYTES = 4096;
 const STAGE_BYTES = 1 << 20;
 const WASM_PAGE_BYTES = 1 << 16;
@@ -15,7 +15,7 @@ declare const WebAssembly: { readonly Memory: new (size: { initial: number }) =>
 
 const idleStages: Buffer[] = [];
 
-/** The memory of WebAssembly is the only one that is known to begin at a page. */
+/** WebAssembly memory is the only memory in Node that is known to be page-aligned. */
 function newStage(): Buffer {
   return Buffer.from(new WebAssembly.Memory({ initial: STAGE_BYTES / WASM_PAGE_BYTES }).buffer);
 }
@@ -23,7 +23,7 @@ function newStage(): Buffer {
 export class DirectWriter {
   readonly #handle: fs.FileHandle;
   readonly #stage: Buffer;
-  /** Where in the file the stage belongs, and how much of it is filled. */
+  /** The file offset of the staging buffer, and the number of bytes in it. */
   #at = 0;
   #staged = 0;
 
@@ -32,7 +32,7 @@ export class DirectWriter {
     this.#stage = stage;
   }
 
-  /** Undefined where the system, or the file system of `path`, has no such writes. */
+  /** Returns undefined if the operating system or the file system of `path` does not support O_DIRECT. */
   static async open(path: string): Promise<DirectWriter | undefined> {
     if (constants.O_DIRECT === undefined) return undefined;
     try {
@@ -43,7 +43,7 @@ export class DirectWriter {
     }
   }
 
-  /** What was taken and is not in the file, up to `end`. */
+  /** The bytes that have been accepted but not yet written. They extend to `end`. */
   get rest(): { readonly at: number; readonly bytes: Buffer } {
     return { at: this.#at, bytes: this.#stage.subarray(0, this.#staged) };
   }
@@ -52,7 +52,10 @@ export class DirectWriter {
     return this.#at + this.#staged;
   }
 
-  /** Answers how much of `bytes` it has taken: less than all where a write has failed, whose cause ordinary writes tell. */
+  /**
+   * Returns the number of bytes accepted. It is short if a write failed; the caller then falls back to ordinary writes,
+   * which report the cause.
+   */
   async append(bytes: Uint8Array): Promise<number> {
     let taken = 0;
     while (taken < bytes.length) {
@@ -65,7 +68,7 @@ export class DirectWriter {
     return taken;
   }
 
-  /** The whole ones. False where that has failed; they are part of `rest` then. */
+  /** Writes all complete pages. Returns false on failure, and the pages then remain in `rest`. */
   async writePages(): Promise<boolean> {
     const length = this.#staged - (this.#staged % PAGE_BYTES);
     const written = await this.#handle.write(this.#stage, 0, length, this.#at).catch(() => undefined);

@@ -1,8 +1,10 @@
 /**
- * A lock between processes: a file that names its holder. Node has no flock, so a holder that died is recognised by its
- * process id and, where /proc tells, by the process's start time: a reused id is not the holder, and in a container a
- * server has the same id in every life. Processes of other containers cannot be seen this way, nor can two that race for a
- * stale file be kept apart; LevelDB's kernel lock below the same directory stands behind this one.
+ * An inter-process lock, implemented as a PID file because Node has no flock. A stale lock is detected by the holder's
+ * process id and, where /proc exists, its start time. The start time is needed because ids are reused, and a server in
+ * a container has the same id after every restart.
+ *
+ * This cannot see processes in other containers, and two processes can race for a stale file. LevelDB's kernel lock in
+ * the same data directory covers those cases.
  */
 
 import { promises as fs } from 'node:fs';
@@ -14,11 +16,14 @@ interface Holder {
   readonly startedAt: string;
 }
 
-/** What /proc/PID/stat says in its fields 22, 3 and 20; the time is empty where there is no /proc. */
+/**
+ * Reads the start time, state and thread count (fields 22, 3 and 20) from /proc/PID/stat. The start time is empty if
+ * there is no /proc.
+ */
 async function statusOf(pid: number): Promise<{ readonly startedAt: string; readonly hasEnded: boolean }> {
   const stat = await fs.readFile(`/proc/${pid}/stat`, 'latin1').catch(() => '');
   const fields = stat.slice(stat.lastIndexOf(')') + 2).split(' ');
-  // A process keeps its id until its parent asks how it ended, which the first one of a container may never do.
+  // A zombie keeps its id until its parent reaps it, which the init process of a container may never do.
   return { startedAt: fields[19] ?? '', hasEnded: fields[0] === 'Z' && fields[17] === '1' };
 }
 
@@ -40,7 +45,7 @@ async function readHolder(path: string): Promise<Holder | undefined> {
   }
 }
 
-/** What this process holds, for systems that do not tell when a process started. */
+/** The locks that this process holds, for systems that do not report process start times. */
 const heldHere = new Set<string>();
 
 async function holdsStill(path: string, { pid, startedAt }: Holder): Promise<boolean> {
@@ -51,7 +56,7 @@ async function holdsStill(path: string, { pid, startedAt }: Holder): Promise<boo
   return pid !== process.pid || heldHere.has(path);
 }
 
-/** On a full disk the file stays empty: a server has to start there, if only to drop something. */
+/** On a full disk the file stays empty. The server must still be able to start, so that data can be dropped. */
 async function write(path: string, contents: string): Promise<void> {
   const file = await fs.open(path, 'wx', 0o600);
   try {
@@ -65,7 +70,7 @@ async function write(path: string, contents: string): Promise<void> {
 
 let drafts = 0;
 
-/** The file appears with its contents, or another process would take it for one that a dead holder left. */
+/** Creates the file atomically with its contents. Another process would treat an empty file as a stale lock. */
 async function writeNew(path: string, contents: string): Promise<void> {
   const draft = `${path}.${process.pid}-${++drafts}`;
   await fs.rm(draft, { force: true });
@@ -73,7 +78,7 @@ async function writeNew(path: string, contents: string): Promise<void> {
   try {
     await fs.link(draft, path);
   } catch (error) {
-    // Not every file system has links.
+    // Not every file system supports hard links.
     if (!['EPERM', 'ENOSYS', 'ENOTSUP', 'EOPNOTSUPP'].includes(systemCodeOf(error))) throw error;
     await write(path, contents);
   } finally {
@@ -104,5 +109,5 @@ export async function lockFile(path: string): Promise<{ release(): Promise<void>
     }
     await fs.rm(path, { force: true });
   }
-  throw new DiskError('ELOCKED', `${path}: other processes keep taking it`);
+  throw new DiskError('ELOCKED', `${path}: other processes keep taking the lock`);
 }

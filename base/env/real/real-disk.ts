@@ -1,4 +1,4 @@
-/** Files through node:fs. Errors become DiskError with the codes callers branch on. */
+/** The `Disk` implementation on node:fs. Errors are converted to DiskError, with the codes that callers handle. */
 
 import { constants, promises as fs, readSync, writev } from 'node:fs';
 import { dirname } from 'node:path';
@@ -39,7 +39,7 @@ async function makeOne(path: string): Promise<void> {
   }
 }
 
-/** Node's own way to make the folders above tries for ever where a file system takes none, as /proc. */
+/** Node's recursive mkdir loops forever on a file system that allows no new directories, such as /proc. */
 async function makeDirectory(path: string): Promise<void> {
   try {
     await makeOne(path);
@@ -60,16 +60,19 @@ async function makePrivate(path: string): Promise<void> {
   }
 }
 
-/** Linux syncs as it writes, one trip to the thread pool instead of two; elsewhere the flag promises less than fdatasync. */
+/**
+ * On Linux, O_DSYNC writes and syncs in one thread pool call instead of two. On other systems the flag guarantees less
+ * than fdatasync.
+ */
 const SYNCED_WRITES = process.platform === 'linux' ? constants.O_RDWR | constants.O_DSYNC : undefined;
 
-/** The syncs of other files wait behind so many zeros. */
+/** Preallocation syncs after this many bytes, which limits how long it can delay the syncs of other files. */
 const ALLOCATED_PER_SYNC = 4 << 20;
 
 class RealFile implements DiskFile {
   readonly path: string;
   readonly #handle: fs.FileHandle;
-  /** The same file, where every write is synced; opened by the first `writeDurably`. */
+  /** A second handle to the file, with O_DSYNC. The first `writeDurably` opens it. */
   #synced: fs.FileHandle | undefined;
 
   constructor(path: string, handle: fs.FileHandle) {
@@ -142,7 +145,7 @@ class RealFile implements DiskFile {
     return this.sync();
   }
 
-  /** The callback of node:fs costs a fraction of its promises, and this one runs for every group of commits. */
+  /** Uses the callback API of node:fs, which is much cheaper than the promise API. This runs for every group commit. */
   #writeAt(fd: number, offset: number, buffers: readonly Uint8Array[]): Promise<number> {
     return new Promise((resolve, reject) => {
       writev(fd, buffers as Uint8Array[], offset, (error, bytesWritten) => {
@@ -160,7 +163,7 @@ class RealFile implements DiskFile {
     return translate(this.path, () => this.#handle.truncate(size));
   }
 
-  /** Node has no fallocate: zeros are written, so that the blocks exist and later writes change no metadata. */
+  /** Node has no fallocate, so this writes zeros. The blocks then exist, and later writes change no metadata. */
   allocate(size: number): Promise<void> {
     return translate(this.path, async () => {
       const chunk = Buffer.alloc(1 << 20);
@@ -183,7 +186,7 @@ class RealFile implements DiskFile {
   }
 }
 
-/** Goes on with ordinary writes from where a direct one fails, or does not continue the one before. */
+/** Writes with O_DIRECT, and falls back to ordinary writes once a direct write fails or a write is not sequential. */
 class StreamedFile extends RealFile {
   #direct: DirectWriter | undefined;
 

@@ -1,4 +1,4 @@
-/** Node's clock, timers, randomness, disk and network behind the `Env` interfaces. */
+/** The production `Env`: Node's clock, timers, randomness, disk and network. */
 
 import { randomBytes, randomInt } from 'node:crypto';
 import { type LoopTimers, withScheduler } from '../../scheduler/scheduler.ts';

@@ -1,4 +1,4 @@
-/** The machine and the heap as Node tells of them. */
+/** The `Host` implementation: the machine's resources and the V8 heap, as Node reports them. */
 
 import { createHash } from 'node:crypto';
 import { readFileSync, readlinkSync } from 'node:fs';
@@ -8,13 +8,15 @@ import { runInNewContext } from 'node:vm';
 import type { Host } from '../env.ts';
 import { YOUNG_BYTES } from '../heap-room.ts';
 
-/** 0 or more than any machine has where no container limits it. */
+/** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
 function memoryBytes(): number {
   const constrained = process.constrainedMemory();
   return constrained > 0 ? Math.min(constrained, totalmem()) : totalmem();
 }
 
-/** V8's limit includes the young generation, for which Node 24 takes 192 MB however small the old one is told to be. */
+/**
+ * V8's limit includes the young generation, which is 192 MB in Node 24 however small the old generation is configured.
+ */
 function heapLimitBytes(): number {
   const flags = `${process.env['NODE_OPTIONS'] ?? ''} ${process.execArgv.join(' ')}`;
   const oldMb = Number([...flags.matchAll(/--max[-_]old[-_]space[-_]size=(\d+)/g)].at(-1)?.[1] ?? 0);
@@ -24,7 +26,10 @@ function heapLimitBytes(): number {
 
 let collect: NodeJS.GCFunction | undefined = globalThis.gc;
 
-/** Only contexts that are made under the flag have the function; those of a program around the database stay without it. */
+/**
+ * Only contexts created while --expose-gc is set have `gc`. The flag is reset so that it does not affect an application
+ * that embeds the database.
+ */
 function collectGarbage(): void {
   if (collect === undefined) {
     setFlagsFromString('--expose-gc');
@@ -34,7 +39,7 @@ function collectGarbage(): void {
   collect();
 }
 
-/** On Linux the boot id and the PID namespace tell apart machines and containers that share a host name. */
+/** On Linux, the boot id and the PID namespace distinguish machines and containers that share a host name. */
 function processSpaceId(): string {
   const hash = createHash('sha256').update(hostname());
   try {

@@ -1,4 +1,7 @@
-/** TCP through node:net. Nagle's algorithm is off: a database answers small packets. */
+/**
+ * The `Network` implementation on node:net. Nagle's algorithm is disabled, because it would delay small request and
+ * response packets.
+ */
 
 import { connect, createServer, type Socket } from 'node:net';
 import type { Address, Connection, Listener, Network } from '../env.ts';

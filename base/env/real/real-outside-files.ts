@@ -1,4 +1,4 @@
-/** Outside files through node:fs. */
+/** The `OutsideFiles` implementation on node:fs. */
 
 import { constants, promises as fs, open as openDescriptor } from 'node:fs';
 import { Socket } from 'node:net';
@@ -12,11 +12,11 @@ import {
   type SourceFile,
 } from '../outside-files.ts';
 
-const PIECE_BYTES = 256 * 1024;
-/** MySQL's own since 8.0. */
+const CHUNK_BYTES = 256 * 1024;
+/** The file mode that MySQL 8.0 uses for INTO OUTFILE. */
 const NEW_FILE_MODE = 0o640;
 
-/** Where Node has other words than the system; else it only begins with a small letter. */
+/** The strerror() texts that differ from Node's. All others differ only in the case of the first letter. */
 const REASONS: Readonly<Record<string, string>> = {
   EEXIST: 'File exists',
   EIO: 'Input/output error',
@@ -51,7 +51,7 @@ class RegularFile implements SourceFile {
 
   async next(): Promise<Uint8Array | undefined> {
     const { bytesRead, buffer } = await translate(() =>
-      this.#file.read(Buffer.allocUnsafe(PIECE_BYTES), 0, PIECE_BYTES),
+      this.#file.read(Buffer.allocUnsafe(CHUNK_BYTES), 0, CHUNK_BYTES),
     );
     return bytesRead === 0 ? undefined : buffer.subarray(0, bytesRead);
   }
@@ -74,7 +74,10 @@ async function openPlaces(path: string): Promise<PlacedFile> {
   };
 }
 
-/** A pipe may be silent for as long as it likes: read like a file it would keep a thread of the pool for itself. */
+/**
+ * Reads a named pipe through a socket. A pipe can stay empty indefinitely, and a file read would block a thread of the
+ * pool for that long.
+ */
 class Pipe implements SourceFile {
   readonly #socket: Socket;
   readonly #pieces: AsyncIterator<Uint8Array>;

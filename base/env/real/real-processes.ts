@@ -1,7 +1,8 @@
 /**
- * Child processes through node:child_process. Parent and child are joined by two inherited sockets (pipes on Windows), so
- * nobody else can reach them and they close with either side: the link, and the lifeline. A thread of the child's own
- * watches the lifeline, because the main thread may be busy when the parent dies or has something to interrupt.
+ * Child processes on node:child_process. Parent and child share two inherited sockets (pipes on Windows), which no
+ * other process can reach and which close when either side exits. The link carries messages. The lifeline carries
+ * interrupts and liveness probes, and signals the parent's death. A separate thread in the child watches the lifeline,
+ * because the main thread may be busy.
  */
 
 import { spawn } from 'node:child_process';
@@ -11,23 +12,23 @@ import type { ChildProcess, ParentLink, ProcessEnding, Processes } from '../proc
 import { wrapSocket } from './real-network.ts';
 import { connectToStarter } from './real-threads.ts';
 
-/** File descriptors of the child. */
+/** File descriptor numbers in the child. */
 const LINK = 3;
 const LIFELINE = 4;
 
-/** On the lifeline, among the numbers of interrupted work. */
+/** A liveness probe. All other numbers on the lifeline identify jobs to interrupt. */
 const PROBE = 0;
 
 const MAX_LAST_WORDS = 4096;
 const INTERRUPTED_SLOTS = 1024;
-/** V8 compiles and collects on one thread less than there are cores, instead of on four. */
+/** Sizes V8's pool of compiler and GC threads to the number of cores minus one, instead of four. */
 const THREADS_BY_CORES = '--v8-pool-size=0';
 
 export const realProcesses: Processes = {
   start(script: string, heapMegabytes: number, ...scriptArguments: readonly string[]): ChildProcess {
     const flags = [`--max-old-space-size=${heapMegabytes}`, THREADS_BY_CORES];
     const child = spawn(process.execPath, [...flags, script, ...scriptArguments], {
-      // 'overlapped' is what Node's own sockets need on Windows, and 'pipe' elsewhere.
+      // Node's sockets need 'overlapped' on Windows. On other systems it means 'pipe'.
       stdio: ['ignore', 'ignore', 'pipe', 'overlapped', 'overlapped'],
       env: { ...process.env, NODE_OPTIONS: '' },
       windowsHide: true,
@@ -88,7 +89,7 @@ lifeline
   });
 `;
 
-/** In a child process, or in a thread that stands for one. It ends at once when the parent does. */
+/** Called in a child process, or in a worker thread that replaces one. The child exits as soon as its parent does. */
 export function connectToParent(): ParentLink {
   const starter = connectToStarter();
   if (starter !== undefined) return starter;

@@ -1,6 +1,6 @@
 /**
- * The same as processes, in threads of this one: for programs that have a database inside and want no children. A thread
- * shares the memory of the program, but neither its heap nor its event loop.
+ * The `Processes` implementation on worker threads, for applications that embed the database and do not want child
+ * processes. A thread shares the application's address space, but has its own heap and event loop.
  */
 
 import { isMainThread, type MessagePort, parentPort, Worker, workerData } from 'node:worker_threads';
@@ -10,12 +10,12 @@ import type { ChildProcess, ParentLink, ProcessEnding, Processes } from '../proc
 const INTERRUPTED_SLOTS = 1024;
 const NOWHERE = { host: 'localhost', port: 0 };
 
-/** What a thread finds in its `workerData`. */
+/** The `workerData` of a thread. */
 interface ThreadData {
   readonly interrupted: Uint32Array;
 }
 
-/** Nothing is ever slow here: what was written is the other side's. */
+/** There is no backpressure: every write is posted to the other side at once. */
 function connectionOver(port: Worker | MessagePort, close: () => void): Connection {
   return {
     remote: NOWHERE,
@@ -50,7 +50,7 @@ export const realThreads: Processes = {
       processId: undefined,
       connection: connectionOver(worker, () => void worker.terminate()),
       interrupt: (work) => void Atomics.store(interrupted, work % INTERRUPTED_SLOTS, work),
-      // A thread lives as long as its process does.
+      // A thread needs no liveness probe, because it is part of this process.
       probe: () => undefined,
       unansweredProbes: 0,
       kill: () => void worker.terminate(),
@@ -61,7 +61,7 @@ export const realThreads: Processes = {
   },
 };
 
-/** In a thread that `realThreads` started; undefined elsewhere. */
+/** Returns the link to the parent in a thread that `realThreads` started, and undefined elsewhere. */
 export function connectToStarter(): ParentLink | undefined {
   if (isMainThread || parentPort === null) return undefined;
   const port = parentPort;

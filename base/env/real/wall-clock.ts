@@ -1,6 +1,7 @@
 /**
- * The time of day in microseconds. The system's clock gives milliseconds and may be set, or go on while the machine sleeps;
- * the monotonic clock does neither and only fills in what lies between two milliseconds.
+ * A wall clock with microsecond resolution. The system clock has only milliseconds, but follows clock adjustments and
+ * keeps running while the machine sleeps. The monotonic clock does neither, so it is used only to interpolate within a
+ * millisecond.
  */
 export function wallClock(nowMs: () => number, monotonicMs: () => number): () => number {
   let originMs = nowMs() - monotonicMs();
