@@ -5,7 +5,7 @@
  * keep their names and byte offsets, so uploading a chunk twice is harmless.
  */
 
-import { composeTs, type Env, type KvPair, type Logger, physicalMsOf, Rounds } from '../base/index.ts';
+import { composeTs, type Env, type KvPair, type Logger, PeriodicTask, physicalMsOf } from '../base/index.ts';
 import { LogCopy, MAGIC } from '../binlog/index.ts';
 import {
   type BinaryLog,
@@ -235,7 +235,7 @@ function textOf(pairs: readonly KvPair[] = []): string {
 
 export class LogShipper {
   readonly #options: LogShipperOptions;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #shipping: Shipping | undefined;
   #message = '';
   /** The last status before the upload failed. */
@@ -248,7 +248,7 @@ export class LogShipper {
 
   constructor(options: LogShipperOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#round() });
+    this.#rounds = new PeriodicTask({ timers: options.env.timers, intervalMs: POLL_MS, round: () => this.#round() });
   }
 
   start(): void {

@@ -4,7 +4,7 @@ export { AssertionError, assert, assertNever, defined } from './assert.ts';
 export { ByteReader } from './codec/byte-reader.ts';
 export { ByteWriter } from './codec/byte-writer.ts';
 export { bufferOver, copyBytes, partOf, readBinary, readUtf8, viewOf, writeBinary, writeUtf8 } from './codec/bytes.ts';
-export { keyFromBytes, keyOf, keyToBytes, lentKeyBytes, nextKey, prefixNextKey, prefixRange } from './codec/key.ts';
+export { keyFromBytes, keyOf, keyToBytes, nextKey, prefixNextKey, prefixRange, scratchKeyBytes } from './codec/key.ts';
 export {
   type Decoded,
   decodeBytes,
@@ -25,6 +25,7 @@ export { lowerBound, partitionPoint } from './collections/binary-search.ts';
 export { Heap } from './collections/heap.ts';
 export { LruCache } from './collections/lru-cache.ts';
 export { ConfigError, type ConfigSources, loadConfig } from './config.ts';
+export { detachString } from './detach-string.ts';
 export { parseDuration } from './duration.ts';
 export type {
   Address,
@@ -42,7 +43,7 @@ export type {
   Timers,
 } from './env/env.ts';
 export { DiskError } from './env/env.ts';
-export { askWhenHeapIsFull, hasHeapRoom, relieveHeap } from './env/heap-room.ts';
+export { hasHeapHeadroom, registerHeapCache, relieveHeap } from './env/heap-headroom.ts';
 export { InterruptibleWaits } from './env/interruptible-waits.ts';
 export { type FileImage, MemoryDisk } from './env/memory-disk.ts';
 export { type MemoryShares, memoryShares } from './env/memory-shares.ts';
@@ -52,20 +53,21 @@ export {
   type OutsideFile,
   OutsideFileError,
   type OutsideFiles,
-  type PlacedFile,
+  type RandomAccessFile,
   type SourceFile,
 } from './env/outside-files.ts';
 export { pause, within } from './env/pauses.ts';
+export { PeriodicTask, type PeriodicTaskOptions } from './env/periodic-task.ts';
 export type { ChildProcess, ParentLink, ProcessEnding, Processes } from './env/processes.ts';
 export { realEnv } from './env/real/real-env.ts';
 export { realOutsideFiles } from './env/real/real-outside-files.ts';
 export { connectToParent, realProcesses } from './env/real/real-processes.ts';
 export { realThreads } from './env/real/real-threads.ts';
 export { wallClock } from './env/real/wall-clock.ts';
-export { Rounds, type RoundsOptions } from './env/rounds.ts';
 export { SeededRandom } from './env/seeded-random.ts';
 export { type SpanOptions, TRACE_PARENT_BYTES, type Tracer, traceParentOf } from './env/trace.ts';
 export { ExpectedError } from './expected-error.ts';
+export { GcFriendlyMap, GcFriendlySet } from './gc-friendly-map.ts';
 export type {
   ColumnId,
   DatabaseId,
@@ -93,8 +95,6 @@ export {
 export { createLogger, type Logger, type LogLevel, type LogOptions } from './log.ts';
 export { type Counter, type Gauge, type Histogram, Metrics } from './metrics.ts';
 export { Opened } from './opened.ts';
-export { ownText } from './own-text.ts';
-export { PassingMap, PassingSet } from './passing.ts';
 export { readableLine } from './readable-log.ts';
 export { BatchSizer } from './scheduler/batch-sizer.ts';
 export { SchedulingGroup } from './scheduler/fair-queue.ts';
@@ -125,5 +125,5 @@ export {
 export { SPILL_BLOCK_BYTES, type SpillBlock, SpillFile, SpillReader } from './spill/spill-file.ts';
 export { type TemporaryFile, TemporaryFiles, type TemporaryFilesOptions } from './spill/temporary-files.ts';
 export { TextBuilder } from './text-builder.ts';
-export { chain, isPromise, optional, type ValueOrPromise, whateverComes } from './value-or-promise.ts';
+export { chain, isPromise, optional, type ValueOrPromise, withFinally } from './value-or-promise.ts';
 export { build, version } from './version.ts';

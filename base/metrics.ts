@@ -8,7 +8,7 @@ import type { ValueOrPromise } from './value-or-promise.ts';
 
 export type { Counter, Gauge, Histogram };
 
-export interface HistogramFigures {
+export interface HistogramData {
   /** The upper bounds of the buckets, in ascending order. */
   readonly bounds: readonly number[];
   /** One count per bound, followed by the count of values above the last bound. */
@@ -20,7 +20,7 @@ export class Metrics {
   readonly #registry = new Registry();
 
   /** Adds the standard process metrics: CPU, memory, event loop delay and garbage collection. */
-  collectProcessFigures(): void {
+  collectProcessMetrics(): void {
     collectDefaultMetrics({ register: this.#registry, prefix: 'shoal_' });
   }
 
@@ -53,7 +53,7 @@ export class Metrics {
   }
 
   /** Registers a histogram whose data the caller maintains. `read` is called when the metrics are scraped. */
-  histogramOf(name: string, help: string, read: () => HistogramFigures): void {
+  histogramOf(name: string, help: string, read: () => HistogramData): void {
     this.#add(name, help, 'histogram', () => {
       const { bounds, counts, sum } = read();
       let total = 0;

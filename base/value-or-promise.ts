@@ -24,7 +24,7 @@ export function optional<T>(value: ValueOrPromise<T>): ValueOrPromise<T> {
 }
 
 /** Calls `last` when `run` has finished, like a `finally` block. */
-export function whateverComes<T>(run: () => ValueOrPromise<T>, last: () => void): ValueOrPromise<T> {
+export function withFinally<T>(run: () => ValueOrPromise<T>, last: () => void): ValueOrPromise<T> {
   let done: ValueOrPromise<T>;
   try {
     done = run();

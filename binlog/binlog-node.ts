@@ -3,7 +3,7 @@
  * full disk, are logged and retried. They never affect the store or its writers.
  */
 
-import { assert, NO_TS, pause, type Rounds, type Timers, type Ts, within } from '../base/index.ts';
+import { assert, NO_TS, type PeriodicTask, pause, type Timers, type Ts, within } from '../base/index.ts';
 import { GtidSet, SqlError, sqlErrors } from '../engine/index.ts';
 import {
   BINLOG_HISTORY_LOST,
@@ -68,7 +68,7 @@ export class BinlogNode implements BinaryLog {
   #hasLostHistory = false;
   #endPause: (() => void) | undefined;
   #isClosed = false;
-  readonly #forgetting: Rounds;
+  readonly #forgetting: PeriodicTask;
   readonly #sides: SideLogs;
 
   private constructor(options: BinlogOptions) {

@@ -4,7 +4,7 @@
  * MVCC history.
  */
 
-import { type Logger, Rounds, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
+import { type Logger, PeriodicTask, type Timers, type Ts, type ValueOrPromise } from '../base/index.ts';
 import { binlogNotes } from '../sql/index.ts';
 import { type Storage, TransactionError } from '../tikv-lite/index.ts';
 
@@ -21,8 +21,8 @@ export function startNoteCleanup(
   timers: Timers,
   logger: Logger,
   readUpTo: () => ValueOrPromise<Ts | undefined>,
-): Rounds {
-  const rounds = new Rounds({
+): PeriodicTask {
+  const rounds = new PeriodicTask({
     timers,
     intervalMs: INTERVAL_MS,
     round: async () => {

@@ -1,6 +1,6 @@
 /** Measures the skew between timestamps and the wall clock periodically, and shows it in the log and as a metric. */
 
-import { type Logger, type Metrics, Rounds, type Timers } from '../base/index.ts';
+import { type Logger, type Metrics, PeriodicTask, type Timers } from '../base/index.ts';
 import type { ClockSkew } from '../sql/index.ts';
 import { exportMetric } from './status/metric-definitions.ts';
 
@@ -15,7 +15,7 @@ export interface ClockWatchOptions {
   readonly sample: () => Promise<unknown>;
 }
 
-export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatchOptions): Rounds {
+export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatchOptions): PeriodicTask {
   exportMetric(metrics, 'shoal_clock_skew_seconds', () => skew.skewMs / 1000);
   let wasSkewed = false;
   const report = (): void => {
@@ -29,7 +29,7 @@ export function watchClock({ timers, logger, metrics, skew, sample }: ClockWatch
     wasSkewed = isSkewed;
   };
   // While PD is unreachable there is nothing to measure. The health check reports that condition.
-  const rounds = new Rounds({
+  const rounds = new PeriodicTask({
     timers,
     intervalMs: INTERVAL_MS,
     round: async () => void (await sample().finally(report)),

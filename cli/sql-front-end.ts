@@ -293,7 +293,7 @@ export async function openSqlFrontEnd(
   opened.add(server, (it) => it.close());
   let isStopping = false;
   const metrics = new Metrics();
-  metrics.collectProcessFigures();
+  metrics.collectProcessMetrics();
   exportMetric(metrics, 'shoal_sql_connections', () => server.connectionCount);
   exportMetric(metrics, 'shoal_sql_connection_limit', () => server.connectionLimit);
   exportMetric(metrics, 'shoal_sql_connections_accepted', () => server.acceptedCount);

@@ -9,11 +9,11 @@ export {
   findCollation,
   storedCollation,
 } from './charset/collations.ts';
-export { withoutOwnCodes } from './charset/own-codes.ts';
+export { replaceUnmappedCodes } from './charset/unmapped-codes.ts';
 export { shownBytes, validPrefixBytes } from './charset/valid-prefix.ts';
 export { trimEndSpaces } from './charset/weighted-order.ts';
 export { decimalBinarySize, decodeDecimalBinary, encodeDecimalBinary } from './encoding/decimal-binary.ts';
-export { EvenPairs } from './encoding/even-pairs.ts';
+export { FixedWidthPairs } from './encoding/fixed-width-pairs.ts';
 export {
   encodeCommonHandle,
   encodeHandleValues,
@@ -179,8 +179,8 @@ export {
   resolveWindowFunction,
   type WindowDescriptor,
 } from './expression/window/window-function.ts';
-export { requireRoom } from './expression/working-memory.ts';
-export { prefixName, SearchedRow, type SearchFigures } from './fulltext/relevance.ts';
+export { checkMemoryFor } from './expression/working-memory.ts';
+export { prefixName, SearchedRow, type SearchStatistics } from './fulltext/relevance.ts';
 export { parseSearch, type SearchNode } from './fulltext/search-query.ts';
 export { STOPWORDS, type Words, wordsOf } from './fulltext/words.ts';
 export { findReferenceSystem, REFERENCE_SYSTEMS } from './geometry/reference-systems.ts';
@@ -191,15 +191,15 @@ export { Distinct } from './operator/distinct.ts';
 export { Filter } from './operator/filter.ts';
 export { HashAggregation } from './operator/hash-aggregation.ts';
 export { HashJoin, type JoinKind, type JoinOptions } from './operator/hash-join.ts';
-export { HeldRows, type HoldingContext } from './operator/held-rows.ts';
 export { compileJsonTable, JsonTable, type JsonTableColumn, type JsonTablePart } from './operator/json-table.ts';
 export { type FoundRows, Limit } from './operator/limit.ts';
 export type { Operator } from './operator/operator.ts';
 export { Pace, Paced } from './operator/pace.ts';
 export { Projection } from './operator/projection.ts';
-export { drain, inTurn, pull } from './operator/pull.ts';
+export { drain, forEachSequentially, pull } from './operator/pull.ts';
 export { RecursiveUnion, type RecursiveUnionOptions } from './operator/recursive-union.ts';
 export { RowBound } from './operator/row-bound.ts';
+export { type HoldingContext, SpillableRowBuffer } from './operator/row-buffer.ts';
 export { RowByRow } from './operator/row-by-row.ts';
 export { SetOperation, type SetOperationOptions } from './operator/set-operation.ts';
 export { Sort } from './operator/sort.ts';

@@ -1,6 +1,6 @@
 /** The SQL layer over a storage, put together: catalogue, system tables, planner, accounts, sessions. */
 
-import { type Env, Rounds, type ValueOrPromise } from '../base/index.ts';
+import { type Env, PeriodicTask, type ValueOrPromise } from '../base/index.ts';
 import type { TableInfo } from '../engine/index.ts';
 import { JobRunner } from './background/ddl-job-runner.ts';
 import { type EventFailureListener, EventScheduler } from './background/event-scheduler.ts';
@@ -99,7 +99,7 @@ export async function openSql(options: SqlOptions): Promise<SqlLayer> {
     catalog.ids.peek(autoIncrementKey(table.databaseId, table.id));
   const schemas = createVirtualSchemas(context, () => catalog.snapshot(), { nextId, statistics });
   for (const schema of schemas) catalog.registerVirtualSchema(schema);
-  const accounts = new Rounds({
+  const accounts = new PeriodicTask({
     timers: env.timers,
     intervalMs: ACCOUNTS_LOOK_MS,
     round: async () => {

@@ -16,7 +16,7 @@ const LONGEST_LENT_KEY = 128;
 const lent = new Array<Buffer | undefined>(LONGEST_LENT_KEY + 1).fill(undefined);
 
 /** Like `keyToBytes`, but returns a shared buffer that the next call overwrites. The caller must copy it at once. */
-export function lentKeyBytes(key: Key): Buffer {
+export function scratchKeyBytes(key: Key): Buffer {
   if (key.length > LONGEST_LENT_KEY) return keyToBytes(key);
   const bytes = (lent[key.length] ??= Buffer.allocUnsafeSlow(key.length));
   writeBinary(bytes, 0, key);

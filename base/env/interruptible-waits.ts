@@ -3,7 +3,7 @@
  * the checks of all waiters of an instance, and only while there are any.
  */
 
-import { PassingSet } from '../passing.ts';
+import { GcFriendlySet } from '../gc-friendly-map.ts';
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { Timers } from './env.ts';
 
@@ -17,7 +17,7 @@ interface Wait {
 
 export class InterruptibleWaits {
   readonly #timers: Timers;
-  readonly #waits = new PassingSet<Wait>();
+  readonly #waits = new GcFriendlySet<Wait>();
   #isPolling = false;
 
   constructor(timers: Timers) {

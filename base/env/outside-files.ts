@@ -30,7 +30,7 @@ export interface SourceFile {
 }
 
 /** A regular file that is opened for random-access reads. */
-export interface PlacedFile {
+export interface RandomAccessFile {
   readonly sizeBytes: number;
   /** Returns fewer bytes if the file has been truncated. */
   read(offset: number, length: number): Promise<Uint8Array>;
@@ -51,7 +51,7 @@ export interface OutsideFiles {
   /** Refuses a symbolic link as the last path component, so that one cannot be swapped in after `realPath`. */
   open(path: string): Promise<SourceFile>;
   /** Like `open`, but for random access to a regular file. */
-  openPlaces(path: string): Promise<PlacedFile>;
+  openRandomAccess(path: string): Promise<RandomAccessFile>;
   /** Fails if the path already exists, even as a dangling symbolic link. */
   create(path: string): Promise<NewFile>;
 }

@@ -3,7 +3,7 @@
  * contain.
  */
 
-import { type Disk, type Logger, physicalMsOf, Rounds, type Timers } from '../../base/index.ts';
+import { type Disk, type Logger, PeriodicTask, physicalMsOf, type Timers } from '../../base/index.ts';
 import { type Checkpoint, writeCheckpoint } from './checkpoint.ts';
 import { writeIndex } from './log-names.ts';
 
@@ -33,7 +33,7 @@ const IDLE_INTERVAL_MS = 30_000;
 export class Checkpointer {
   readonly #options: CheckpointerOptions;
   readonly #log: CheckpointedLog;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #saved: Checkpoint;
   #marked: Checkpoint | undefined;
   #saving: Promise<void> | undefined;
@@ -45,7 +45,7 @@ export class Checkpointer {
     this.#options = options;
     this.#saved = saved;
     this.#log = log;
-    this.#rounds = new Rounds({
+    this.#rounds = new PeriodicTask({
       timers: options.timers,
       intervalMs: INTERVAL_MS,
       round: () => this.save().then(() => log.saved()),

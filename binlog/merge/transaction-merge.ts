@@ -4,7 +4,7 @@
  * to disk, whether they are one large transaction or many small ones that a lagging region holds back.
  */
 
-import { Heap, PassingMap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { GcFriendlyMap, Heap, type TemporaryFiles, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { isBinlogImage } from '../../sql/index.ts';
 import type { CommittedChange } from '../../tikv-lite/index.ts';
 import type { CommittedTransaction, TransactionItem } from './committed-transaction.ts';
@@ -37,7 +37,7 @@ export interface Gathering extends TransactionName {
 export class TransactionMerge {
   readonly #options: MergeOptions;
   readonly #queue = new Heap<Gathering>((left, right) => compareTransactions(left, right) < 0);
-  readonly #open = new PassingMap<Ts, Gathering>();
+  readonly #open = new GcFriendlyMap<Ts, Gathering>();
   readonly #runs: SortedRuns<GatheredChange>;
   /** The spilled transactions that changed a row more than once. */
   readonly #withImages = new Set<Ts>();

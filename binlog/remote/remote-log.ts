@@ -3,7 +3,7 @@
  * have identical files, so it can fail over to another at any point.
  */
 
-import { type Clock, earlierTs, type Logger, pause, Rounds, type Timers, type Ts } from '../../base/index.ts';
+import { type Clock, earlierTs, type Logger, PeriodicTask, pause, type Timers, type Ts } from '../../base/index.ts';
 import {
   binlogpb,
   GrpcChannel,
@@ -68,8 +68,8 @@ const NOTHING: LogStatus = { file: '', position: 0, executed: GtidSet.empty, pur
 export class RemoteLog implements BinaryLog {
   readonly serverUuid: string;
   readonly #options: RemoteLogOptions;
-  readonly #watch: Rounds;
-  readonly #forgetting: Rounds;
+  readonly #watch: PeriodicTask;
+  readonly #forgetting: PeriodicTask;
   #node: Node | undefined;
   written = NOTHING;
 
@@ -77,7 +77,7 @@ export class RemoteLog implements BinaryLog {
     this.#options = options;
     this.serverUuid = options.serverUuid;
     const round = (): Promise<void> => this.status().then(() => undefined);
-    this.#watch = new Rounds({ timers: options.timers, intervalMs: WATCH_MS, round });
+    this.#watch = new PeriodicTask({ timers: options.timers, intervalMs: WATCH_MS, round });
     const { storage, timers, logger, isPassive } = options;
     this.#forgetting = startNoteCleanup(storage, timers, logger, () => this.#unreadUpTo());
     if (isPassive === true) this.close();

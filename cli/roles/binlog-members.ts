@@ -3,7 +3,7 @@
  * barriers are also the membership list.
  */
 
-import { type Logger, Rounds, type Timers } from '../../base/index.ts';
+import { type Logger, PeriodicTask, type Timers } from '../../base/index.ts';
 import { type BinlogNode, useNewestFormat } from '../../binlog/index.ts';
 import { eventFormats } from '../../binlog/remote/index.ts';
 import type { GrpcPdClient } from '../../pd/rpc/index.ts';
@@ -37,9 +37,9 @@ export class BinlogMembers {
   }
 
   /** Keeps renewing the node's GC barrier, so that the versions it still needs are not collected. */
-  hold(address: string, node: BinlogNode): Rounds {
+  hold(address: string, node: BinlogNode): PeriodicTask {
     const { pd, storage, timers, logger } = this.#options;
-    const holds = new Rounds({
+    const holds = new PeriodicTask({
       timers,
       intervalMs: HOLD_MS,
       round: async () => {
@@ -55,9 +55,9 @@ export class BinlogMembers {
   }
 
   /** Upgrades the binlog to the newest event format once all nodes support it. */
-  renewFormat(): Rounds {
+  renewFormat(): PeriodicTask {
     const { storage, timers, logger } = this.#options;
-    const renewal = new Rounds({
+    const renewal = new PeriodicTask({
       timers,
       intervalMs: HOLD_MS,
       round: async () => {

@@ -79,7 +79,7 @@ export async function openBinlogRole(env: Env, config: Config, log: Logger): Pro
     opened.add(reachedAt, (it) => announceNode(storage, it, false));
     opened.add(members.renewFormat(), (it) => it.close());
     const metrics = new Metrics();
-    metrics.collectProcessFigures();
+    metrics.collectProcessMetrics();
     const skew = new ClockSkew(clock, storage);
     opened.add(watchClock({ timers, logger: log, metrics, skew, sample: () => skew.sample() }), (it) => it.close());
     registerBinlogMetrics(metrics, skew, node);

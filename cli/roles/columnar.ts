@@ -93,7 +93,7 @@ export async function openColumnarRole(env: Env, config: Config, log: Logger): P
     );
     const running = node;
     const metrics = new Metrics();
-    metrics.collectProcessFigures();
+    metrics.collectProcessMetrics();
     exportMetric(metrics, 'shoal_columnar_copies', () => running.replicas?.readyCount ?? 0);
     const status = await openRoleStatus(
       { opened, disk, host: wanted.host, settings, security },

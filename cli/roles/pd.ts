@@ -77,7 +77,7 @@ function driverStatus(driver: PlacementDriver): Readonly<Record<string, unknown>
 
 function metricsOf(member: ReplicatedPd): Metrics {
   const metrics = new Metrics();
-  metrics.collectProcessFigures();
+  metrics.collectProcessMetrics();
   const ofDriver = (figure: (driver: PlacementDriver) => number) => () =>
     member.driver?.isBootstrapped === true ? figure(member.driver) : 0;
   exportMetric(metrics, 'shoal_pd_leader', () => (member.driver === undefined ? 0 : 1));

@@ -30,7 +30,7 @@ import { openRoleStatus } from './role-status.ts';
 
 function metricsOf({ store }: StoreNode): Metrics {
   const metrics = new Metrics();
-  metrics.collectProcessFigures();
+  metrics.collectProcessMetrics();
   registerStoreMetrics(metrics, store);
   const leaders = (): number => store.regions.filter(({ isLeader }) => isLeader).length;
   exportMetric(metrics, 'shoal_store_leaders', leaders);

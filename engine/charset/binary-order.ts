@@ -2,7 +2,7 @@
  * Ordering for the `_bin` collations and for `binary`, which compare code points or encoded bytes instead of weights.
  */
 
-import { plainHead } from './text-heads.ts';
+import { plainHead } from './abbreviated-keys.ts';
 import { trimEndSpaces, type WeightedOrder } from './weighted-order.ts';
 
 const SURROGATES = /[\ud800-\udfff]/;

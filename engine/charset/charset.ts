@@ -4,7 +4,7 @@ import iconv from 'iconv-lite';
 import { TextBuilder } from '../../base/index.ts';
 import type { Charset } from './collation.ts';
 import { charsetRows, singleByteCharacters } from './data/charsets.ts';
-import { ownCharacter, withOwnCodes } from './own-codes.ts';
+import { ownCharacter, withUnmappedCodes } from './unmapped-codes.ts';
 
 type Codec = Pick<Charset, 'encode' | 'decode' | 'canEncode'>;
 
@@ -150,7 +150,7 @@ function codecOf(name: string): Codec {
     default: {
       const characters = singleByteCharacters[name];
       return characters === undefined
-        ? withOwnCodes(name, multiByte(iconvNames[name] ?? name))
+        ? withUnmappedCodes(name, multiByte(iconvNames[name] ?? name))
         : singleByte(name, characters);
     }
   }

@@ -1,6 +1,6 @@
 /** The interfaces for character sets and collations. */
 
-import type { TextHead } from './text-heads.ts';
+import type { TextHead } from './abbreviated-keys.ts';
 
 export interface Charset {
   /** e.g. 'utf8mb4', 'binary', 'latin1'. */
@@ -9,7 +9,7 @@ export interface Charset {
   /** The byte length of the longest character. */
   readonly maxBytes: number;
   readonly description: string;
-  /** Whether some codes have no Unicode mapping. Conversion to another character set must apply `withoutOwnCodes`. */
+  /** Whether some codes have no Unicode mapping. Conversion to another character set must apply `replaceUnmappedCodes`. */
   readonly hasOwnCodes: boolean;
   /** Encodes `text`. Characters that the set lacks become '?'. */
   encode(text: string): Uint8Array;

@@ -6,7 +6,7 @@
  */
 
 import { TextBuilder } from '../../base/index.ts';
-import { type TextHead, weightedHead } from './text-heads.ts';
+import { type TextHead, weightedHead } from './abbreviated-keys.ts';
 import type { Weights } from './weight-table.ts';
 
 export interface WeightedOrderOptions {

@@ -13,7 +13,7 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { TimeZone } from '../types/time-zone.ts';
 import type { Batch } from '../vector/batch.ts';
-import { EvenPairs } from './even-pairs.ts';
+import { FixedWidthPairs } from './fixed-width-pairs.ts';
 import { IntegerKeys } from './integer-keys.ts';
 import { decodeKeyPart, encodeKeyDatum, encodeKeyPart, needsRestoredData, skipKeyPart } from './key-datum.ts';
 import { RowDecoder } from './row-decoder.ts';
@@ -80,13 +80,13 @@ export class IndexCodec {
    * Encodes a batch that is in index order and holds the index columns followed by the integer handle. Returns
    * undefined if the index is unique or a value is not a number.
    */
-  encodeEvenly({ columns, length }: Batch): EvenPairs | undefined {
+  encodeEvenly({ columns, length }: Batch): FixedWidthPairs | undefined {
     if (this.index.unique) return undefined;
     const tails = this.#integerKeys?.tailsOf(
       columns.map(({ values }) => values),
       length,
     );
-    return tails && new EvenPairs(this.prefix, tails, tails.length / length, BARE_VALUE);
+    return tails && new FixedWidthPairs(this.prefix, tails, tails.length / length, BARE_VALUE);
   }
 
   #encodeParts(row: readonly Datum[], handle: Handle, zone: TimeZone): IndexEntry {

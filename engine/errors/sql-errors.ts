@@ -5,7 +5,7 @@
  */
 
 import { accountErrors } from './account-errors.ts';
-import { definitionErrors } from './definition-errors.ts';
+import { ddlErrors } from './ddl-errors.ts';
 import { fileErrors } from './file-errors.ts';
 import { foreignKeyErrors } from './foreign-key-errors.ts';
 import { jsonErrors } from './json-errors.ts';
@@ -23,7 +23,7 @@ function withoutNuls(text: string): string {
 }
 
 export const sqlErrors = {
-  ...definitionErrors,
+  ...ddlErrors,
   ...fileErrors,
   ...jsonErrors,
   ...windowErrors,

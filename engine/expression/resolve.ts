@@ -8,7 +8,7 @@ import { deriveComputedScale } from './computed-scale.ts';
 import type { ResolveOptions } from './definition.ts';
 import type { Expression } from './expression.ts';
 import { findFunction } from './registry.ts';
-import { refuseGeometries } from './spatial/no-numbers.ts';
+import { refuseGeometries } from './spatial/refuse-geometries.ts';
 
 /**
  * Binds a call of `name`, which is lowercase. Operators are named by their symbol, such as '+', '<=>', 'and' or 'is

@@ -4,7 +4,7 @@
  * heap.
  */
 
-import { ownText } from '../../base/index.ts';
+import { detachString } from '../../base/index.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import { type CompiledNode, lift1 } from './compiled-node.ts';
@@ -37,7 +37,7 @@ const NEEDS: readonly Need[] = [
  * Throws error 1037 if the quota has no room for `bytes`. Nothing stays charged, because the structure usually lives
  * for only one row.
  */
-export function requireRoom(memory: MemoryTracker, bytes: number): void {
+export function checkMemoryFor(memory: MemoryTracker, bytes: number): void {
   memory.consume(bytes);
   memory.release(bytes);
 }
@@ -53,7 +53,7 @@ export function withRoomFor(name: string, position: number, argument: CompiledNo
   const need = NEEDS.find(({ functions, argument: at = position }) => at === position && functions.test(name));
   if (need === undefined) return argument;
   return lift1({ type: argument.type, pure: true }, argument, (context, value: string | Uint8Array): Datum => {
-    if (value.length > SHORT_VALUE) requireRoom(context.memory, need.bytes * countOf(need.mark, value));
+    if (value.length > SHORT_VALUE) checkMemoryFor(context.memory, need.bytes * countOf(need.mark, value));
     return value;
   });
 }
@@ -68,7 +68,7 @@ export function withOwnText({ name, args: [text] }: CallExpression, result: Comp
   if (result.type.class !== 'string' || text === undefined || !needsRoom(text.type) || !CUTTING.test(name))
     return result;
   const traits = { type: result.type, pure: true, quiet: true };
-  return lift1(traits, result, (_context, part: Datum) => (typeof part === 'string' ? ownText(part) : part));
+  return lift1(traits, result, (_context, part: Datum) => (typeof part === 'string' ? detachString(part) : part));
 }
 
 function countOf(mark: string | undefined, value: string | Uint8Array): number {

@@ -12,7 +12,7 @@ import { type Words, wordsOf } from './words.ts';
  * The parsed query and the index statistics that MATCH needs, as plain values. They are computed once for each
  * execution.
  */
-export interface SearchFigures {
+export interface SearchStatistics {
   readonly collation: string;
   readonly parser: Words['parser'];
   readonly nodes: readonly SearchNode[];
@@ -88,9 +88,9 @@ interface Found {
 }
 
 export class Relevance {
-  readonly #figures: SearchFigures;
+  readonly #figures: SearchStatistics;
 
-  constructor(figures: SearchFigures) {
+  constructor(figures: SearchStatistics) {
     this.#figures = figures;
   }
 
@@ -169,7 +169,7 @@ const kept = new LruCache<string, { readonly relevance: Relevance; readonly word
 export function relevanceOf(text: string): { readonly relevance: Relevance; readonly words: Words } {
   let found = kept.get(text);
   if (found === undefined) {
-    const figures = JSON.parse(text) as SearchFigures;
+    const figures = JSON.parse(text) as SearchStatistics;
     const collation = findCollation(figures.collation) ?? defaultCollation;
     found = { relevance: new Relevance(figures), words: wordsOf(collation, figures.parser) };
     kept.set(text, found);

@@ -12,8 +12,8 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
 import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
+import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { Overflow } from './overflow.ts';
 import { pull } from './pull.ts';
 
 export class Distinct implements Operator {
@@ -23,7 +23,7 @@ export class Distinct implements Operator {
   readonly #context: EvaluationContext;
   readonly #level: number;
   #seen: Grouping;
-  #overflow: Overflow | undefined;
+  #overflow: HashSpill | undefined;
   #charged = 0;
 
   constructor(input: Operator, context: EvaluationContext, level = 0) {
@@ -61,7 +61,7 @@ export class Distinct implements Operator {
     this.#charged = bytes;
     if (this.#context.spill?.isDue('table', bytes, 0) !== true) return;
     this.#seen.close();
-    this.#overflow = new Overflow(this.#context, this.output, this.#columns, this.#level);
+    this.#overflow = new HashSpill(this.#context, this.output, this.#columns, this.#level);
   }
 
   #end(): ValueOrPromise<Batch | null> {

@@ -14,11 +14,11 @@ import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { MAX_BATCH_ROWS, plainVector } from '../vector/row-store.ts';
-import { DistinctAside } from './distinct-aside.ts';
+import { DistinctSpill } from './distinct-spill.ts';
 import { Grouping } from './grouping.ts';
+import { HashSpill } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { Overflow } from './overflow.ts';
-import { drain, inTurn } from './pull.ts';
+import { drain, forEachSequentially } from './pull.ts';
 
 /** The estimated heap size of one group's state in one accumulator. */
 const STATE_BYTES = 24;
@@ -37,10 +37,10 @@ export function finishGroups(
   to: number,
   context: EvaluationContext,
 ): ValueOrPromise<void> {
-  return inTurn(accumulators, (accumulator) => {
+  return forEachSequentially(accumulators, (accumulator) => {
     if (accumulator.finish === undefined) return;
     const groups = Array.from({ length: to - from }, (_, i) => from + i);
-    return inTurn(groups, (group) => accumulator.finish?.(group, context));
+    return forEachSequentially(groups, (group) => accumulator.finish?.(group, context));
   });
 }
 
@@ -53,9 +53,9 @@ export class HashAggregation implements Operator {
   readonly #level: number;
   #grouping: Grouping;
   #accumulators: readonly Accumulator[] = [];
-  #overflow: Overflow | undefined;
+  #overflow: HashSpill | undefined;
   /** The spill state of the DISTINCT aggregates. */
-  #asides: readonly DistinctAside[] = [];
+  #asides: readonly DistinctSpill[] = [];
   #position: number | undefined;
   #charged = 0;
 
@@ -82,7 +82,7 @@ export class HashAggregation implements Operator {
       this.#asides = this.#aggregates.flatMap(({ distinctArgs }, a) =>
         distinctArgs === undefined
           ? []
-          : [new DistinctAside(this.#accumulators[a]!, distinctArgs, this.#input.output, this.#context)],
+          : [new DistinctSpill(this.#accumulators[a]!, distinctArgs, this.#input.output, this.#context)],
       );
       return this.#input.open();
     });
@@ -93,7 +93,7 @@ export class HashAggregation implements Operator {
     if (this.#groupBy.length === 0) for (const accumulator of this.#accumulators) accumulator.reserve(1);
     const consumed = drain(this.#input, this.#context, (batch) => this.#consume(batch));
     return chain(
-      chain(consumed, () => inTurn(this.#asides, (aside) => aside.settle())),
+      chain(consumed, () => forEachSequentially(this.#asides, (aside) => aside.settle())),
       () => this.#emit(0),
     );
   }
@@ -106,7 +106,7 @@ export class HashAggregation implements Operator {
       if (isOneGroup && accumulator.addRows !== undefined) accumulator.addRows(batch.length);
       else accumulator.add(batch, groups, this.#context);
     }
-    const followed = inTurn(this.#asides, (aside) => aside.follow(batch));
+    const followed = forEachSequentially(this.#asides, (aside) => aside.follow(batch));
     if (isOneGroup) return followed;
     if (this.#overflow === undefined) this.#charge();
     else return chain(followed, () => this.#overflow?.add(batch, groups));
@@ -121,7 +121,7 @@ export class HashAggregation implements Operator {
     }
     if (this.#context.spill?.isDue('table', bytes + this.#heldBytes(), 0) !== true) return;
     this.#grouping.close();
-    this.#overflow = new Overflow(this.#context, this.#input.output, this.#groupBy, this.#level);
+    this.#overflow = new HashSpill(this.#context, this.#input.output, this.#groupBy, this.#level);
   }
 
   #heldBytes(): number {
@@ -176,7 +176,7 @@ export class HashAggregation implements Operator {
     const asides = this.#asides;
     this.#asides = [];
     return chain(
-      inTurn(asides, (aside) => aside.close()),
+      forEachSequentially(asides, (aside) => aside.close()),
       () => overflow?.close(),
     );
   }

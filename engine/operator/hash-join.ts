@@ -23,7 +23,7 @@ import { withNullable } from '../expression/result-types.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, nullVector } from '../vector/row-store.ts';
-import { type JoinMaker, JoinOverflow } from './join-overflow.ts';
+import { type JoinMaker, JoinSpill } from './join-spill.ts';
 import { JoinTable } from './join-table.ts';
 import type { Operator } from './operator.ts';
 import { Probe } from './probe.ts';
@@ -56,7 +56,7 @@ export class HashJoin implements Operator {
   readonly #level: number;
   #table: JoinTable | undefined;
   #isBuilt = false;
-  #overflow: JoinOverflow | undefined;
+  #overflow: JoinSpill | undefined;
   #probe: Probe | undefined;
   #leftDone = false;
   #unmatchedFrom = 0;
@@ -96,7 +96,7 @@ export class HashJoin implements Operator {
     }
     const sides = { left: this.#left.output, right: this.#right.output, output: this.output };
     const join: JoinMaker = (left, right) => new HashJoin(left, right, this.#options, this.#context, this.#level + 1);
-    this.#overflow = new JoinOverflow(sides, this.#options, this.#context, this.#level, join);
+    this.#overflow = new JoinSpill(sides, this.#options, this.#context, this.#level, join);
     this.#table = undefined;
     const overflow = this.#overflow;
     return overflow.takeTable(table).then(() => overflow.addRight(batch));

@@ -3,7 +3,7 @@
  * type. NULL counts as a value.
  */
 
-import type { TextHead } from '../charset/text-heads.ts';
+import type { TextHead } from '../charset/abbreviated-keys.ts';
 import { type GroupKey, groupKeyOf } from '../expression/group-key.ts';
 import type { Datum } from '../types/datum.ts';
 import type { FieldType } from '../types/field-type.ts';

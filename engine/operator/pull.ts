@@ -81,7 +81,10 @@ async function pullLater(
 }
 
 /** Runs `action` for each item in sequence. It stays synchronous until an action returns a promise. */
-export function inTurn<T>(items: readonly T[], action: (item: T) => ValueOrPromise<void>): ValueOrPromise<void> {
+export function forEachSequentially<T>(
+  items: readonly T[],
+  action: (item: T) => ValueOrPromise<void>,
+): ValueOrPromise<void> {
   for (let i = 0; i < items.length; i++) {
     const done = action(items[i]!);
     if (isPromise(done)) return inTurnLater(items.slice(i + 1), action, done);

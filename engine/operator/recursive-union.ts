@@ -12,8 +12,8 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch, sliceBatch } from '../vector/row-store.ts';
 import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
-import { HeldRows } from './held-rows.ts';
 import type { Operator } from './operator.ts';
+import { SpillableRowBuffer } from './row-buffer.ts';
 
 export interface RecursiveUnionOptions {
   /** Creates the plan for one iteration, which reads the previous iteration's rows from `working`. */
@@ -30,8 +30,8 @@ export class RecursiveUnion implements Operator {
   #seen: Grouping;
   #current: Operator;
   /** The rows of this iteration and of the previous one. */
-  #collected: HeldRows;
-  #working: HeldRows | undefined;
+  #collected: SpillableRowBuffer;
+  #working: SpillableRowBuffer | undefined;
   #depth = 0;
   #charged = 0;
 
@@ -47,13 +47,13 @@ export class RecursiveUnion implements Operator {
     this.#context = context;
     this.#seen = new Grouping(columnExpressions(output), false);
     this.#current = seed;
-    this.#collected = new HeldRows(output, context);
+    this.#collected = new SpillableRowBuffer(output, context);
   }
 
   open(): ValueOrPromise<void> {
     this.#seen = new Grouping(columnExpressions(this.output), false);
     this.#current = this.#seed;
-    this.#collected = new HeldRows(this.output, this.#context);
+    this.#collected = new SpillableRowBuffer(this.output, this.#context);
     this.#depth = 0;
     return this.#seed.open();
   }
@@ -79,7 +79,7 @@ export class RecursiveUnion implements Operator {
     await this.#working?.close();
     const working = this.#collected;
     this.#working = working;
-    this.#collected = new HeldRows(this.output, this.#context);
+    this.#collected = new SpillableRowBuffer(this.output, this.#context);
     this.#current = this.#options.step(() => working.reader());
     await this.#current.open();
     await this.#context.yieldIfDue?.();

@@ -14,8 +14,8 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { plainVector, sliceBatch } from '../vector/row-store.ts';
 import { firstGroup } from './hash-aggregation.ts';
-import { HeldRows } from './held-rows.ts';
 import type { Operator } from './operator.ts';
+import { SpillableRowBuffer } from './row-buffer.ts';
 import type { WindowOptions } from './window.ts';
 import type { CompiledWindowFunction } from './window-partition.ts';
 
@@ -37,7 +37,7 @@ export class RunningWindow implements Operator {
   readonly #peers: Neighbours;
   #answers: AsyncGenerator<Batch, undefined> | undefined;
   /** The rows from earlier batches that are waiting for their last peer. */
-  #waiting: HeldRows;
+  #waiting: SpillableRowBuffer;
   #accumulators: readonly (Accumulator | undefined)[] = [];
   /** The number of rows in the partition before the first waiting row. */
   #beforeWaiting = 0;
@@ -53,7 +53,7 @@ export class RunningWindow implements Operator {
     this.#partition = new Neighbours(options.partitionBy, context);
     const orderBy = options.orderBy.map((item) => item.expression);
     this.#peers = new Neighbours(orderBy, context);
-    this.#waiting = new HeldRows(input.output, context);
+    this.#waiting = new SpillableRowBuffer(input.output, context);
   }
 
   open(): ValueOrPromise<void> {
@@ -151,7 +151,7 @@ export class RunningWindow implements Operator {
   /** Emits the waiting rows, now that their last peer has arrived. */
   async *#release(values: readonly Datum[]): AsyncGenerator<Batch, undefined> {
     const waiting = this.#waiting;
-    this.#waiting = new HeldRows(this.#input.output, this.#context);
+    this.#waiting = new SpillableRowBuffer(this.#input.output, this.#context);
     const reader = waiting.reader();
     await reader.open();
     let number = this.#beforeWaiting;

@@ -12,8 +12,8 @@ import type { Batch } from '../vector/batch.ts';
 import { gatherBatch } from '../vector/row-store.ts';
 import { columnExpressions } from './columns.ts';
 import { Grouping } from './grouping.ts';
+import { PairedOverflow } from './hash-spill.ts';
 import type { Operator } from './operator.ts';
-import { PairedOverflow } from './overflow.ts';
 import { drain, pull } from './pull.ts';
 
 export interface SetOperationOptions {

@@ -6,22 +6,22 @@
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { EvaluationContext } from '../expression/evaluation-context.ts';
 import type { FieldType } from '../types/field-type.ts';
-import { Deferred, HeldRows } from './held-rows.ts';
 import type { Operator } from './operator.ts';
 import { drain } from './pull.ts';
+import { Deferred, SpillableRowBuffer } from './row-buffer.ts';
 
 export class Spool {
   readonly output: readonly FieldType[];
   readonly #input: Operator;
   readonly #context: EvaluationContext;
-  readonly #rows: HeldRows;
+  readonly #rows: SpillableRowBuffer;
   #filling: ValueOrPromise<void> | null = null;
 
   constructor(input: Operator, context: EvaluationContext) {
     this.output = input.output;
     this.#input = input;
     this.#context = context;
-    this.#rows = new HeldRows(input.output, context);
+    this.#rows = new SpillableRowBuffer(input.output, context);
   }
 
   /** Returns a new reader that starts at the first row. */

@@ -4,7 +4,7 @@ import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
 import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import type { Operator } from './operator.ts';
-import { inTurn } from './pull.ts';
+import { forEachSequentially } from './pull.ts';
 
 export class UnionAll implements Operator {
   readonly output: readonly FieldType[];
@@ -18,7 +18,7 @@ export class UnionAll implements Operator {
 
   open(): ValueOrPromise<void> {
     this.#current = 0;
-    return inTurn(this.#inputs, (input) => input.open());
+    return forEachSequentially(this.#inputs, (input) => input.open());
   }
 
   next(): ValueOrPromise<Batch | null> {
@@ -39,7 +39,7 @@ export class UnionAll implements Operator {
 
   close(): ValueOrPromise<void> {
     return chain(
-      inTurn(this.#inputs, (input) => input.close()),
+      forEachSequentially(this.#inputs, (input) => input.close()),
       () => undefined,
     );
   }

@@ -11,7 +11,7 @@ import type { FieldType } from '../types/field-type.ts';
 import type { Batch } from '../vector/batch.ts';
 import { batchBytes, MAX_BATCH_ROWS, plainVector, RowStore, sliceBatch } from '../vector/row-store.ts';
 import type { Operator } from './operator.ts';
-import { inTurn, pull } from './pull.ts';
+import { forEachSequentially, pull } from './pull.ts';
 import { isRunning, Neighbours, RunningWindow } from './running-window.ts';
 import type { SortItem } from './sort-key.ts';
 import { type CompiledWindowFunction, computeWindow, Partition } from './window-partition.ts';
@@ -70,7 +70,7 @@ export class Window implements Operator {
     const ends: number[] = [];
     for (let row = 0; row < batch.length; row++) if (changes[row] !== 0) ends.push(row);
     let start = 0;
-    const finished = inTurn(ends, (end) => {
+    const finished = forEachSequentially(ends, (end) => {
       if (end > start) this.#store.append(sliceBatch(batch, start, end));
       start = end;
       return this.#finish();
@@ -85,7 +85,7 @@ export class Window implements Operator {
     this.#store = new RowStore(this.#input.output);
     const partition = new Partition(rows, this.#options.orderBy, this.#options.frame, this.#context);
     const columns = [...rows.columns];
-    const computed = inTurn(this.#options.functions, (each) =>
+    const computed = forEachSequentially(this.#options.functions, (each) =>
       chain(
         computeWindow(each, partition, this.#context),
         (values) => void columns.push(plainVector(each.type, values)),

@@ -121,12 +121,12 @@ export class RegionTree {
    * stopped.
    */
   peersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
-    return this.#stores.get(storeId)?.peers.inTurn(limit) ?? [];
+    return this.#stores.get(storeId)?.peers.forEachSequentially(limit) ?? [];
   }
 
   /** Like `peersInTurn`, for the regions that the store leads. */
   leadersInTurn(storeId: StoreId, limit: number): Iterable<RegionInfo> {
-    return this.#stores.get(storeId)?.leaders.inTurn(limit) ?? [];
+    return this.#stores.get(storeId)?.leaders.forEachSequentially(limit) ?? [];
   }
 
   /** The number of regions for which this PD instance has received a heartbeat. */

@@ -39,7 +39,7 @@ export class RoundRobinRegions extends Map<RegionId, RegionEntry> {
   #turn: IterableIterator<RegionEntry> | undefined;
 
   /** Yields at most `limit` distinct regions, continuing where the previous call stopped. */
-  *inTurn(limit: number): Generator<RegionInfo> {
+  *forEachSequentially(limit: number): Generator<RegionInfo> {
     for (let left = Math.min(limit, this.size); left > 0; left--) {
       let next = this.#turn?.next();
       if (next === undefined || next.done === true) {

@@ -6,7 +6,7 @@
  * member retries it and takes no part in the group, so it loses its leadership.
  */
 
-import { type Clock, type Logger, pause, type Random, Rounds, type Timers } from '../../base/index.ts';
+import { type Clock, type Logger, PeriodicTask, pause, type Random, type Timers } from '../../base/index.ts';
 import {
   type ConfChange,
   type ConfState,
@@ -74,7 +74,7 @@ export class Replica {
   readonly #storage = new MemoryStorage();
   readonly #node: RawNode;
   readonly #lease: Lease;
-  readonly #ticks: Rounds;
+  readonly #ticks: PeriodicTask;
   readonly #waiters = new Map<number, Waiter>();
   readonly #listeners: (() => void)[] = [];
   /**
@@ -124,7 +124,7 @@ export class Replica {
       () => clock.monotonicMs(),
       () => this.#isAlone,
     );
-    this.#ticks = new Rounds({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
+    this.#ticks = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
   }
 
   /** Switches to a fresh journal file and starts the member. Rejects with DiskError. */

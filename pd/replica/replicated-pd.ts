@@ -5,7 +5,7 @@
  * last knew and updates them from heartbeats.
  */
 
-import { type Env, type Logger, Rounds } from '../../base/index.ts';
+import { type Env, type Logger, PeriodicTask } from '../../base/index.ts';
 import type { Message } from '../../raft/index.ts';
 import { unheardInfo } from '../cluster/region-info.ts';
 import { RegionTree } from '../cluster/region-tree.ts';
@@ -61,7 +61,7 @@ export class ReplicatedPd {
   readonly #replica: Replica;
   /** The sender addresses of received messages, for members that are not in this member's log yet. */
   readonly #heardAt: Map<number, string>;
-  readonly #looks: Rounds;
+  readonly #looks: PeriodicTask;
   readonly #listeners: ((driver: PlacementDriver | undefined) => void)[] = [];
   #driver: PlacementDriver | undefined;
   /** The term of the running or starting PlacementDriver, or 0. */
@@ -78,7 +78,7 @@ export class ReplicatedPd {
     this.#replica = replica;
     this.#heardAt = heardAt;
     replica.onChange(() => this.#look());
-    this.#looks = new Rounds({ timers: options.env.timers, intervalMs: LOOK_MS, round: () => this.#mind() });
+    this.#looks = new PeriodicTask({ timers: options.env.timers, intervalMs: LOOK_MS, round: () => this.#mind() });
     this.#looks.start();
     this.#look();
   }

@@ -14,9 +14,9 @@ import {
   type KeyRange,
   type Logger,
   type PeerId,
+  PeriodicTask,
   pause,
   type RegionId,
-  Rounds,
   type StoreId,
   type Ts,
   type ValueOrPromise,
@@ -144,7 +144,7 @@ export class PlacementDriver {
   readonly recovery: Recovery;
   readonly #coordinator = new Coordinator();
   readonly #rules = new RuleView();
-  readonly #ticks: Rounds;
+  readonly #ticks: PeriodicTask;
   readonly #barrierClock: BarrierClock;
   #isFeeding = false;
   #isClosed = false;
@@ -164,7 +164,7 @@ export class PlacementDriver {
     this.recovery = this.#newRecovery();
     this.admin = this.#newAdmin();
     this.clusterId = state.state.clusterId;
-    this.#ticks = new Rounds({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
+    this.#ticks = new PeriodicTask({ timers: env.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#ticks.start();
   }
 

@@ -4,7 +4,7 @@
  * taken back.
  */
 
-import { type Env, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import type { Catalog } from '../catalog/catalog.ts';
@@ -25,13 +25,13 @@ const RECORD_BYTES = 16 << 20;
 export class JobRunner {
   readonly #catalog: Catalog;
   readonly #sessions: SqlSessionFactory;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #session: ClientSession | undefined;
 
   constructor(env: Env, catalog: Catalog, sessions: SqlSessionFactory) {
     this.#catalog = catalog;
     this.#sessions = sessions;
-    this.#rounds = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
   }
 
   start(): void {

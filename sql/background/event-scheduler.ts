@@ -3,7 +3,7 @@
  * again goes, or is disabled where it says PRESERVE.
  */
 
-import { type Env, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask } from '../../base/index.ts';
 import { findTimeZone, SqlError } from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import { writeBinlogNote } from '../catalog/binlog-records.ts';
@@ -35,7 +35,7 @@ export class EventScheduler {
   readonly #server: Pick<ServerContext, 'globals' | 'systemTimeZone'>;
   readonly #sessions: SqlSessionFactory;
   readonly #onFailure: EventFailureListener | undefined;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   /** Since when this server looks: what was due before is not made up for. */
   readonly #openedSeconds: number;
   readonly #running = new Map<number, { readonly session: ClientSession; readonly done: Promise<void> }>();
@@ -53,7 +53,7 @@ export class EventScheduler {
     this.#server = server;
     this.#sessions = sessions;
     this.#openedSeconds = Math.floor(env.clock.nowMs() / 1000);
-    this.#rounds = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
   }
 
   start(): void {

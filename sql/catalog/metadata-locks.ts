@@ -13,7 +13,7 @@
  * It waits until no open transaction has written under an older version.
  */
 
-import { type Clock, PassingMap, type Timers } from '../../base/index.ts';
+import { type Clock, GcFriendlyMap, type Timers } from '../../base/index.ts';
 import { SqlError, sqlErrors } from '../../engine/index.ts';
 import type { LockWaitOptions } from './server-locks.ts';
 
@@ -29,7 +29,7 @@ export type TableLockMode = 'read' | 'write';
 
 interface TableLock {
   /** The holders of shared locks, each with the schema version at which it acquired the lock. */
-  readonly holders: PassingMap<object, number>;
+  readonly holders: GcFriendlyMap<object, number>;
   /** The holders that have only read FOR SHARE, which is compatible with LOCK TABLES … READ. */
   readonly readers: Set<object>;
   exclusive: boolean;
@@ -96,7 +96,7 @@ export class MetadataLocks {
   readonly #version: () => number;
   readonly #departures = new Set<Departure>();
   readonly #tables = new Map<number, TableLock>();
-  readonly #held = new PassingMap<object, number[]>();
+  readonly #held = new GcFriendlyMap<object, number[]>();
   #lockedForWriting = 0;
 
   constructor({ clock, timers, version }: MetadataLocksOptions) {
@@ -337,7 +337,7 @@ export class MetadataLocks {
     let lock = this.#tables.get(tableId);
     if (lock === undefined) {
       lock = {
-        holders: new PassingMap(),
+        holders: new GcFriendlyMap(),
         readers: new Set(),
         exclusive: false,
         locks: new Map(),

@@ -17,9 +17,9 @@ import {
   composeTs,
   type Env,
   NO_TS,
+  PeriodicTask,
   pause,
   physicalMsOf,
-  Rounds,
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -137,8 +137,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
   /** This gateway's record as last written. */
   #told: GatewayRecord | undefined;
   #turn: Promise<void> = Promise.resolve();
-  readonly #looks: Rounds;
-  readonly #glances: Rounds;
+  readonly #looks: PeriodicTask;
+  readonly #glances: PeriodicTask;
   /** Schema changes come in bursts, so polling is faster until this time. */
   #alertUntilMs = Number.NEGATIVE_INFINITY;
   /** The value of the claim key at the last poll. */
@@ -163,8 +163,8 @@ export class SchemaSync implements SchemaLease, SharedLocks {
     this.mail = new GatewayRpc(env, storage, this.gatewayId);
     this.#registration = this.#lostRegistration();
     // If the cluster is unreachable, the lease expires and commits beyond it wait.
-    this.#looks = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
-    this.#glances = new Rounds({ timers: env.timers, intervalMs: GLANCE_MS, round: () => this.#glance() });
+    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#look() });
+    this.#glances = new PeriodicTask({ timers: env.timers, intervalMs: GLANCE_MS, round: () => this.#glance() });
   }
 
   /** The commit bound for transactions that begin now. */

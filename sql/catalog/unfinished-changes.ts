@@ -4,7 +4,7 @@
  * unfinished that is found while holding that lock is left over.
  */
 
-import { type KeyRange, Rounds, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';
+import { type KeyRange, PeriodicTask, type TableId, type Timers, type ValueOrPromise } from '../../base/index.ts';
 import { indexRange, type TableInfo, tableRange } from '../../engine/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import type { SchemaEdit } from './catalog.ts';
@@ -46,11 +46,11 @@ export function endCopy(schema: SchemaEdit, ...ids: readonly number[]): void {
 
 export class UnfinishedChanges {
   readonly #home: Home;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
 
   constructor(home: Home, timers: Timers) {
     this.#home = home;
-    this.#rounds = new Rounds({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
+    this.#rounds = new PeriodicTask({ timers, intervalMs: CHECK_MS, round: () => this.collect() });
   }
 
   start(): void {

@@ -6,8 +6,8 @@
 import { join } from 'node:path';
 import {
   type Env,
+  PeriodicTask,
   type Processes,
-  Rounds,
   type TemporaryFiles,
   type TimerHandle,
   type Ts,
@@ -76,7 +76,7 @@ export class ColumnarReplicas implements ColumnarStatus {
   readonly #failures = new Map<number, { readonly count: number; readonly timer: TimerHandle }>();
   /** Tables that get copies without being asked for; undefined: none do. */
   readonly #automatic: AutomaticTables | undefined;
-  readonly #trims: Rounds;
+  readonly #trims: PeriodicTask;
   readonly #releaseHistory: (() => void) | undefined;
   #host: HelperHost | undefined;
   /** Ends the process that has no copies. */
@@ -94,7 +94,7 @@ export class ColumnarReplicas implements ColumnarStatus {
     this.#catalog = catalog;
     this.#settings = settings;
     this.#automatic = settings.automatic && new AutomaticTables(settings.automatic);
-    this.#trims = new Rounds({ timers: env.timers, intervalMs: TRIM_MS, round: () => this.#trim() });
+    this.#trims = new PeriodicTask({ timers: env.timers, intervalMs: TRIM_MS, round: () => this.#trim() });
     if (this.#automatic !== undefined) this.#trims.start();
     this.#releaseHistory = storage.garbage?.holdAt(() => this.reachedTs);
     catalog.onChange = () => this.#follow();

@@ -1,6 +1,6 @@
 /** PREPARE, EXECUTE, DO. */
 
-import { chain, type ValueOrPromise, whateverComes } from '../../base/index.ts';
+import { chain, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import { Decimal, sqlErrors, type TypedValue } from '../../engine/index.ts';
 import type { DoStatement, ExecuteStatement, PrepareStatement } from '../../parser/index.ts';
 import { CapturingWriter } from '../session/capture.ts';
@@ -53,7 +53,7 @@ function runExecute(session: Session, statement: ExecuteStatement, answer: Answe
   }));
   if (prepared.isRunning === true) throw sqlErrors.psNoRecursion();
   prepared.isRunning = true;
-  return whateverComes(
+  return withFinally(
     () =>
       session.server.runningTrees.hold(prepared.memoryBytes, () =>
         session.statements.runPrepared(prepared, parameters, answer),

@@ -3,7 +3,7 @@
  * batches, all in one transaction. Between batches other connections get their turn.
  */
 
-import { defined, InterruptibleWaits, type PlacedFile, type SourceFile, yieldNow } from '../../base/index.ts';
+import { defined, InterruptibleWaits, type RandomAccessFile, type SourceFile, yieldNow } from '../../base/index.ts';
 import {
   type Charset,
   type ColumnInfo,
@@ -64,7 +64,7 @@ async function loadText(session: Session, statement: LoadData): Promise<LoadTota
 /** Fields find their columns by name, unless the statement lists where they go. */
 async function loadParquet(session: Session, statement: LoadData): Promise<LoadTotals> {
   const { ParquetSource } = await import('../files/parquet/parquet-source.ts');
-  const file = await openPlaces(session, statement);
+  const file = await openRandomAccess(session, statement);
   try {
     const source = await ParquetSource.open(statement.file, file, session.state.timeZone);
     const { start, end } = statement;
@@ -82,8 +82,8 @@ async function loadParquet(session: Session, statement: LoadData): Promise<LoadT
 }
 
 /** What the client sends is kept on disk: such a file is read from its end. */
-async function openPlaces(session: Session, { local, file: name }: LoadData): Promise<PlacedFile> {
-  if (!local) return requireFiles(session.server).openPlaces(name);
+async function openRandomAccess(session: Session, { local, file: name }: LoadData): Promise<RandomAccessFile> {
+  if (!local) return requireFiles(session.server).openRandomAccess(name);
   const copy = defined(session.server.memory.files, 'a server with temporary files').create();
   let sizeBytes = 0;
   try {

@@ -16,10 +16,10 @@ import {
   type Datum,
   decodeIntHandle,
   type EvaluationContext,
-  type EvenPairs,
   emptyVectors,
   encodeIntHandle,
   type FieldType,
+  type FixedWidthPairs,
   fieldTypes,
   type Handle,
   type IndexCodec,
@@ -352,7 +352,7 @@ class EntryWriter {
     await this.#load.evaluation.yieldIfDue?.();
   }
 
-  async #ingestEven(pairs: EvenPairs): Promise<void> {
+  async #ingestEven(pairs: FixedWidthPairs): Promise<void> {
     const rejected = await this.#bulk.write(pairs, false);
     if (rejected.length > 0) await this.#writeRejected(pairs.toPairs(), rejected);
     this.#rows += pairs.count;

@@ -4,7 +4,7 @@
  */
 
 import { isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, type FieldType, type HeldRows, SqlError } from '../../engine/index.ts';
+import { type Datum, type FieldType, type SpillableRowBuffer, SqlError } from '../../engine/index.ts';
 import { SessionPrograms } from '../commands/programs/session-programs.ts';
 import type { ProcessCommand } from '../monitoring/process-list.ts';
 import { summaryOf } from '../plan-cache/prepared-statements.ts';
@@ -113,7 +113,7 @@ export class ClientSession implements SqlSession {
     return this.session.state.resultCollationId;
   }
 
-  holdRows(types: readonly FieldType[]): HeldRows {
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
     return this.session.holdRows(types);
   }
 

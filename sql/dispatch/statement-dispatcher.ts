@@ -4,7 +4,7 @@
  * command handler. Only a plan cache hit skips the checks, and only while none of them can apply.
  */
 
-import { chain, isPromise, type ValueOrPromise, whateverComes, yieldNow, yieldToSockets } from '../../base/index.ts';
+import { chain, isPromise, type ValueOrPromise, withFinally, yieldNow, yieldToSockets } from '../../base/index.ts';
 import { sqlErrors, type TypedValue } from '../../engine/index.ts';
 import {
   type LoadData,
@@ -85,7 +85,7 @@ export class StatementDispatcher implements StatementRunner {
     if (statement === undefined) throw sqlErrors.emptyQuery();
     const { process } = this.#session;
     process.log.piece = text.subarray(from, next);
-    process.ownText = () => trimmedText(text.subarray(from, next));
+    process.detachString = () => trimmedText(text.subarray(from, next));
     return { done: this.#runParsed({ statement, memoryBytes }, text, { writer, more: next < text.length }), next };
   }
 
@@ -215,8 +215,8 @@ export class StatementDispatcher implements StatementRunner {
     if (parameters.length !== prepared.parameterCount) throw sqlErrors.wrongArguments('EXECUTE');
     const { statement, source } = prepared;
     const { process, server } = this.#session;
-    process.ownText = () => textWithValues(source, statement, parameters);
-    if (server.logs.hearsCommands) process.log.heard('Execute', process.ownText());
+    process.detachString = () => textWithValues(source, statement, parameters);
+    if (server.logs.hearsCommands) process.log.heard('Execute', process.detachString());
     const traits = traitsOf(statement);
     if (traits.runsAs === 'command' || statement.kind === 'truncate-table') {
       this.unbound = parameters;
@@ -238,7 +238,7 @@ export class StatementDispatcher implements StatementRunner {
 
   runTextOver(schema: CatalogSnapshot, sql: string, answer: Answer): ValueOrPromise<void> {
     this.described = schema;
-    return whateverComes(
+    return withFinally(
       () => this.runText(sql, answer),
       () => {
         this.described = undefined;

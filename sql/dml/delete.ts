@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import { type Batch, type Handle, type HeldRows, SqlError } from '../../engine/index.ts';
+import { type Batch, type Handle, type SpillableRowBuffer, SqlError } from '../../engine/index.ts';
 import type { BoundWrite } from '../binder/bind-write.ts';
 import { rowBinder } from '../binder/table-expression.ts';
 import { compilePlan } from '../executor/compile-plan.ts';
@@ -83,7 +83,7 @@ export class DeletePlan {
   }
 
   /** One table after the other. */
-  async #removeAll(held: HeldRows, session: WriteSession): Promise<StatementOutcome> {
+  async #removeAll(held: SpillableRowBuffer, session: WriteSession): Promise<StatementOutcome> {
     const removed: [TargetRows, number][] = [];
     for (const target of this.#targets) {
       const seen = new Set<Handle>();

@@ -9,9 +9,9 @@ import {
   batchBytes,
   type Datum,
   type EvaluationContext,
-  HeldRows,
   nullRow,
   type Operator,
+  SpillableRowBuffer,
 } from '../../engine/index.ts';
 import { partitionFunction } from '../partition/partition-function.ts';
 import { type PhysicalPlan, physicalChildren } from '../plan/physical-plan.ts';
@@ -78,9 +78,9 @@ function pauseAfter(batch: Batch, evaluation: EvaluationContext): Promise<void> 
 export function afterReading<T>(
   operator: Operator,
   evaluation: EvaluationContext,
-  use: (rows: HeldRows) => ValueOrPromise<T>,
+  use: (rows: SpillableRowBuffer) => ValueOrPromise<T>,
 ): ValueOrPromise<T> {
-  const held = new HeldRows(operator.output, evaluation);
+  const held = new SpillableRowBuffer(operator.output, evaluation);
   let done: ValueOrPromise<T>;
   try {
     done = chain(
@@ -95,7 +95,7 @@ export function afterReading<T>(
   return isPromise(done) ? closeAfter(held, done) : chain(held.close(), () => done);
 }
 
-async function closeAfter<T>(held: HeldRows, done: Promise<T>): Promise<T> {
+async function closeAfter<T>(held: SpillableRowBuffer, done: Promise<T>): Promise<T> {
   try {
     return await done;
   } finally {

@@ -6,6 +6,7 @@
 import { type Key, type KeyRange, nextKey, type ValueOrPromise } from '../../base/index.ts';
 import {
   type Batch,
+  checkMemoryFor,
   compileExpression,
   type Datum,
   type FieldType,
@@ -15,10 +16,9 @@ import {
   prefixName,
   RowStore,
   recordRange,
-  requireRoom,
   SearchedRow,
-  type SearchFigures,
   type SearchNode,
+  type SearchStatistics,
   type Words,
 } from '../../engine/index.ts';
 import type { PhysicalTextSearch } from '../plan/physical-plan.ts';
@@ -81,7 +81,7 @@ class TextSearchOperator implements Operator {
     if (this.#isDone) return null;
     this.#isDone = true;
     const text = String(this.#against() ?? '');
-    requireRoom(this.#context.evaluation.memory, BYTES_PER_CHARACTER * text.length);
+    checkMemoryFor(this.#context.evaluation.memory, BYTES_PER_CHARACTER * text.length);
     const { mode, table, index } = this.#plan;
     let nodes = parseSearch(text, mode === 'boolean', this.#words);
     await this.#look(nodes);
@@ -95,7 +95,13 @@ class TextSearchOperator implements Operator {
     for (const name of namesIn(nodes)) counts[name] = (counts[name] ?? 0) + (this.#postings.get(name)?.rows ?? 0);
     const { collation } = (table.columns[index.columns[0]?.columnOffset ?? 0] as { readonly type: FieldType }).type;
     const { parser } = this.#words;
-    const figures: SearchFigures = { collation: collation.name, parser, nodes, documents: await this.#rows(), counts };
+    const figures: SearchStatistics = {
+      collation: collation.name,
+      parser,
+      nodes,
+      documents: await this.#rows(),
+      counts,
+    };
     this.#context.givenRanges.set(this.#plan.number, this.#rangesOf(handles));
     const store = new RowStore(this.output);
     store.appendRow([JSON.stringify(figures)]);

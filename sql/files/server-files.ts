@@ -8,7 +8,7 @@ import {
   type NewFile,
   OutsideFileError,
   type OutsideFiles,
-  type PlacedFile,
+  type RandomAccessFile,
   type SourceFile,
 } from '../../base/index.ts';
 import { type FileContents, type SqlError, sqlErrors } from '../../engine/index.ts';
@@ -52,11 +52,11 @@ export class ServerFiles {
   }
 
   /** Opens a file for random access. Throws like `open`, and also rejects pipes. */
-  async openPlaces(name: string): Promise<PlacedFile> {
+  async openRandomAccess(name: string): Promise<RandomAccessFile> {
     const path = await this.#allowed(name);
     const { kind } = await orRefuse(path, sqlErrors.cannotGetStat, this.#files.describe(path));
     if (kind !== 'regular') throw sqlErrors.textFileNotReadable(path);
-    const file = await orRefuse(path, sqlErrors.fileNotFound, this.#files.openPlaces(path));
+    const file = await orRefuse(path, sqlErrors.fileNotFound, this.#files.openRandomAccess(path));
     return {
       sizeBytes: file.sizeBytes,
       read: (offset, length) => orRefuse(path, sqlErrors.cannotReadFile, file.read(offset, length)),

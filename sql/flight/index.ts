@@ -3,7 +3,7 @@
  * enabled.
  */
 
-import { type Address, type Env, type Opened, Rounds } from '../../base/index.ts';
+import { type Address, type Env, type Opened, PeriodicTask } from '../../base/index.ts';
 import { flight, GrpcServer, type RpcCertificate } from '../../base/rpc/index.ts';
 import type { SessionFactory } from '../server/session-port.ts';
 import { FlightService } from './flight-service.ts';
@@ -27,7 +27,7 @@ export async function openFlightServer(env: Env, options: FlightOptions, opened:
   const context = { clock: env.clock, random: env.random, sessions, newConnectionId };
   const logins = opened.add(new Logins(context, certificate !== undefined), (it) => it.close());
   const tidying = opened.add(
-    new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => logins.tidy() }),
+    new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => logins.tidy() }),
     (it) => it.close(),
   );
   tidying.start();

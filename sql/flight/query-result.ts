@@ -5,19 +5,19 @@
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Batch, FieldType, HeldRows, Operator } from '../../engine/index.ts';
+import type { Batch, FieldType, Operator, SpillableRowBuffer } from '../../engine/index.ts';
 import type { ResultWriter } from '../server/session-port.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
 import { MAX_WAITING_BATCHES } from './limits.ts';
 
 export class QueryResult implements ResultWriter {
-  readonly #hold: (types: readonly FieldType[]) => HeldRows;
+  readonly #hold: (types: readonly FieldType[]) => SpillableRowBuffer;
   #columns: readonly ResultColumn[] | undefined;
   /** A procedure may return several result sets. Only the first is kept. */
   #isLater = false;
   #affectedRows = 0;
   #batches: Batch[] = [];
-  #held: HeldRows | undefined;
+  #held: SpillableRowBuffer | undefined;
   #heldReader: Operator | undefined;
   #isWanted = false;
   #isAbandoned = false;
@@ -25,7 +25,7 @@ export class QueryResult implements ResultWriter {
   #room: (() => void) | undefined;
   #news: (() => void)[] = [];
 
-  constructor(hold: (types: readonly FieldType[]) => HeldRows) {
+  constructor(hold: (types: readonly FieldType[]) => SpillableRowBuffer) {
     this.#hold = hold;
   }
 

@@ -1,6 +1,6 @@
 /** The helper processes of a server: started when they are needed, replaced when they die, ended when nobody needs them. */
 
-import { type Env, type Processes, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask, type Processes } from '../../base/index.ts';
 import type { SqlError } from '../../engine/index.ts';
 import { HelperHost } from './helper-host.ts';
 import type { HostedQuery } from './hosted-query.ts';
@@ -26,7 +26,7 @@ export class HelperPool {
   readonly #desk: ReadDesk;
   readonly #hosts = new Set<HelperHost>();
   /** Runs while there are helpers. */
-  #idle: Rounds | undefined;
+  #idle: PeriodicTask | undefined;
   #started = 0;
   /** In a row: helpers that died before they had loaded their code. */
   #failedStarts = 0;
@@ -73,7 +73,7 @@ export class HelperPool {
     this.#hosts.add(host);
     if (this.#idle === undefined) {
       const { timers } = this.#env;
-      this.#idle = new Rounds({ timers, intervalMs: IDLE_MS / 5, round: () => this.#endIdle() });
+      this.#idle = new PeriodicTask({ timers, intervalMs: IDLE_MS / 5, round: () => this.#endIdle() });
       this.#idle.start();
     }
     return host;

@@ -4,7 +4,7 @@
  * repairs updates that were missed because a process or PD went down.
  */
 
-import { type Env, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask } from '../../base/index.ts';
 import { identityOf, sqlErrors, type TableInfo } from '../../engine/index.ts';
 import { type PdAdmin, PdError, type RuleGroupJson } from '../../pd/index.ts';
 import type { Catalog, PlacementHook, SchemaEdit } from '../catalog/catalog.ts';
@@ -25,13 +25,13 @@ export class PlacementSync implements PlacementHook {
   readonly #catalog: Catalog;
   /** Undefined with a single store, where policies are stored but have no effect. */
   readonly #driver: PdAdmin | undefined;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
 
   constructor(env: Pick<Env, 'timers'>, catalog: Catalog, driver: PdAdmin | undefined) {
     this.#catalog = catalog;
     this.#driver = driver;
     catalog.placement = this;
-    this.#rounds = new Rounds({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#lookAtAll() });
+    this.#rounds = new PeriodicTask({ timers: env.timers, intervalMs: LOOK_MS, round: () => this.#lookAtAll() });
     // Reconcile at startup, because the data may come from a single-store server or a backup.
     if (driver !== undefined) this.#rounds.startNow();
   }

@@ -7,7 +7,7 @@
  * the size, in plans and in bytes: what was not used while the younger one filled up is dropped.
  */
 
-import { askWhenHeapIsFull } from '../../base/index.ts';
+import { registerHeapCache } from '../../base/index.ts';
 import { type Datum, Decimal, type FieldType, fieldTypes } from '../../engine/index.ts';
 import { type Normalized, type Normalizer, SLOT } from '../../parser/index.ts';
 import type { ExecutablePlan, StatementKind } from '../statement/statement-context.ts';
@@ -59,7 +59,7 @@ export class PlanCache {
 
   constructor(limitBytes: number) {
     this.#generationBytes = limitBytes / 2;
-    askWhenHeapIsFull(this);
+    registerHeapCache(this);
   }
 
   /** Plans remember patterns and values of their last execution, which no estimate knows of. */

@@ -3,7 +3,7 @@
  * thousands: of those that were not used for longest only the text stays, and is parsed again when it is.
  */
 
-import { askWhenHeapIsFull } from '../../base/index.ts';
+import { registerHeapCache } from '../../base/index.ts';
 import type { MeasuredStatement, Statement } from '../../parser/index.ts';
 import { countParameters, type PlanFor, type PreparedStatement } from './prepared-statements.ts';
 import type { SharedPlans } from './shared-plans.ts';
@@ -19,7 +19,7 @@ export class KeptTrees {
 
   constructor(limitBytes: number) {
     this.#limitBytes = limitBytes;
-    askWhenHeapIsFull(this);
+    registerHeapCache(this);
   }
 
   giveUp(): boolean {

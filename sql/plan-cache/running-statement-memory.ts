@@ -1,6 +1,6 @@
 /** Trees and plans of the long statements that are running, within one limit for the server. */
 
-import { type Host, type ValueOrPromise, whateverComes } from '../../base/index.ts';
+import { type Host, type ValueOrPromise, withFinally } from '../../base/index.ts';
 import type { TypedValue } from '../../engine/index.ts';
 import { requireHeap } from '../statement/heap-headroom.ts';
 import { MemoryAccount } from '../statement/memory-account.ts';
@@ -45,6 +45,6 @@ export class RunningTrees {
     if (memoryBytes < COUNTED_BYTES) return run();
     requireHeap(this.#host, memoryBytes * PLAN_SHARE);
     this.#account.consume(memoryBytes);
-    return whateverComes(run, () => this.#account.release(memoryBytes));
+    return withFinally(run, () => this.#account.release(memoryBytes));
   }
 }

@@ -4,7 +4,7 @@
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, type FieldType, inTurn, SqlError, type TypedValue } from '../../engine/index.ts';
+import { type Datum, type FieldType, forEachSequentially, SqlError, type TypedValue } from '../../engine/index.ts';
 import { Diagnostics } from '../statement/diagnostics.ts';
 import {
   type Condition,
@@ -150,7 +150,7 @@ export class Activation {
 
   #closeCursors(): ValueOrPromise<void> {
     if (this.cursors.length === 0) return undefined;
-    return inTurn(this.cursors.splice(0), (cursor) => cursor?.close());
+    return forEachSequentially(this.cursors.splice(0), (cursor) => cursor?.close());
   }
 
   // ---- conditions -----------------------------------------------------------------------------------------------------

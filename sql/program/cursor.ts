@@ -1,17 +1,17 @@
 /** A stored program cursor. As in MySQL, all its rows are materialized at OPEN. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, Decimal, FieldType, HeldRows, Operator } from '../../engine/index.ts';
+import type { Batch, Datum, Decimal, FieldType, Operator, SpillableRowBuffer } from '../../engine/index.ts';
 
 export class Cursor {
   readonly types: readonly FieldType[];
-  readonly #rows: HeldRows;
+  readonly #rows: SpillableRowBuffer;
   readonly #reader: Operator;
   #batch: Batch | null = null;
   #at = 0;
   #isOpen = false;
 
-  constructor(rows: HeldRows) {
+  constructor(rows: SpillableRowBuffer) {
     this.#rows = rows;
     this.types = rows.types;
     this.#reader = rows.reader();

@@ -1,7 +1,7 @@
 /** The interface through which a running stored program uses its session. */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Datum, EvaluationContext, HeldRows, SqlWarning, TypedValue } from '../../engine/index.ts';
+import type { Datum, EvaluationContext, SpillableRowBuffer, SqlWarning, TypedValue } from '../../engine/index.ts';
 import type { SetAssignment, Statement, TableName } from '../../parser/index.ts';
 import type { PlanEnvironment } from '../binder/bind-context.ts';
 import type { Diagnostics } from '../statement/diagnostics.ts';
@@ -57,7 +57,7 @@ export interface ProgramHost {
   /** Runs a query and returns its rows. Throws 1172 if there are more than `maxRows`. */
   query(statement: BodySql, parameters: readonly TypedValue[], maxRows: number): Promise<BufferedRows>;
   /** Runs a query and returns all its rows in a spillable buffer, which the caller must close. */
-  hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<HeldRows>;
+  hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer>;
   call(procedure: TableName, args: readonly CallArgument[]): ValueOrPromise<void>;
   /** Adds a warning to the current statement, up to @@max_error_count. */
   warn(warning: SqlWarning): void;

@@ -2,7 +2,7 @@
  * Periodically persists the positions of the replication slots whose consumers read the binlog through this gateway.
  */
 
-import { type Env, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask } from '../../base/index.ts';
 import type { Storage } from '../../tikv-lite/index.ts';
 import {
   type BinlogSlot,
@@ -35,7 +35,7 @@ export class SlotTracker {
   readonly #server: KeeperContext;
   readonly #storage: Storage;
   readonly #binlog: BinaryLog;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   /** The number of unread bytes of each slot, as of the last round. */
   behindBytes: ReadonlyMap<string, number> = new Map();
 
@@ -45,7 +45,7 @@ export class SlotTracker {
     this.#binlog = binlog;
     const { timers } = server.env;
     // A round fails if the store is busy or there is no binlog node. The next round retries.
-    this.#rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
+    this.#rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round: () => this.look() });
   }
 
   start(): void {

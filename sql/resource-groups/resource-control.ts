@@ -3,7 +3,7 @@
  * long. While nobody has made a group, `isOn` is false and statements go on as if there were no such thing.
  */
 
-import { type Env, Rounds } from '../../base/index.ts';
+import { type Env, PeriodicTask } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import type { GroupStore, RunawayWatch } from './group-store.ts';
 import { MAX_RUNAWAY_QUERIES } from './limits.ts';
@@ -63,15 +63,15 @@ export class ResourceControl {
   readonly #shares = new Map<string, Share>();
   /** Statements of groups with limits. */
   readonly #limited = new Map<LimitedProcess, QueryLimit & { readonly of: ResourceGroup }>();
-  readonly #quotas: Rounds;
-  #looks: Rounds | undefined;
+  readonly #quotas: PeriodicTask;
+  #looks: PeriodicTask | undefined;
   readonly #unitsBefore = new Map<string, number>();
 
   constructor(options: ResourceControlOptions) {
     const { env, groups } = options;
     this.#options = options;
     this.groups = groups;
-    this.#quotas = new Rounds({ timers: env.timers, intervalMs: QUOTA_MS, round: () => this.#shareQuotas() });
+    this.#quotas = new PeriodicTask({ timers: env.timers, intervalMs: QUOTA_MS, round: () => this.#shareQuotas() });
     this.groupsChanged();
   }
 
@@ -130,7 +130,7 @@ export class ResourceControl {
     this.#limited.set(process, { ...queryLimit, of: group });
     if (this.#looks !== undefined) return;
     const { timers } = this.#options.env;
-    this.#looks = new Rounds({ timers, intervalMs: RUNAWAY_LOOK_MS, round: () => this.#look() });
+    this.#looks = new PeriodicTask({ timers, intervalMs: RUNAWAY_LOOK_MS, round: () => this.#look() });
     this.#looks.start();
   }
 

@@ -6,7 +6,7 @@
 import { createServer, type Server } from 'node:net';
 import type { Duplex } from 'node:stream';
 import { createSecureContext } from 'node:tls';
-import { type Address, chain, type Env, Rounds, type ValueOrPromise, within } from '../../base/index.ts';
+import { type Address, chain, type Env, PeriodicTask, type ValueOrPromise, within } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 import { Authenticator } from './auth/authenticator.ts';
 import { Connection, type ConnectionHost } from './connection.ts';
@@ -55,7 +55,7 @@ export class MySqlServer {
   readonly #server: Server;
   readonly #host: ConnectionHost;
   readonly #connections = new Set<Connection>();
-  readonly #checks: Rounds;
+  readonly #checks: PeriodicTask;
   #nextConnectionId = 1;
   #accepted = 0;
   #closing = false;
@@ -69,7 +69,7 @@ export class MySqlServer {
     this.#env = env;
     this.#options = options;
     this.#startedMs = env.clock.monotonicMs();
-    this.#checks = new Rounds({
+    this.#checks = new PeriodicTask({
       timers: env.timers,
       intervalMs: TIMEOUT_CHECK_MS,
       round: () => this.#checkTimeouts(),

@@ -4,7 +4,7 @@
  */
 
 import type { ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, FieldType, GtidSet, HeldRows, SqlError, TypedValue } from '../../engine/index.ts';
+import type { Batch, Datum, FieldType, GtidSet, SpillableRowBuffer, SqlError, TypedValue } from '../../engine/index.ts';
 import type { AccountCredentials } from '../privilege/account-store.ts';
 import type { DumpClient } from '../statement/binary-log.ts';
 import type { OkResult, ResultColumn } from '../statement/result.ts';
@@ -101,7 +101,7 @@ export interface SqlSession {
    */
   resultCollationId(): number | undefined;
   /** Returns a spillable buffer for rows that outlive their statement. It is closed with the session at the latest. */
-  holdRows(types: readonly FieldType[]): HeldRows;
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer;
   /** Changes since the last call, for clients with CLIENT_SESSION_TRACK; undefined when there are none. */
   takeStateChanges(): readonly SessionStateChange[] | undefined;
   /** Throws SqlError 1045 without the privilege. */

@@ -1,7 +1,7 @@
 /** COM_STMT_*: prepared statements as the protocol sees them. */
 
 import { chain, defined, type ValueOrPromise } from '../../base/index.ts';
-import { inTurn, type SqlError, sqlErrors } from '../../engine/index.ts';
+import { forEachSequentially, type SqlError, sqlErrors } from '../../engine/index.ts';
 import type { CommandConnection } from './command-dispatcher.ts';
 import { MAX_STATEMENTS_PER_CONNECTION } from './limits.ts';
 import { type ParameterTypes, readParameters } from './protocol/bound-parameters.ts';
@@ -42,7 +42,7 @@ export class StatementCommands {
   clear(): ValueOrPromise<void> {
     const statements = [...this.#statements.values()];
     this.#statements.clear();
-    return inTurn(statements, closeCursor);
+    return forEachSequentially(statements, closeCursor);
   }
 
   prepare(payload: Buffer, session: SqlSession): ValueOrPromise<void> {

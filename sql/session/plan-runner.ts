@@ -3,8 +3,15 @@
  * while the store answers at once and the client keeps reading.
  */
 
-import { isPromise, type ValueOrPromise, whateverComes } from '../../base/index.ts';
-import { type Batch, type Datum, HeldRows, Limit, StatementSuspended, sliceBatch } from '../../engine/index.ts';
+import { isPromise, type ValueOrPromise, withFinally } from '../../base/index.ts';
+import {
+  type Batch,
+  type Datum,
+  Limit,
+  SpillableRowBuffer,
+  StatementSuspended,
+  sliceBatch,
+} from '../../engine/index.ts';
 import { TransactionError } from '../../tikv-lite/index.ts';
 import {
   type ExecutablePlan,
@@ -138,7 +145,7 @@ export class PlanRunner {
     const variables = state.enterInner();
     this.waits = waits.inner();
     transaction.enterStatement();
-    return whateverComes(
+    return withFinally(
       () => {
         transaction.startStatement(plan);
         return this.#runToEnd(plan, run, answer);
@@ -253,7 +260,7 @@ export class PlanRunner {
     outcome: StatementOutcome & { readonly kind: 'rows' },
     answer: Answer,
   ): Promise<void> {
-    const held = new HeldRows(outcome.source.output, run);
+    const held = new SpillableRowBuffer(outcome.source.output, run);
     const pause = () => run.yieldIfDue();
     try {
       const count = await drain(outcome.source, (batch) => held.append(batch), pause);

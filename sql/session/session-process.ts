@@ -40,7 +40,7 @@ export class SessionProcess implements Process {
   /** The summary of the running command, if it was looked up before the command ran. */
   summary: StatementSummary | undefined;
   /** Returns the running statement, if that is not the command's whole text: one of several, or a prepared one. */
-  ownText: (() => string) | undefined;
+  detachString: (() => string) | undefined;
   readonly #session: Session;
   readonly #activity: AccountActivity;
   #command: ProcessCommand = 'Sleep';
@@ -106,7 +106,7 @@ export class SessionProcess implements Process {
 
   /** Returns the whole text of the running statement, with the values of a prepared statement filled in. */
   runningText(): string {
-    return this.ownText?.() ?? trimmedText(this.#text ?? NO_TEXT);
+    return this.detachString?.() ?? trimmedText(this.#text ?? NO_TEXT);
   }
 
   isCompressed(): boolean {
@@ -156,7 +156,7 @@ export class SessionProcess implements Process {
     const { env, logs, status } = this.#session.server;
     this.#command = command;
     this.#text = text;
-    this.ownText = undefined;
+    this.detachString = undefined;
     this.log.piece = undefined;
     this.sinceMs = env.clock.monotonicMs();
     this.clearQueryKill();
@@ -209,7 +209,7 @@ export class SessionProcess implements Process {
   /** Reports the end of a statement to the slow log and the audit log. */
   logEnd(endedMs: number, summary?: StatementSummary, error?: SqlError): void {
     const isPrepared = this.#command === 'Execute';
-    const executedText = (): string | undefined => this.ownText?.();
+    const executedText = (): string | undefined => this.detachString?.();
     const text = this.#text ?? NO_TEXT;
     this.log.ended({ isPrepared, summary, executedText, text, endedMs, error }, this.#session.planRunner);
   }

@@ -7,7 +7,7 @@
  */
 
 import type { Ts } from '../../base/index.ts';
-import { ownText } from '../../base/index.ts';
+import { detachString } from '../../base/index.ts';
 import {
   type Collation,
   type Datum,
@@ -190,8 +190,8 @@ export class SessionState {
     this.#longVariables.set(key, value);
     if (!this.#replacedVariables.has(key)) this.#replacedVariables.set(key, this.userVariables.get(key));
     this.userVariables.set(
-      ownText(key),
-      typeof value.value === 'string' ? { ...value, value: ownText(value.value) } : value,
+      detachString(key),
+      typeof value.value === 'string' ? { ...value, value: detachString(value.value) } : value,
     );
   }
 

@@ -4,7 +4,7 @@
  */
 
 import { chain, type Env, type SchedulingGroup, type ValueOrPromise } from '../../base/index.ts';
-import { type FieldType, HeldRows, inTurn, sqlErrors } from '../../engine/index.ts';
+import { type FieldType, forEachSequentially, SpillableRowBuffer, sqlErrors } from '../../engine/index.ts';
 import type { CatalogSnapshot } from '../catalog/catalog-snapshot.ts';
 import { PreparedStatements } from '../plan-cache/prepared-statements.ts';
 import type { SessionAccess } from '../privilege/account-access.ts';
@@ -64,7 +64,7 @@ export class Session implements RunningSession {
   readonly statements: StatementRunner;
   readonly programs: ProgramRunner;
   /** The rows of open cursors. */
-  readonly #heldRows = new Set<HeldRows>();
+  readonly #heldRows = new Set<SpillableRowBuffer>();
 
   constructor(
     server: ServerContext,
@@ -138,8 +138,8 @@ export class Session implements RunningSession {
   }
 
   /** Returns a buffer for rows that outlive their statement. It is closed with the session at the latest. */
-  holdRows(types: readonly FieldType[]): HeldRows {
-    const rows = new HeldRows(types, this.server.memory.lasting, () => this.#heldRows.delete(rows));
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+    const rows = new SpillableRowBuffer(types, this.server.memory.lasting, () => this.#heldRows.delete(rows));
     this.#heldRows.add(rows);
     return rows;
   }
@@ -173,7 +173,7 @@ export class Session implements RunningSession {
     this.prepared.clear();
     this.planRunner.waits.interrupt();
     const released = chain(
-      inTurn([...this.#heldRows], (rows) => rows.close()),
+      forEachSequentially([...this.#heldRows], (rows) => rows.close()),
       () => this.#releaseLocks(),
     );
     return chain(released, () => chain(this.transaction.rollback(), () => this.plans.dropTemporaryTables()));

@@ -1,6 +1,6 @@
 /** A diagnostics area: what one statement had to say. SHOW WARNINGS lists it until the next one begins. */
 
-import { ownText } from '../../base/index.ts';
+import { detachString } from '../../base/index.ts';
 import type { SqlWarning } from '../../engine/index.ts';
 
 export interface DiagnosticsMark {
@@ -21,7 +21,7 @@ export class Diagnostics {
   add(warning: SqlWarning, maxKept: number): void {
     this.warningCount++;
     if (warning.level === 'Error') this.errorCount++;
-    if (this.warnings.length < maxKept) this.warnings.push({ ...warning, message: ownText(warning.message) });
+    if (this.warnings.length < maxKept) this.warnings.push({ ...warning, message: detachString(warning.message) });
   }
 
   /** What another area says, behind what this one does. */

@@ -1,9 +1,9 @@
 /** Statements that are about to take much of the heap fail where it has no room, and the process goes on. */
 
-import { type Host, hasHeapRoom } from '../../base/index.ts';
+import { type Host, hasHeapHeadroom } from '../../base/index.ts';
 import { sqlErrors } from '../../engine/index.ts';
 
 /** Throws 1037. */
 export function requireHeap(host: Host, bytes: number): void {
-  if (!hasHeapRoom(host, bytes)) throw sqlErrors.outOfMemory(bytes);
+  if (!hasHeapHeadroom(host, bytes)) throw sqlErrors.outOfMemory(bytes);
 }

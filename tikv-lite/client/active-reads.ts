@@ -3,14 +3,14 @@
  * that one of them may read is left alone.
  */
 
-import { PassingSet, type Ts } from '../../base/index.ts';
+import { GcFriendlySet, type Ts } from '../../base/index.ts';
 
 interface Reading {
   readonly ts: Ts;
 }
 
 export class ActiveReads {
-  readonly #members = new PassingSet<Reading>();
+  readonly #members = new GcFriendlySet<Reading>();
   readonly #positions = new Set<() => Ts | undefined>();
 
   get size(): number {

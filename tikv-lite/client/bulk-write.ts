@@ -1,7 +1,7 @@
 /** The two implementations of `BulkWrite`: ingestion into regions of this process, and one optimistic transaction for any store. */
 
 import type { Key, KvPair, Ts, ValueOrPromise } from '../../base/index.ts';
-import { EvenPairs } from '../../engine/index.ts';
+import { FixedWidthPairs } from '../../engine/index.ts';
 import { rangeContains } from '../kv/key-tree.ts';
 import type { RegionService } from '../txn/region-service.ts';
 import { MAX_COMMIT_BACK_OFF_MS } from './back-off.ts';
@@ -22,9 +22,9 @@ export class TransactionalBulkWrite implements BulkWrite {
     this.#transaction = storage.begin(ts, { ...options, mode: 'optimistic', maxMemoryBytes: MAX_TRANSACTION_BYTES });
   }
 
-  async write(given: readonly KvPair[] | EvenPairs, areUnique: boolean): Promise<readonly Key[]> {
+  async write(given: readonly KvPair[] | FixedWidthPairs, areUnique: boolean): Promise<readonly Key[]> {
     const transaction = this.#transaction;
-    const pairs = given instanceof EvenPairs ? given.toPairs() : given;
+    const pairs = given instanceof FixedWidthPairs ? given.toPairs() : given;
     const stored = areUnique ? await transaction.batchGet(pairs.map(({ key }) => key)) : undefined;
     const rejected: Key[] = [];
     for (const { key, value } of pairs) {
@@ -59,7 +59,7 @@ export class IngestedBulkWrite implements BulkWrite {
     this.abort = context.active.hold(asOf);
   }
 
-  write(pairs: readonly KvPair[] | EvenPairs, areUnique: boolean): Promise<readonly Key[]> {
+  write(pairs: readonly KvPair[] | FixedWidthPairs, areUnique: boolean): Promise<readonly Key[]> {
     return ingestPairs(this.#context, pairs, this.#asOf, areUnique);
   }
 
@@ -70,12 +70,12 @@ export class IngestedBulkWrite implements BulkWrite {
 
 async function ingestPairs(
   context: ClientContext,
-  given: readonly KvPair[] | EvenPairs,
+  given: readonly KvPair[] | FixedWidthPairs,
   asOf: Ts,
   areDistinct: boolean,
 ): Promise<readonly Key[]> {
-  if (given instanceof EvenPairs && !areDistinct && (await ingestAsOne(context, given, asOf))) return [];
-  const pairs = given instanceof EvenPairs ? given.toPairs() : given;
+  if (given instanceof FixedWidthPairs && !areDistinct && (await ingestAsOne(context, given, asOf))) return [];
+  const pairs = given instanceof FixedWidthPairs ? given.toPairs() : given;
   const left: Key[] = [];
   const backOff = newBackOff(context, MAX_COMMIT_BACK_OFF_MS);
   for (let at = 0; at < pairs.length; ) {
@@ -96,7 +96,7 @@ async function ingestPairs(
 }
 
 /** False where they have to go one by one: others have written between them, or no one region takes them all. */
-async function ingestAsOne(context: ClientContext, pairs: EvenPairs, asOf: Ts): Promise<boolean> {
+async function ingestAsOne(context: ClientContext, pairs: FixedWidthPairs, asOf: Ts): Promise<boolean> {
   context.garbage.require(asOf);
   const region: RegionService = await context.router.locate(pairs.first);
   if (!rangeContains(region.range, pairs.last)) return false;

@@ -1,6 +1,6 @@
 /** `Storage` over the stores of a cluster: regions are found with the placement driver and called over the network. */
 
-import { type Clock, type Random, Rounds, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
+import { type Clock, PeriodicTask, type Random, type Timers, type Ts, type ValueOrPromise } from '../../base/index.ts';
 import { type PdClient, PdError } from '../../pd/index.ts';
 import type { StoreClient } from '../txn/kv-service.ts';
 import { BackOff } from './back-off.ts';
@@ -54,7 +54,7 @@ export class ClusterStorage extends ClientStorage {
   readonly #garbage: GarbageBound;
   readonly #times: SafePointTimes;
   readonly #near: NearStores | undefined;
-  readonly #polls: Rounds;
+  readonly #polls: PeriodicTask;
   readonly #barrier: ReaderBarrier | undefined;
   #asking: Promise<void> | undefined;
 
@@ -93,7 +93,7 @@ export class ClusterStorage extends ClientStorage {
     const round = (): void => {
       this.#asking ??= this.#askSafePoint();
     };
-    this.#polls = new Rounds({ timers, intervalMs: safePointTimes.pollMs, round });
+    this.#polls = new PeriodicTask({ timers, intervalMs: safePointTimes.pollMs, round });
     this.#polls.start();
     if (gc === undefined) return;
     const name = `shoal-readers ${Buffer.from(random.bytes(8)).toString('hex')}`;

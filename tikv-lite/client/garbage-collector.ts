@@ -15,7 +15,7 @@ import {
   type Key,
   MIN_KEY,
   NO_TS,
-  Rounds,
+  PeriodicTask,
   type Timers,
   type Ts,
   yieldNow,
@@ -70,7 +70,7 @@ export class GarbageCollector implements GarbageCollection {
   readonly #listeners = new Set<(safePoint: Ts) => Promise<void>>();
   /** In one process: all locks below it are settled. */
   #collectedTs: Ts = NO_TS;
-  readonly #rounds: Rounds | undefined;
+  readonly #rounds: PeriodicTask | undefined;
   #round: Promise<unknown> | undefined;
   /** Ends a pause. */
   #wake: (() => void) | undefined;
@@ -100,7 +100,7 @@ export class GarbageCollector implements GarbageCollection {
     const { timers, options } = parts;
     if (options === undefined) return;
     const round = (): Promise<void> => this.#runRound();
-    this.#rounds = new Rounds({ timers, intervalMs: options.intervalMs, round });
+    this.#rounds = new PeriodicTask({ timers, intervalMs: options.intervalMs, round });
     this.#rounds.start();
   }
 

@@ -1,6 +1,6 @@
 /** Keeps the locks of pessimistic transactions and of large commits alive: one timer for all of them. */
 
-import { type Key, PassingSet, physicalMsOf, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
+import { GcFriendlySet, type Key, physicalMsOf, type TimerHandle, type Timers, type Ts } from '../../base/index.ts';
 import { MAX_CLEAN_UP_BACK_OFF_MS } from './back-off.ts';
 import { type ClientContext, newBackOff } from './client-context.ts';
 import { forEachRegion } from './region-groups.ts';
@@ -24,7 +24,7 @@ export interface Beating {
 
 export class HeartBeats {
   readonly #timers: Timers;
-  readonly #members = new PassingSet<Beating>();
+  readonly #members = new GcFriendlySet<Beating>();
   readonly #tellAlive: () => boolean;
   #timer: TimerHandle | undefined;
   #ticks = 0;

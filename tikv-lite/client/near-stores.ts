@@ -1,6 +1,6 @@
 /** Which stores stand where this process does, by their label `zone`; looked up now and then. */
 
-import { Rounds, type StoreId, type Timers } from '../../base/index.ts';
+import { PeriodicTask, type StoreId, type Timers } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 const ZONE_LABEL = 'zone';
@@ -9,14 +9,14 @@ const LOOKUP_MS = 10_000;
 export class NearStores {
   readonly #pd: PdClient;
   readonly #zone: string;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #near: ReadonlySet<StoreId> = new Set();
 
   constructor(pd: PdClient, timers: Timers, zone: string) {
     this.#pd = pd;
     this.#zone = zone;
     // What is known stays when the placement driver does not answer.
-    this.#rounds = new Rounds({ timers, intervalMs: LOOKUP_MS, round: () => this.#look() });
+    this.#rounds = new PeriodicTask({ timers, intervalMs: LOOKUP_MS, round: () => this.#look() });
     this.#rounds.startNow();
   }
 

@@ -6,7 +6,7 @@
  * therefore protected already.
  */
 
-import { Rounds, type Timers, type Ts, within } from '../../base/index.ts';
+import { PeriodicTask, type Timers, type Ts, within } from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 
 /** A process that died, or cannot reach PD, holds garbage collection back for this many renewals. */
@@ -25,14 +25,14 @@ export interface ReaderBarrierOptions {
 
 export class ReaderBarrier {
   readonly #options: ReaderBarrierOptions;
-  readonly #renewals: Rounds;
+  readonly #renewals: PeriodicTask;
   #ts: Ts | undefined;
 
   constructor(options: ReaderBarrierOptions) {
     const { timers, intervalMs } = options;
     this.#options = options;
     // After a failed renewal the previous barrier still holds.
-    this.#renewals = new Rounds({ timers, intervalMs, round: () => this.#renew() });
+    this.#renewals = new PeriodicTask({ timers, intervalMs, round: () => this.#renew() });
     this.#renewals.startNow();
   }
 

@@ -4,7 +4,7 @@
  */
 
 import type { Key, KeyRange, KvPair, TableId, TemporaryFiles, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { Batch, Datum, EvenPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
+import type { Batch, Datum, FixedWidthPairs, PackedRows, SqlWarning } from '../../engine/index.ts';
 import type { DagRequest } from '../coprocessor/dag.ts';
 import type { DagSettings } from '../coprocessor/request.ts';
 import type { StatementOrder } from '../mvcc/statement-order.ts';
@@ -67,7 +67,7 @@ export interface BulkWrite {
    * Adds pairs in key order, each key once. Calls may overlap. Returns the keys that were rejected, which the caller has to write
    * with a transaction. With `areUnique`, every key that has another value is among them.
    */
-  write(pairs: readonly KvPair[] | EvenPairs, areUnique: boolean): Promise<readonly Key[]>;
+  write(pairs: readonly KvPair[] | FixedWidthPairs, areUnique: boolean): Promise<readonly Key[]>;
   /**
    * Resolves when all pairs are durable; every `write` must have ended before. Throws TransactionError. After 'write-conflict' the
    * caller derives the pairs again at a new timestamp.

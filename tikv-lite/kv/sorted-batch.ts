@@ -17,7 +17,7 @@ import {
   writeBinary,
   writeUvarint,
 } from '../../base/index.ts';
-import type { EvenPairs } from '../../engine/index.ts';
+import type { FixedWidthPairs } from '../../engine/index.ts';
 import { PLACES } from './entries.ts';
 import { endOf } from './key-tree.ts';
 import type { KeyOperation, WriteOperation } from './kv-engine.ts';
@@ -78,7 +78,7 @@ export class SortedBatchWriter {
 /** The keys of the pairs, each with `value`: the first pair is repeated, and the ends of the keys are written over it. */
 export function fixedWidthBatch(
   family: string,
-  { first, count, tails, tailBytes }: EvenPairs,
+  { first, count, tails, tailBytes }: FixedWidthPairs,
   value: Uint8Array,
 ): SortedBatch {
   const writer = new SortedBatchWriter(family, { pairs: 1, bytes: first.length + value.length });

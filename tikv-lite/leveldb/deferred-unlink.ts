@@ -6,7 +6,7 @@
  * - It syncs a table once, at its end, and a sync of the raft log would wait for all of that. Here tables are synced as they grow.
  */
 
-import { type Disk, DiskError, type DiskFile, Rounds, type Timers } from '../../base/index.ts';
+import { type Disk, DiskError, type DiskFile, PeriodicTask, type Timers } from '../../base/index.ts';
 
 export interface DeferredUnlinkOptions {
   readonly directory: string;
@@ -35,7 +35,7 @@ const SYNCED_BYTES = 1 << 20;
 export class DeferredUnlink {
   readonly #options: DeferredUnlinkOptions;
   readonly #held = new Map<string, HeldFile>();
-  #rounds: Rounds | undefined;
+  #rounds: PeriodicTask | undefined;
   #quietRounds = 0;
   /** While it was asleep. */
   #writtenBytes = 0;
@@ -54,7 +54,7 @@ export class DeferredUnlink {
     this.#quietRounds = 0;
     this.#writtenBytes = 0;
     if (this.#rounds !== undefined) return;
-    this.#rounds = new Rounds({ timers: this.#options.timers, intervalMs: ROUND_MS, round: () => this.#round() });
+    this.#rounds = new PeriodicTask({ timers: this.#options.timers, intervalMs: ROUND_MS, round: () => this.#round() });
     this.#rounds.start();
   }
 

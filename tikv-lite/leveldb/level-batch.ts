@@ -1,7 +1,7 @@
 /** Pending writes as one batch of LevelDB. A chained batch costs a third less than an array of operations, which abstract-level clones one by one. */
 
 import type { ClassicLevel } from 'classic-level';
-import { bufferOver, type Key, lentKeyBytes, type Timers, yieldNow } from '../../base/index.ts';
+import { bufferOver, type Key, scratchKeyBytes, type Timers, yieldNow } from '../../base/index.ts';
 import { PLACES } from '../kv/entries.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { TOMBSTONE } from '../kv/merge-scan.ts';
@@ -85,7 +85,7 @@ export class LevelBatch {
   }
 
   #add(key: Key, value: Uint8Array): void {
-    const bytes = lentKeyBytes(key);
+    const bytes = scratchKeyBytes(key);
     if (value === TOMBSTONE) {
       if (this.#isEmpty) this.#batch.del(bytes);
       else this.#batch._del(bytes);

@@ -20,8 +20,8 @@ import {
   type KvPair,
   keyFromBytes,
   keyToBytes,
-  lentKeyBytes,
   nextKey,
+  scratchKeyBytes,
   type TimerHandle,
   type ValueOrPromise,
 } from '../../base/index.ts';
@@ -224,7 +224,7 @@ export class LevelEngine implements KvEngine {
   get(key: Key): Uint8Array | undefined {
     const pending = this.#queue.get(key);
     if (pending !== undefined) return pending === TOMBSTONE ? undefined : pending;
-    return this.#getStored(lentKeyBytes(key), undefined);
+    return this.#getStored(scratchKeyBytes(key), undefined);
   }
 
   #getStored(key: Buffer, snapshot: Snapshot | undefined): Uint8Array | undefined {
@@ -258,7 +258,7 @@ export class LevelEngine implements KvEngine {
     const pending = keys.map((key) => this.#queue.get(key));
     this.#openScans++;
     return this.#readLatency
-      .inTurn(() => this.#getManyStored(keys.map(keyToBytes)))
+      .forEachSequentially(() => this.#getManyStored(keys.map(keyToBytes)))
       .then((stored) => pending.map((value, i) => (value === TOMBSTONE ? undefined : (value ?? stored[i]))))
       .finally(() => this.#endScan());
   }

@@ -59,7 +59,7 @@ export class ReadLatency {
   }
 
   /** Runs a read that takes a thread once there is one for it. */
-  inTurn<T>(read: () => Promise<T>): Promise<T> {
+  forEachSequentially<T>(read: () => Promise<T>): Promise<T> {
     const result = this.#threads.shift()!.then(read);
     const ended = (): void => {};
     this.#threads.push(result.then(ended, ended));

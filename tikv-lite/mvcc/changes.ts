@@ -6,7 +6,7 @@
  */
 
 import { assert, type Key, NO_TS, type Ts } from '../../base/index.ts';
-import { type EvenPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
+import { type FixedWidthPairs, HANDLE_START, isRecordKey } from '../../engine/index.ts';
 import type { WriteOperation } from '../kv/kv-engine.ts';
 import { RecordAllocator } from '../kv/record-allocator.ts';
 import type { SortedBatch } from '../kv/sorted-batch.ts';
@@ -144,7 +144,7 @@ export class Changes {
   }
 
   /** Entries of an index that are older than all transactions, and have no `d` record. */
-  putOldEntries(entries: EvenPairs): void {
+  putOldEntries(entries: FixedWidthPairs): void {
     assert(entries.count <= RUN_PAIRS && !isRecordKey(entries.first), 'they are one run, and no rows');
     this.#putRun(entryBatch(entries));
   }

@@ -1,7 +1,7 @@
 /** Records of many rising keys as one run. What they have in common is encoded once, and copied in front of each value. */
 
 import { type Key, NO_TS, type Ts } from '../../base/index.ts';
-import type { EvenPairs } from '../../engine/index.ts';
+import type { FixedWidthPairs } from '../../engine/index.ts';
 import { fixedWidthBatch, type SortedBatch, SortedBatchWriter } from '../kv/sorted-batch.ts';
 import { DATA_FAMILY, LOCK_FAMILY } from './keys.ts';
 import { encodeLock, type Lock, lockKindOf, type MutationOp, withKind } from './lock.ts';
@@ -43,7 +43,7 @@ function addVersions(
 }
 
 /** Versions that are older than all transactions. */
-export function entryBatch(entries: EvenPairs): SortedBatch {
+export function entryBatch(entries: FixedWidthPairs): SortedBatch {
   const record = encodeVersion({
     kind: 'put',
     startTs: NO_TS,

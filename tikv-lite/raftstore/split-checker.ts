@@ -5,7 +5,7 @@
  * A region is looked at again when a sixteenth of the size of a new region was written to it. One region at a time.
  */
 
-import { type Key, type Logger, type RegionId, Rounds, type Timers } from '../../base/index.ts';
+import { type Key, type Logger, PeriodicTask, type RegionId, type Timers } from '../../base/index.ts';
 import type { Region } from '../../pd/index.ts';
 import type { KvEngine } from '../kv/kv-engine.ts';
 import type { LoadSampler } from './load-sampler.ts';
@@ -65,14 +65,14 @@ export class SplitChecker {
   readonly #limits: SplitLimits;
   #store: CheckedStore | undefined;
   #requests: SplitRequests | undefined;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #seconds = 0;
   #isChecking = false;
 
   constructor(options: SplitCheckerOptions) {
     this.#options = options;
     this.#limits = { ...DEFAULT_SPLIT_LIMITS, ...options.limits };
-    this.#rounds = new Rounds({ timers: options.timers, intervalMs: SECOND_MS, round: () => this.#check() });
+    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: SECOND_MS, round: () => this.#check() });
   }
 
   start(store: CheckedStore, requests: SplitRequests): void {

@@ -10,7 +10,7 @@
  * call: what it does with that decides.
  */
 
-import { PassingMap, type StoreId, type TimerHandle } from '../../base/index.ts';
+import { GcFriendlyMap, type StoreId, type TimerHandle } from '../../base/index.ts';
 import { GrpcChannel, type MessageStream, tikvpb } from '../../base/rpc/index.ts';
 import { StoreUnreachableError } from '../txn/kv-service.ts';
 import type { WireRequest, WireResponse } from './convert/calls.ts';
@@ -66,7 +66,7 @@ export class CallLink {
   #channel: GrpcChannel | undefined;
   #stream: Stream | undefined;
   #queue: QueuedCall[] = [];
-  readonly #sent = new PassingMap<bigint, SentCall>();
+  readonly #sent = new GcFriendlyMap<bigint, SentCall>();
   #nextId = 1n;
   #isFlushing = false;
   #isBlocked = false;

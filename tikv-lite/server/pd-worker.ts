@@ -13,8 +13,8 @@ import {
   defined,
   type Key,
   type Logger,
+  PeriodicTask,
   type RegionId,
-  Rounds,
   type StoreId,
   type Timers,
 } from '../../base/index.ts';
@@ -71,7 +71,7 @@ export class PdWorker implements RegionObserver {
   readonly #options: PdWorkerOptions;
   readonly #pd: PdClient;
   #store: ReportedStore | undefined;
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #ticks = 0;
   #isReporting = false;
   /** Led regions whose next heartbeat goes out at once. */
@@ -86,7 +86,7 @@ export class PdWorker implements RegionObserver {
     this.#options = options;
     this.#pd = options.pd;
     this.#flow = new StoreFlowMeter(options.clock);
-    this.#rounds = new Rounds({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
+    this.#rounds = new PeriodicTask({ timers: options.timers, intervalMs: TICK_MS, round: () => this.#tick() });
     this.#recovery = new RecoveryWorker({
       carryOut: (orders) => defined(this.#store, 'only a store that registered gets orders').recovery.carryOut(orders),
       done: () => void this.#tellOfStore(),

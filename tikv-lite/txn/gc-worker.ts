@@ -4,7 +4,16 @@
  * hands in the middle is cleaned by its next leader.
  */
 
-import { type Logger, NO_TS, pause, type RegionId, Rounds, type Timers, type Ts, yieldNow } from '../../base/index.ts';
+import {
+  type Logger,
+  NO_TS,
+  PeriodicTask,
+  pause,
+  type RegionId,
+  type Timers,
+  type Ts,
+  yieldNow,
+} from '../../base/index.ts';
 import type { PdClient } from '../../pd/index.ts';
 import { RegionError } from '../raftstore/region-kv.ts';
 import type { RegionHost } from './region-host.ts';
@@ -28,13 +37,13 @@ export class GcWorker {
   readonly #options: GcWorkerOptions;
   /** Safe points up to which regions led here are clean. */
   #cleaned = new Map<RegionId, Ts>();
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
   #removedRecords = 0;
   #safePoint = NO_TS;
 
   constructor(options: GcWorkerOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({
+    this.#rounds = new PeriodicTask({
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
       round: () => this.#round(),

@@ -8,7 +8,7 @@
  * wants one of them. A ticket for all keys between two gets those that others want, as they ask.
  */
 
-import { assert, type Key, PassingMap } from '../../base/index.ts';
+import { assert, GcFriendlyMap, type Key } from '../../base/index.ts';
 import { hasKey, isAscending } from './sorted-keys.ts';
 
 /** From here on keys that are in order stay together. */
@@ -47,7 +47,7 @@ interface Span {
 }
 
 export class Latches {
-  readonly #owners = new PassingMap<Key, LatchTicket>();
+  readonly #owners = new GcFriendlyMap<Key, LatchTicket>();
   readonly #queues = new Map<Key, LatchTicket[]>();
   /** Readers that wait for a holder to finish; they claim nothing. */
   readonly #watchers = new Map<Key, (() => void)[]>();

@@ -7,7 +7,7 @@
  * large transactions are not here, but in `stored`.
  */
 
-import { assert, type Key, type KeyRange, PassingMap, type Ts } from '../../base/index.ts';
+import { assert, GcFriendlyMap, type Key, type KeyRange, type Ts } from '../../base/index.ts';
 import { ABOVE_ALL_KEYS, endOf, type KeyTree, newKeyTree } from '../kv/key-tree.ts';
 import type { LockChange } from '../mvcc/changes.ts';
 import type { Lock, LockInfo } from '../mvcc/lock.ts';
@@ -26,7 +26,7 @@ const MANY_KEYS = 32;
 export class LockTable implements LockView {
   readonly #written: KeyTree<Lock> = newKeyTree<Lock>();
   readonly #guarded = new OnePhaseLocks();
-  readonly #pessimistic = new PassingMap<Key, Lock>();
+  readonly #pessimistic = new GcFriendlyMap<Key, Lock>();
   readonly stored: StoredLocks;
 
   constructor(stored = new StoredLocks()) {

@@ -6,7 +6,7 @@
  */
 
 import type { Key, KeyRange, KvPair, TableId, Ts, ValueOrPromise } from '../../base/index.ts';
-import type { EvenPairs } from '../../engine/index.ts';
+import type { FixedWidthPairs } from '../../engine/index.ts';
 import type { CoprocessorReply, CoprocessorRequest } from '../coprocessor/request.ts';
 import type { SecondaryLocks } from '../mvcc/commands/check-secondary-locks.ts';
 import type { CheckTxnStatusRequest, TxnStatus } from '../mvcc/commands/check-txn-status.ts';
@@ -75,7 +75,7 @@ export interface RegionShortcuts {
   /** Writes pairs as versions older than every transaction. Returns the keys that it rejected. */
   ingest(request: IngestRequest): ValueOrPromise<readonly Key[]>;
   /** Ingests all pairs or none. Returns false if any key between the first and the last exists or is being written. */
-  ingestEven(pairs: EvenPairs): Promise<boolean>;
+  ingestEven(pairs: FixedWidthPairs): Promise<boolean>;
 }
 
 export interface RegionService {

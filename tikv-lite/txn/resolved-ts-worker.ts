@@ -8,7 +8,15 @@
  * that sleeping regions need not wake up. What is proved in one round goes out with the next, under a lease with the same.
  */
 
-import { type Logger, NO_TS, type RegionId, Rounds, type StoreId, type Timers, type Ts } from '../../base/index.ts';
+import {
+  type Logger,
+  NO_TS,
+  PeriodicTask,
+  type RegionId,
+  type StoreId,
+  type Timers,
+  type Ts,
+} from '../../base/index.ts';
 import type { PdClient, PeerDescriptor } from '../../pd/index.ts';
 import type { RegionReplica } from '../raftstore/region-kv.ts';
 import { isQuorum, type LeaderCheckClient, type LeaderClaim, type ReadState } from './leader-check.ts';
@@ -57,11 +65,11 @@ export class ResolvedTsWorker {
   #proved = new Map<RegionId, Proved>();
   /** Stores that owe an answer, with the number of rounds since they were asked. */
   readonly #silent = new Map<StoreId, number>();
-  readonly #rounds: Rounds;
+  readonly #rounds: PeriodicTask;
 
   constructor(options: ResolvedTsOptions) {
     this.#options = options;
-    this.#rounds = new Rounds({
+    this.#rounds = new PeriodicTask({
       timers: options.timers,
       intervalMs: options.intervalMs ?? DEFAULT_INTERVAL_MS,
       round: () => this.#begin(),

@@ -25,7 +25,7 @@ import {
   type Ts,
   type ValueOrPromise,
 } from '../../base/index.ts';
-import type { EvenPairs } from '../../engine/index.ts';
+import type { FixedWidthPairs } from '../../engine/index.ts';
 import { recordRange } from '../../engine/index.ts';
 import type { TimestampOracle } from '../../pd/index.ts';
 import type { CoprocessorRequest } from '../coprocessor/request.ts';
@@ -648,7 +648,7 @@ export class TransactionRegion implements RegionService, RegionShortcuts {
     );
   }
 
-  ingestEven(pairs: EvenPairs): Promise<boolean> {
+  ingestEven(pairs: FixedWidthPairs): Promise<boolean> {
     return this.#writes.commandBetween(pairs.first, pairs.last, (reader) => ingestEven(reader, pairs));
   }
 

@@ -6,7 +6,7 @@ import { cpus, hostname, tmpdir, totalmem } from 'node:os';
 import { getHeapStatistics, setFlagsFromString } from 'node:v8';
 import { runInNewContext } from 'node:vm';
 import type { Host } from '../env.ts';
-import { YOUNG_BYTES } from '../heap-room.ts';
+import { YOUNG_BYTES } from '../heap-headroom.ts';
 
 /** Without a container limit, `constrainedMemory` returns 0 or a huge number. */
 function memoryBytes(): number {

@@ -8,7 +8,7 @@ import {
   type OutsideFile,
   OutsideFileError,
   type OutsideFiles,
-  type PlacedFile,
+  type RandomAccessFile,
   type SourceFile,
 } from '../outside-files.ts';
 
@@ -61,7 +61,7 @@ class RegularFile implements SourceFile {
   }
 }
 
-async function openPlaces(path: string): Promise<PlacedFile> {
+async function openRandomAccess(path: string): Promise<RandomAccessFile> {
   const file = await fs.open(path, READ);
   return {
     sizeBytes: (await file.stat()).size,
@@ -131,6 +131,6 @@ export const realOutsideFiles: OutsideFiles = {
       const { kind } = await describe(path);
       return kind === 'pipe' ? Pipe.open(path) : new RegularFile(await fs.open(path, READ));
     }),
-  openPlaces: (path) => translate(() => openPlaces(path)),
+  openRandomAccess: (path) => translate(() => openRandomAccess(path)),
   create: (path) => translate(async () => new RealNewFile(await fs.open(path, 'wx', NEW_FILE_MODE))),
 };

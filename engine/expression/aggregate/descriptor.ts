@@ -27,7 +27,7 @@ import {
   withNullable,
 } from '../result-types.ts';
 import { geometryType } from '../spatial/arguments.ts';
-import { refuseGeometries } from '../spatial/no-numbers.ts';
+import { refuseGeometries } from '../spatial/refuse-geometries.ts';
 
 export interface AggregateOrder {
   readonly expression: Expression;

@@ -4,7 +4,7 @@
  */
 
 import { inWholeUnits } from '../../charset/charset.ts';
-import { withoutOwnCodes } from '../../charset/own-codes.ts';
+import { replaceUnmappedCodes } from '../../charset/unmapped-codes.ts';
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type DateTime, MICROS_PER_SECOND, roundMicros } from '../../types/date-time.ts';
 import { canonicalInt, type Datum } from '../../types/datum.ts';
@@ -263,7 +263,7 @@ function toDecimal(source: Expression): Converter {
 function toText(from: FieldType, to: FieldType): Converter {
   if (from.class === 'string') {
     if (!from.charset.hasOwnCodes || from.charset === to.charset) return identity;
-    return (_context, value) => withoutOwnCodes(value as string);
+    return (_context, value) => replaceUnmappedCodes(value as string);
   }
   if (from.class === 'bytes' || isBitString(from)) {
     return (context, value) => {

@@ -23,8 +23,8 @@ import {
   castNode,
   isChoiceOfDates,
   isChoiceOfMembers,
+  mapBranches,
   numberOfDate,
-  withAnswers,
   withDateOfToday,
 } from './implicit-cast.ts';
 
@@ -33,9 +33,9 @@ type Finish = (context: EvaluationContext, value: Exclude<Datum, null>) => Datum
 /** Binds CAST(expression AS type). `type.length` is the length given in parentheses, or −1 if there is none. */
 export function resolveCast(expression: Expression, type: FieldType): Expression {
   if (['real', 'decimal', 'datetime', 'time'].includes(type.class) && isChoiceOfDates(expression))
-    return withAnswers(expression, type, (answer) => resolveCast(answer, type));
+    return mapBranches(expression, type, (answer) => resolveCast(answer, type));
   if ((type.class === 'real' || type.class === 'decimal') && isChoiceOfMembers(expression))
-    return withAnswers(expression, type, (answer) => resolveCast(answer, type));
+    return mapBranches(expression, type, (answer) => resolveCast(answer, type));
   const target =
     type.length < 0 && (type.class === 'string' || type.class === 'bytes')
       ? stringType(lengthIn(expression.type, type.collation), type.collation)

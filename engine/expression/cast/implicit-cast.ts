@@ -69,7 +69,7 @@ export function castTo(expression: Expression, kind: ArgumentKind, collation: Co
   const chosen = TYPES_OF_CHOICES[kind];
   if (chosen !== undefined && (isChoiceOfDates(expression) || (isNumber && isChoiceOfMembers(expression)))) {
     const type = chosen(expression);
-    return withAnswers(expression, type, (answer) => castNode(answer, type));
+    return mapBranches(expression, type, (answer) => castNode(answer, type));
   }
   const { type } = expression;
   switch (kind) {
@@ -146,7 +146,7 @@ const TYPES_OF_CHOICES: Partial<Record<ArgumentKind, (choice: Expression) => Fie
 };
 
 /** Rebuilds an IF or CASE with each result branch converted to `type` by `convert`. */
-export function withAnswers(
+export function mapBranches(
   choice: CallExpression,
   type: FieldType,
   convert: (answer: Expression) => Expression,

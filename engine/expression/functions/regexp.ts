@@ -19,7 +19,7 @@ import { replacementOf } from '../regex/replacement.ts';
 import { bigintType, booleanType, stringType, textLength, UNKNOWN_LENGTH, withNullable } from '../result-types.ts';
 import { binaryStringOf, bytesOfBinaryString } from '../text/binary-string.ts';
 import { codePointLength, unitIndex } from '../text/code-points.ts';
-import { requireRoom } from '../working-memory.ts';
+import { checkMemoryFor } from '../working-memory.ts';
 
 /** Parses the match_type argument. If both `c` and `i` are given, the last one wins. */
 function flagsOf(name: string, ignoreCase: boolean, matchType: string): Flags {
@@ -236,7 +236,7 @@ function replaceMatches(subject: Subject, replacement: string, from: number, occ
     if (length > context.maxAllowedPacket) throw sqlErrors.regexpBufferOverflow();
     if (length > askAt) {
       askAt = 2 * length;
-      requireRoom(context.memory, askAt);
+      checkMemoryFor(context.memory, askAt);
     }
     result.add(part);
   };

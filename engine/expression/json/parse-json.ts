@@ -3,7 +3,7 @@
 import { sqlErrors } from '../../errors/sql-errors.ts';
 import { type JsonNode, jsonObject, MAX_JSON_DEPTH } from '../../types/json.ts';
 import type { MemoryTracker } from '../evaluation-context.ts';
-import { requireRoom } from '../working-memory.ts';
+import { checkMemoryFor } from '../working-memory.ts';
 
 /** A syntax error and its character offset. */
 class JsonSyntaxError extends Error {
@@ -111,7 +111,7 @@ class Parser {
   }
 
   #askForRoom(): void {
-    if (this.#memory !== undefined) requireRoom(this.#memory, this.#sizeBytes);
+    if (this.#memory !== undefined) checkMemoryFor(this.#memory, this.#sizeBytes);
     this.#roomBytes += STEP_BYTES;
   }
 

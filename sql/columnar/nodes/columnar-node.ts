@@ -4,7 +4,7 @@
  */
 
 import { join } from 'node:path';
-import { type Env, Rounds, type TemporaryFiles } from '../../../base/index.ts';
+import { type Env, PeriodicTask, type TemporaryFiles } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import type { Storage } from '../../../tikv-lite/index.ts';
 import { Catalog } from '../../catalog/catalog.ts';
@@ -36,7 +36,7 @@ export interface ColumnarNodeOptions {
 export class ColumnarNode {
   readonly #options: ColumnarNodeOptions;
   readonly #catalog: Catalog;
-  readonly #looks: Rounds;
+  readonly #looks: PeriodicTask;
   #nodes: readonly string[] = [];
   #replicas: ColumnarReplicas | undefined;
 
@@ -44,7 +44,7 @@ export class ColumnarNode {
     this.#options = options;
     this.#catalog = catalog;
     const { timers } = options.env;
-    this.#looks = new Rounds({ timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
+    this.#looks = new PeriodicTask({ timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
   }
 
   /** Rejects with PdError where the placement driver knows no columnar nodes. */

@@ -1,6 +1,6 @@
 /** The columnar nodes of a cluster as a gateway sees them: which there are, what they have, and the way of a query to them. */
 
-import { type Env, Rounds } from '../../../base/index.ts';
+import { type Env, PeriodicTask } from '../../../base/index.ts';
 import type { PdAdmin } from '../../../pd/index.ts';
 import { ColumnsUnavailable } from '../../offload/failure.ts';
 import { HelperPool, type HelperSettings } from '../../offload/helper-pool.ts';
@@ -23,7 +23,7 @@ export interface ColumnarNodesOptions {
 export class ColumnarNodes {
   readonly #options: ColumnarNodesOptions;
   readonly #helpers: HelperPool;
-  readonly #looks: Rounds;
+  readonly #looks: PeriodicTask;
   #nodes: readonly string[] = [];
   /** In the order of the nodes; undefined: it does not answer, or sees other nodes. */
   #statuses: readonly (NodeStatus | undefined)[] = [];
@@ -38,7 +38,7 @@ export class ColumnarNodes {
     this.#options = options;
     const { env, helpers } = options;
     this.#helpers = new HelperPool(env, helpers, new ReadDesk(env));
-    this.#looks = new Rounds({ timers: env.timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
+    this.#looks = new PeriodicTask({ timers: env.timers, intervalMs: NODES_LOOK_MS, round: () => this.#look() });
     this.#looks.startNow();
   }
 

@@ -8,7 +8,7 @@ import {
   type Batch,
   type Datum,
   type EvaluationContext,
-  type HeldRows,
+  type SpillableRowBuffer,
   type SqlWarning,
   sqlErrors,
   type TypedValue,
@@ -59,7 +59,7 @@ class KeepingWriter implements ResultWriter {
 
 /** Takes those of a cursor. */
 class HoldingWriter implements ResultWriter {
-  held: HeldRows | undefined;
+  held: SpillableRowBuffer | undefined;
   readonly #session: Session;
 
   constructor(session: Session) {
@@ -237,7 +237,7 @@ export class BodyHost implements ProgramHost {
     return { columns: writer.found, rows: writer.kept };
   }
 
-  async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<HeldRows> {
+  async hold(statement: BodySql, parameters: readonly TypedValue[]): Promise<SpillableRowBuffer> {
     const writer = new HoldingWriter(this.#session);
     try {
       await this.#runTo(statement, parameters, writer);

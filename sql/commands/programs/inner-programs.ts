@@ -1,6 +1,6 @@
 /** Functions and triggers: programs that run inside a statement. */
 
-import { chain, type ValueOrPromise, whateverComes } from '../../../base/index.ts';
+import { chain, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import type { Datum, TableInfo, TypedValue } from '../../../engine/index.ts';
 import { type CompiledProgram, compiledProgram, runFunction, runTrigger } from '../../program/compiled-program.ts';
 import type { Session } from '../../session/session.ts';
@@ -27,7 +27,7 @@ function inside<T>(
   const { lastInsertIdChanges } = functions;
   const leaveSavepoints = session.transaction.enterProgram();
   const writer = new RefusingWriter(info.kind);
-  return whateverComes(
+  return withFinally(
     () =>
       runInside(session, outer, (inner) =>
         body(new BodyHost(session, { inner, outer, writer, handled: () => undefined })),

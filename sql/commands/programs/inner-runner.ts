@@ -1,6 +1,6 @@
 /** Runs statements inside the running one: see `InnerStatements`. */
 
-import { isPromise, type ValueOrPromise, whateverComes } from '../../../base/index.ts';
+import { isPromise, type ValueOrPromise, withFinally } from '../../../base/index.ts';
 import { type Batch, batchBytes, type MemoryTracker, SqlError, type TypedValue } from '../../../engine/index.ts';
 import type { Statement } from '../../../parser/index.ts';
 import { countParameters, type PreparedStatement } from '../../plan-cache/prepared-statements.ts';
@@ -76,7 +76,7 @@ export function runInside<T>(
   const { diagnostics } = state;
   state.diagnostics = new Diagnostics();
   locks.innerDepth++;
-  return whateverComes(
+  return withFinally(
     () => body(new InnerRunner(session, memory)),
     () => {
       locks.innerDepth--;

@@ -3,7 +3,7 @@
 import { crc32 } from 'node:zlib';
 import type { ColumnMetaData, RowGroup } from 'hyparquet';
 import { deserializeTCompactProtocol } from 'hyparquet/src/thrift.js';
-import { type PlacedFile, viewOf } from '../../../base/index.ts';
+import { type RandomAccessFile, viewOf } from '../../../base/index.ts';
 
 /**
  * The initial read size for a page header. A longer header, with statistics of long values, is read again with a larger
@@ -18,11 +18,11 @@ interface PageHeader {
 }
 
 /** Verifies all pages of a row group, and rejects at the first wrong checksum. */
-export async function verifyPages(file: PlacedFile, { columns }: RowGroup): Promise<void> {
+export async function verifyPages(file: RandomAccessFile, { columns }: RowGroup): Promise<void> {
   for (const { meta_data: chunk } of columns) if (chunk !== undefined) await verifyChunk(file, chunk);
 }
 
-async function verifyChunk(file: PlacedFile, chunk: ColumnMetaData): Promise<void> {
+async function verifyChunk(file: RandomAccessFile, chunk: ColumnMetaData): Promise<void> {
   const start = Number(chunk.dictionary_page_offset || chunk.data_page_offset);
   const end = Math.min(file.sizeBytes, start + Number(chunk.total_compressed_size));
   for (let at = start; at < end && chunk.num_values > 0n; ) {
@@ -35,7 +35,7 @@ async function verifyChunk(file: PlacedFile, chunk: ColumnMetaData): Promise<voi
   }
 }
 
-async function readHeader(file: PlacedFile, at: number, end: number): Promise<PageHeader> {
+async function readHeader(file: RandomAccessFile, at: number, end: number): Promise<PageHeader> {
   for (let length = HEADER_BYTES; ; length *= 16) {
     const isAll = at + length >= end;
     // The copy keeps the parser from reading past these bytes in a shared buffer.

@@ -6,7 +6,7 @@
 import { brotliDecompressSync, gunzipSync } from 'node:zlib';
 import { decompress as unpackZstd } from 'fzstd';
 import { type AsyncBuffer, type Compressors, parquetMetadataAsync, parquetScan, snappyUncompress } from 'hyparquet';
-import type { PlacedFile } from '../../../base/index.ts';
+import type { RandomAccessFile } from '../../../base/index.ts';
 import { type FieldType, SqlError, sqlErrors, type TimeZone } from '../../../engine/index.ts';
 import type { RowSource, SourceRow } from '../row-source.ts';
 import { durationUnits } from './arrow-durations.ts';
@@ -47,7 +47,7 @@ const compressors: Compressors = {
   ZSTD: bounded((input, length) => unpackZstd(input, new Uint8Array(length))),
 };
 
-function bufferOf(file: PlacedFile): AsyncBuffer {
+function bufferOf(file: RandomAccessFile): AsyncBuffer {
   return {
     byteLength: file.sizeBytes,
     slice: async (start, end = file.sizeBytes) => {
@@ -63,13 +63,13 @@ type Fields = SourceRow['fields'];
 
 export class ParquetSource implements RowSource {
   readonly #name: string;
-  readonly #file: PlacedFile;
+  readonly #file: RandomAccessFile;
   #columns: readonly FileColumn[];
   readonly #scan: Awaited<ReturnType<typeof parquetScan>>;
 
   private constructor(
     name: string,
-    file: PlacedFile,
+    file: RandomAccessFile,
     columns: readonly FileColumn[],
     scan: Awaited<ReturnType<typeof parquetScan>>,
   ) {
@@ -80,7 +80,7 @@ export class ParquetSource implements RowSource {
   }
 
   /** Throws 1105 if the file is not valid Parquet, and 1235 for unsupported column types. */
-  static open(name: string, file: PlacedFile, zone: TimeZone): Promise<ParquetSource> {
+  static open(name: string, file: RandomAccessFile, zone: TimeZone): Promise<ParquetSource> {
     return orExplain(name, async () => {
       const buffer = bufferOf(file);
       const metadata = await parquetMetadataAsync(buffer, { geoparquet: false });

@@ -4,7 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../../base/index.ts';
-import type { Batch, HeldRows, Operator } from '../../../engine/index.ts';
+import type { Batch, Operator, SpillableRowBuffer } from '../../../engine/index.ts';
 import type { OkResult, ResultColumn } from '../../statement/result.ts';
 import type { ResultWriter, SqlSession } from '../session-port.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
@@ -14,7 +14,7 @@ import type { ResultCharset } from './result-charset.ts';
 import { textWriter, type ValueWriter } from './text-row.ts';
 
 export class Cursor {
-  readonly #held: HeldRows;
+  readonly #held: SpillableRowBuffer;
   readonly #reader: Operator;
   readonly #writers: readonly ValueWriter[];
   #batch: Batch | null = null;
@@ -25,7 +25,7 @@ export class Cursor {
    */
   exhausted = false;
 
-  constructor(held: HeldRows, writers: readonly ValueWriter[]) {
+  constructor(held: SpillableRowBuffer, writers: readonly ValueWriter[]) {
     this.#held = held;
     this.#reader = held.reader();
     this.#writers = writers;
@@ -59,7 +59,7 @@ export class Cursor {
 export class CursorWriter implements ResultWriter {
   readonly #charset: ResultCharset | undefined;
   readonly #session: Pick<SqlSession, 'holdRows'>;
-  #held: HeldRows | undefined;
+  #held: SpillableRowBuffer | undefined;
   #writers: readonly ValueWriter[] = [];
   okResult: OkResult | undefined;
   resultColumns: readonly ResultColumn[] | undefined;

@@ -1,7 +1,7 @@
 /** Values of the text protocol: every value as its MySQL text with a length, NULL as one byte. */
 
 import { assertNever } from '../../../base/index.ts';
-import { type Datum, type FieldType, isBitString, withoutOwnCodes } from '../../../engine/index.ts';
+import { type Datum, type FieldType, isBitString, replaceUnmappedCodes } from '../../../engine/index.ts';
 import type { PacketBuffer } from '../wire/packet-buffer.ts';
 import { isCharacterString } from './column-definition.ts';
 import { encoderOf, type ResultCharset, type TextEncoder } from './result-charset.ts';
@@ -17,7 +17,7 @@ export function textEncoderOf(type: FieldType, results: ResultCharset | undefine
   if (results === undefined || results.name === 'binary') return encoderOf(type.charset);
   if (!type.charset.hasOwnCodes || type.charset.name === results.name) return results.encode;
   const encode = results.encode ?? ((text: string) => Buffer.from(text, 'utf8'));
-  return (text) => encode(withoutOwnCodes(text));
+  return (text) => encode(replaceUnmappedCodes(text));
 }
 
 /** The writer of a text column value, also used for strings of the binary protocol. */

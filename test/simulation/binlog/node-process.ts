@@ -3,7 +3,7 @@
  * with what its disk holds, and the cluster keeps for it what it has not written.
  */
 
-import { createLogger, Rounds, TemporaryFiles } from '../../../base/index.ts';
+import { createLogger, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
 import { BinlogNode, type OtherWriters } from '../../../binlog/index.ts';
 import { sqlErrors } from '../../../engine/index.ts';
 import { serverUuid } from '../../../sql/index.ts';
@@ -79,7 +79,7 @@ export class NodeProcess implements Process {
       settings: { serverId: 2, serverVersion: '8.0.44', maxFileBytes: MAX_FILE_BYTES, rowMetadata: 'full' },
       others: this.#other && { log: this.#askOf(this.#other), areExpected: () => Promise.resolve(true) },
     });
-    new Rounds({
+    new PeriodicTask({
       timers: machine.timers,
       intervalMs: HOLD_MS,
       round: () => links.pd.setGcBarrier(host.name, node.neededAfter, this.#other ? 1 : HOLD_SECONDS),

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { isPromise } from '../../../base/index.ts';
-import { type Batch, fieldTypes, HeldRows } from '../../../engine/index.ts';
+import { type Batch, fieldTypes, SpillableRowBuffer } from '../../../engine/index.ts';
 import { QueryResult } from '../../../sql/flight/query-result.ts';
 import type { ResultColumn } from '../../../sql/index.ts';
 
@@ -22,7 +22,7 @@ const batchOf = (n: number): Batch => ({ length: 1, columns: [{ kind: 'plain', t
 
 function open(): QueryResult {
   const memory = { consume: () => undefined, release: () => undefined };
-  const result = new QueryResult((types) => new HeldRows(types, { memory }));
+  const result = new QueryResult((types) => new SpillableRowBuffer(types, { memory }));
   result.columns([column]);
   return result;
 }

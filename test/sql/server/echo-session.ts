@@ -10,7 +10,7 @@ import {
   type Datum,
   type FieldType,
   fieldTypes,
-  HeldRows,
+  SpillableRowBuffer,
   SqlError,
   sqlErrors,
 } from '../../../engine/index.ts';
@@ -74,8 +74,8 @@ export class EchoSession implements SqlSession {
     this.#answers = answers;
   }
 
-  holdRows(types: readonly FieldType[]): HeldRows {
-    return new HeldRows(types, { memory: { consume: () => undefined, release: () => undefined } });
+  holdRows(types: readonly FieldType[]): SpillableRowBuffer {
+    return new SpillableRowBuffer(types, { memory: { consume: () => undefined, release: () => undefined } });
   }
 
   statusFlags(): number {

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, NO_TS } from '../../../base/index.ts';
-import { EvenPairs } from '../../../engine/index.ts';
+import { FixedWidthPairs } from '../../../engine/index.ts';
 import { committedVersions, newRecordOf } from '../../../tikv-lite/feed/committed-versions.ts';
 import { ingest, ingestEven } from '../../../tikv-lite/mvcc/commands/ingest.ts';
 import { commitTsOf } from '../../../tikv-lite/mvcc/version.ts';
@@ -69,7 +69,7 @@ test('of keys that have one owner those are left out that somebody else has or w
 
 test('even pairs are written as they would be one by one, or not at all', () => {
   for (const tails of [['aaaa'], ['aaaa', 'aaab'], ['aaaaa', 'aaaab', '\xffaaaa']]) {
-    const pairs = new EvenPairs(
+    const pairs = new FixedWidthPairs(
       keyOf('k'),
       Buffer.from(tails.join(''), 'latin1'),
       tails[0]!.length,
@@ -90,5 +90,5 @@ test('even pairs are written as they would be one by one, or not at all', () => 
 
 test('even pairs whose keys do not rise are a broken invariant', () => {
   for (const tails of ['aaaabaaaab', 'aaaabaaaaa', 'baaaaabbbb'])
-    assert.throws(() => new EvenPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /their keys rise/);
+    assert.throws(() => new FixedWidthPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /their keys rise/);
 });

@@ -5,7 +5,7 @@
  */
 
 import { type Key, type KvPair, NO_TS, type Ts } from '../../../base/index.ts';
-import type { EvenPairs } from '../../../engine/index.ts';
+import type { FixedWidthPairs } from '../../../engine/index.ts';
 import { Changes } from '../changes.ts';
 import { dataKey } from '../keys.ts';
 import type { MvccReader } from '../reader.ts';
@@ -45,7 +45,7 @@ export function ingest(reader: MvccReader, { pairs, asOf, areDistinct }: IngestR
 }
 
 /** Nothing where anything lies between their keys. */
-export function ingestEven(reader: MvccReader, pairs: EvenPairs): Changes | undefined {
+export function ingestEven(reader: MvccReader, pairs: FixedWidthPairs): Changes | undefined {
   if (!isEmptyBetween(reader, pairs.first, pairs.last)) return undefined;
   const changes = new Changes();
   changes.putOldEntries(pairs);

@@ -1,10 +1,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { PassingMap, PassingSet, SeededRandom } from '../../base/index.ts';
+import { GcFriendlyMap, GcFriendlySet, SeededRandom } from '../../base/index.ts';
 
 test('entries and their order outlive any number of renewals', () => {
   const random = new SeededRandom(1);
-  const [map, set, model] = [new PassingMap<number, number>(), new PassingSet<number>(), new Map<number, number>()];
+  const [map, set, model] = [
+    new GcFriendlyMap<number, number>(),
+    new GcFriendlySet<number>(),
+    new Map<number, number>(),
+  ];
   for (let step = 0; step < 3000; step++) {
     const key = random.below(40);
     if (random.below(2) === 0) {

@@ -5,7 +5,7 @@
 
 import { assert, type Key, type KvPair, readBinary, viewOf } from '../../base/index.ts';
 
-export class EvenPairs {
+export class FixedWidthPairs {
   readonly count: number;
   readonly prefix: Key;
   /** The key suffixes after the prefix, concatenated. */

@@ -7,6 +7,6 @@ const LONGEST_COPIED = 1 << 18;
  * Returns a copy of a string that does not reference its source. In V8, a substring keeps the whole source string
  * alive, so call this before storing one for a long time.
  */
-export function ownText(text: string): string {
+export function detachString(text: string): string {
   return text.length < SHORTEST_SHARED || text.length > LONGEST_COPIED ? text : ` ${text}`.slice(1);
 }

@@ -6,7 +6,7 @@
 import { isPromise, type ValueOrPromise } from '../value-or-promise.ts';
 import type { TimerHandle, Timers } from './env.ts';
 
-export interface RoundsOptions {
+export interface PeriodicTaskOptions {
   readonly timers: Timers;
   readonly intervalMs: number;
   /** Reports a failure by rejecting. A synchronous exception is treated as a bug and crashes the process. */
@@ -15,13 +15,13 @@ export interface RoundsOptions {
   readonly failed?: (error: unknown) => void;
 }
 
-export class Rounds {
-  readonly #options: RoundsOptions;
+export class PeriodicTask {
+  readonly #options: PeriodicTaskOptions;
   #timer: TimerHandle | undefined;
   #underWay: Promise<void> | undefined;
   #isClosed = false;
 
-  constructor(options: RoundsOptions) {
+  constructor(options: PeriodicTaskOptions) {
     this.#options = options;
   }
 

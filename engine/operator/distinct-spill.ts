@@ -19,7 +19,7 @@ import { BatchSpillFile } from './spill-file.ts';
 const GROUP_TYPE = bigintType();
 
 /** Handles one aggregate of an aggregation. */
-export class DistinctAside {
+export class DistinctSpill {
   readonly #accumulator: Accumulator;
   readonly #args: readonly CompiledExpression[];
   readonly #types: readonly FieldType[];
@@ -84,7 +84,7 @@ export class DistinctAside {
 
   async #settlePart(part: BlockReader): Promise<void> {
     this.#accumulator.distinct?.reopen(this.#context);
-    const deeper = new DistinctAside(this.#accumulator, this.#args, this.#types, this.#context, this.#level + 1);
+    const deeper = new DistinctSpill(this.#accumulator, this.#args, this.#types, this.#context, this.#level + 1);
     try {
       part.open();
       for (let batch = await part.next(); batch !== null; batch = await part.next()) {

@@ -6,7 +6,7 @@ function error(errno: number, message: string): SqlError {
   return new SqlError(errno, 'HY000', message);
 }
 
-export const definitionErrors = {
+export const ddlErrors = {
   unknownEngineError: () => error(1030, "Got error -1 - 'Unknown error -1' from storage engine"),
   illegalHa: (table: string) => error(1031, `Table storage engine for '${table}' doesn't have this option`),
   /** The error that MySQL raises for syntax that only Shoal, TiDB or MariaDB accepts. */

@@ -14,7 +14,7 @@ import { BatchSpillFile } from './spill-file.ts';
 
 export type HoldingContext = Pick<EvaluationContext, 'memory' | 'spill'>;
 
-export class HeldRows {
+export class SpillableRowBuffer {
   readonly types: readonly FieldType[];
   readonly #context: HoldingContext;
   readonly #onClose: (() => void) | undefined;

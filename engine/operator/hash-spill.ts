@@ -79,7 +79,7 @@ class Remainder {
 /**
  * The spill state of an operator with one input. The context must have spill space, and `keys` read rows of `types`.
  */
-export class Overflow extends Remainder {
+export class HashSpill extends Remainder {
   readonly #aside: Aside;
 
   constructor(

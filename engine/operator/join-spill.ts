@@ -36,7 +36,7 @@ interface Side {
   finish(): readonly BlockReader[];
 }
 
-export class JoinOverflow {
+export class JoinSpill {
   readonly #file: BatchSpillFile;
   readonly #left: Side;
   readonly #right: Side;

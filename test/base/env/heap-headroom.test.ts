@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { hasHeapRoom, realEnv, relieveHeap, SoftMap } from '../../../base/index.ts';
+import { hasHeapHeadroom, realEnv, relieveHeap, SoftMap } from '../../../base/index.ts';
 
 const MB = 1024 * 1024;
 
@@ -17,10 +17,10 @@ function filled(megabytes: number): number[][] {
 test('what lives takes the room, garbage does not', () => {
   const host = hostWithRoom(100);
   const held = filled(80);
-  assert.equal(hasHeapRoom(host, 10 * MB), true);
-  assert.equal(hasHeapRoom(host, 60 * MB), false);
+  assert.equal(hasHeapHeadroom(host, 10 * MB), true);
+  assert.equal(hasHeapHeadroom(host, 60 * MB), false);
   held.fill([]);
-  assert.equal(hasHeapRoom(host, 60 * MB), true);
+  assert.equal(hasHeapHeadroom(host, 60 * MB), true);
 });
 
 test('soft maps are forgotten where room is short, and only there', () => {
@@ -29,6 +29,6 @@ test('soft maps are forgotten where room is short, and only there', () => {
   map.set(key, filled(80));
   relieveHeap(host);
   assert.notEqual(map.get(key), undefined);
-  assert.equal(hasHeapRoom(host, 60 * MB), true);
+  assert.equal(hasHeapHeadroom(host, 60 * MB), true);
   assert.equal(map.get(key), undefined);
 });

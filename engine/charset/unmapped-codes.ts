@@ -45,12 +45,12 @@ export function ownCharacter(code: number): string {
 }
 
 /** Replaces unmapped codes with '?', as conversion to another character set does. */
-export function withoutOwnCodes(text: string): string {
+export function replaceUnmappedCodes(text: string): string {
   return OWN_CODES.test(text) ? text.replaceAll(new RegExp(OWN_CODES, 'gu'), '?') : text;
 }
 
 /** Extends the codec `known` to all well-formed codes of the character set. */
-export function withOwnCodes(name: string, known: Codec): Codec {
+export function withUnmappedCodes(name: string, known: Codec): Codec {
   const pairs = PAIRS[name];
   if (pairs === undefined) return known;
   const [heads, tails] = pairs;

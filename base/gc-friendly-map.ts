@@ -18,7 +18,7 @@ function isDue(added: number, size: number): boolean {
   return added >= RENEWAL + size && size <= MAX_COPIED;
 }
 
-export class PassingMap<K, V> {
+export class GcFriendlyMap<K, V> {
   #entries = new Map<K, V>();
   #added = 0;
 
@@ -67,7 +67,7 @@ export class PassingMap<K, V> {
   }
 }
 
-export class PassingSet<T> {
+export class GcFriendlySet<T> {
   #members = new Set<T>();
   #added = 0;
 

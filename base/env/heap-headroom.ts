@@ -41,7 +41,7 @@ const keepers = new Set<WeakRef<Keeper>>();
 const goneKeepers = new FinalizationRegistry<WeakRef<Keeper>>((keeper) => keepers.delete(keeper));
 
 /** Registers a cache. The reference is weak, so it need not be unregistered. */
-export function askWhenHeapIsFull(keeper: Keeper): void {
+export function registerHeapCache(keeper: Keeper): void {
   const reference = new WeakRef(keeper);
   keepers.add(reference);
   goneKeepers.register(keeper, reference);
@@ -51,7 +51,7 @@ export function askWhenHeapIsFull(keeper: Keeper): void {
  * Returns whether the heap can take `bytes` more. If it is nearly full, this drops caches and runs a full garbage
  * collection. Otherwise it is cheap.
  */
-export function hasHeapRoom(host: Host, bytes: number): boolean {
+export function hasHeapHeadroom(host: Host, bytes: number): boolean {
   if (!touches(SHORT, host, bytes)) return true;
   forgetSoftMaps();
   host.collectGarbage?.();

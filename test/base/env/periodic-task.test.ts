@@ -1,6 +1,6 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { pause, Rounds, yieldNow } from '../../../base/index.ts';
+import { PeriodicTask, pause, yieldNow } from '../../../base/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const INTERVAL_MS = 100;
@@ -18,7 +18,7 @@ test('the interval counts from the end of a round', async () => {
     beginnings.push(clock.monotonicMs() - startMs);
     await pause(timers, 30);
   };
-  const rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round });
+  const rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round });
   rounds.start();
   await world.run(400);
   assert.deepEqual(beginnings, [100, 230, 360]);
@@ -31,7 +31,7 @@ test('rounds that are over at once follow each other, too; the first may begin n
   const round = (): void => {
     count++;
   };
-  const rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round });
+  const rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round });
   rounds.startNow();
   assert.equal(count, 1);
   await world.run(350);
@@ -48,7 +48,7 @@ test('a round that failed is told of, and followed by the next', async () => {
     await yieldNow(timers);
     if (count === 1) throw new Error('out of reach');
   };
-  const rounds = new Rounds({
+  const rounds = new PeriodicTask({
     timers,
     intervalMs: INTERVAL_MS,
     round,
@@ -70,7 +70,7 @@ test('a closed one begins no round, and tells when the last is over', async () =
     await pause(timers, 30);
     ended++;
   };
-  const rounds = new Rounds({ timers, intervalMs: INTERVAL_MS, round });
+  const rounds = new PeriodicTask({ timers, intervalMs: INTERVAL_MS, round });
   rounds.start();
   await world.run(110);
   assert.deepEqual([begun, ended], [1, 0]);
