@@ -8,6 +8,7 @@ import {
   type Charset,
   type ColumnInfo,
   type Datum,
+  type EvaluationContext,
   functionTraits,
   type SqlError,
   sqlErrors,
@@ -212,10 +213,10 @@ class Loader {
   }
 
   /** Of a line that went on behind the last field. */
-  #reportTooLong(row: number): void {
+  #reportTooLong(row: number, to: Pick<EvaluationContext, 'warn'> = this.#session.state): void {
     const error = sqlErrors.warnTooManyRecords(row);
     if (this.#session.state.sqlMode.strict && !this.#ignore) throw error;
-    this.#warn(error);
+    to.warn({ level: 'Warning', errno: error.errno, message: error.message });
   }
 
   async load(file: RowSource): Promise<void> {
@@ -284,10 +285,10 @@ class Loader {
       count: rows.length,
       fieldType: this.#text.type,
       totals,
-      fields: (at) => {
+      fields: (at, evaluation) => {
         // The batch begins anew after a write conflict, and so do its warnings.
         if (at === 0) state.diagnostics.returnTo(diagnostics);
-        else if (rows[at - 1]?.isTooLong === true) this.#reportTooLong(before + at);
+        else if (rows[at - 1]?.isTooLong === true) this.#reportTooLong(before + at, evaluation);
         return this.#fieldsOf(rows[at] as SourceRow);
       },
     };

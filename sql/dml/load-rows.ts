@@ -4,8 +4,7 @@
  */
 
 import { chain, type ValueOrPromise } from '../../base/index.ts';
-import type { Datum, FieldType } from '../../engine/index.ts';
-import { ignoring } from '../../engine/index.ts';
+import { type Datum, type EvaluationContext, type FieldType, ignoring } from '../../engine/index.ts';
 import type { BoundInsert } from '../binder/bind-insert.ts';
 import type { Catalog } from '../catalog/catalog.ts';
 import { forgetSpools } from '../executor/compile-plan.ts';
@@ -44,9 +43,9 @@ export interface LoadBatch {
    * The fields of row `at` for the columns of the statement's list, or all columns of the table, in their order; user variables
    * of the list are not among them. Undefined: the file has no such field. Asked for when the
    * row's turn has come, and from the first row on when the batch is redone: here user variables get their values, and
-   * warnings of the row are given.
+   * warnings of the row are raised through `evaluation`, which keeps them in order with the others.
    */
-  fields(at: number): readonly (Datum | undefined)[];
+  fields(at: number, evaluation: Pick<EvaluationContext, 'warn'>): readonly (Datum | undefined)[];
 }
 
 /** Serves as many batches as there are while the schema stays. */
@@ -82,7 +81,7 @@ export class LoadPlan {
 
   async #insertEach(run: InsertRun, feed: RowFeed, context: ExecutionContext): Promise<void> {
     for (let at = 0; at < feed.count; at++) {
-      const fields = feed.input(at);
+      const fields = feed.input(at, run.session.evaluation);
       await evaluateInitial(this.#initial, context);
       await forgetSpools(context, [...context.spools.keys()]);
       await this.#inserter.insert(run, { count: 1, items: feed.items, input: () => fields });
@@ -91,7 +90,11 @@ export class LoadPlan {
 
   /** A missing field reaches its AssignedValue as undefined. */
   #feedOf(batch: LoadBatch): RowFeed {
-    return { count: batch.count, items: () => this.#items, input: (at) => batch.fields(at) as readonly Datum[] };
+    return {
+      count: batch.count,
+      items: () => this.#items,
+      input: (at, evaluation) => batch.fields(at, evaluation) as readonly Datum[],
+    };
   }
 
   #finish(run: InsertRun, { totals, count }: LoadBatch, lastInsertId: number | bigint): StatementOutcome {

@@ -7,7 +7,15 @@
  */
 
 import { chain, isPromise, type ValueOrPromise } from '../../base/index.ts';
-import { type Datum, deriveEvaluation, type Handle, reportDataError, SqlError, sqlErrors } from '../../engine/index.ts';
+import {
+  type Datum,
+  deriveEvaluation,
+  type EvaluationContext,
+  type Handle,
+  reportDataError,
+  SqlError,
+  sqlErrors,
+} from '../../engine/index.ts';
 import type { BoundAssignment, BoundInsert, InsertItem } from '../binder/bind-insert.ts';
 import type { RowSubquery } from '../binder/row-subquery.ts';
 import { rowBinder } from '../binder/table-expression.ts';
@@ -35,7 +43,7 @@ export interface RowFeed {
   /** How the given columns get their values. */
   items(at: number): readonly AssignedValue[];
   /** What the items are computed over; undefined: the row as far as it is made. */
-  input(at: number): readonly Datum[] | undefined;
+  input(at: number, evaluation: EvaluationContext): readonly Datum[] | undefined;
 }
 
 /** Counters of one execution, as MySQL keeps them. */
@@ -237,7 +245,7 @@ export class RowInserter {
   }
 
   #insertOne(run: InsertRun, feed: RowFeed, at: number): ValueOrPromise<void> {
-    const input = feed.input(at);
+    const input = feed.input(at, run.session.evaluation);
     const draft = this.#makeRow(run, run.session, feed.items(at), input);
     if (isPromise(draft)) return draft.then((late) => late && this.#insertDraft(run, late, input));
     return draft && this.#insertDraft(run, draft, input);
@@ -281,7 +289,7 @@ export class RowInserter {
   }
 
   #addToBatch(run: InsertRun, batch: RowBatch, feed: RowFeed, at: number): ValueOrPromise<void> {
-    return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at)), (draft) => {
+    return chain(this.#makeRow(run, batch, feed.items(at), feed.input(at, batch.evaluation)), (draft) => {
       if (draft === undefined) return;
       return chain(this.#assignIds(run, draft), (row) => {
         if (row === undefined) return;
