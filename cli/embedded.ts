@@ -46,7 +46,7 @@ async function openStorageRoles(
   binlog: BinlogGcLink,
   garbage: LocalGcHold,
 ): Promise<StorageRoles> {
-  const engine = config.server.memory ? MemoryEngine.lasting() : undefined;
+  const engine = config.server.memory ? new MemoryEngine() : undefined;
   const shortcuts = config.store.shortcuts === 'on';
   if (!shortcuts) engine?.disableShortcuts();
   const { clock, disk, timers } = env;

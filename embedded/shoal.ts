@@ -69,7 +69,7 @@ export class Shoal implements Queryable, AsyncDisposable {
     const settings: Settings = { ...options, database, timeZone, zone, faults: new Faults() };
     if (dataDir !== undefined && source !== undefined) await initializeDirectory(dataDir, source.data);
     const instance = await openInstance(
-      instanceOptions(settings, dataDir ?? source?.data.copy() ?? MemoryEngine.lasting()),
+      instanceOptions(settings, dataDir ?? source?.data.copy() ?? new MemoryEngine()),
     );
     try {
       const main = await enter(instance, settings);

@@ -30,7 +30,7 @@ export async function readWithLog({ files = [], pairs }: ContentsWithLog, next: 
     pdDirectory: `${DIRECTORY}/pd`,
     address: '127.0.0.1:0',
     cacheBytes: 0,
-    openEngine: async () => MemoryEngine.lasting(known),
+    openEngine: async () => new MemoryEngine(known),
   });
   try {
     return await copyInMemory(store);

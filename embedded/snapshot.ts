@@ -113,5 +113,5 @@ async function decode(compressed: Uint8Array, format: number): Promise<Snapshot>
   if (format === 1) return snapshotOf(await readWithLog(contents, next), { database });
   const pairs: KvPair[] = [];
   for (let i = 0; i < contents.pairs; i++) pairs.push({ key: next().toString('latin1') as Key, value: next() });
-  return snapshotOf(MemoryEngine.lasting(pairs), { database });
+  return snapshotOf(new MemoryEngine(pairs), { database });
 }

@@ -34,7 +34,7 @@ import { isIgnorable } from './write-outcome.ts';
 
 /** Rows made ahead of their locks. */
 const ROWS_AHEAD = 128;
-/** So many a commit writes in one phase; a longer one has to hold its locks from the start. */
+/** A statement with more keys locks them from the start, because its commit takes long and a conflict would waste too much. */
 const MAX_UNCLAIMED_KEYS = 49_152;
 
 /** The rows of one call: each is asked for when its turn has come, and again when the statement is redone. */

@@ -1,38 +1,10 @@
-/**
- * KvEngine in memory with the crash semantics of a real one: `crash` keeps what was synced or flushed and any prefix of
- * the batches written since, never a part of a batch. The object plays the disk: it outlives the store that used it, and
- * `open` hands it to the next one.
- *
- * One that is `lasting` never crashes and remembers nothing for that: the engine of databases that live in memory.
- */
+/** A `KvEngine` that keeps everything in a B+ tree in memory. */
 
-import { DiskError, type Key, type KeyRange, type KvPair, type Random } from '../../base/index.ts';
+import { DiskError, type Key, type KeyRange, type KvPair } from '../../base/index.ts';
 import { endOf, type KeyTree, newKeyTree, rangeContains } from './key-tree.ts';
 import type { KvEngine, KvEngineState, KvSnapshot, WriteOperation, WriteOptions } from './kv-engine.ts';
 import { keyByKey } from './sorted-batch.ts';
 import { TombstoneRanges } from './tombstone-ranges.ts';
-
-type JournalEntry =
-  | { readonly kind: 'batch'; readonly operations: readonly WriteOperation[] }
-  | { readonly kind: 'destroy-range'; readonly range: KeyRange };
-
-/** Unsynced batches remembered one by one before the oldest half counts as written back. */
-const MAX_JOURNAL_LENGTH = 4096;
-
-function applyEntry(tree: KeyTree<Uint8Array>, entry: JournalEntry): void {
-  if (entry.kind === 'destroy-range') {
-    tree.deleteRange(entry.range.start, endOf(entry.range), false);
-    return;
-  }
-  applyOperations(tree, entry.operations);
-}
-
-function applyOperations(tree: KeyTree<Uint8Array>, operations: readonly WriteOperation[]): void {
-  for (const operation of keyByKey(operations)) {
-    if (operation.kind === 'put') tree.set(operation.key, operation.value);
-    else tree.delete(operation.key);
-  }
-}
 
 function scanTree(tree: KeyTree<Uint8Array>, range: KeyRange, limit: number, reverse: boolean): KvPair[] {
   const page: KvPair[] = [];
@@ -51,24 +23,18 @@ function rejectClosed(): Promise<never> {
 }
 
 export class MemoryEngine implements KvEngine {
-  #isLasting = false;
   #tree = newKeyTree<Uint8Array>();
-  #durable = newKeyTree<Uint8Array>();
-  #journal: JournalEntry[] = [];
   #state: KvEngineState = 'open';
   readonly pendingBytes = 0;
   tombstones: TombstoneRanges | undefined = new TombstoneRanges();
 
-  static lasting(pairs: Iterable<KvPair> = []): MemoryEngine {
-    const engine = new MemoryEngine();
-    engine.#isLasting = true;
-    for (const { key, value } of pairs) engine.#tree.set(key, value);
-    return engine;
+  constructor(pairs: Iterable<KvPair> = []) {
+    for (const { key, value } of pairs) this.#tree.set(key, value);
   }
 
-  /** A lasting one with the same contents; what neither changes is shared. */
+  /** Takes constant time, because both engines share the nodes that neither changes. */
   copy(): MemoryEngine {
-    const copy = MemoryEngine.lasting();
+    const copy = new MemoryEngine();
     copy.#tree = this.#tree.clone();
     return copy;
   }
@@ -102,25 +68,24 @@ export class MemoryEngine implements KvEngine {
     };
   }
 
-  /** `write` without a promise, for a lasting one. */
+  /** A synchronous `write`. */
   apply(operations: readonly WriteOperation[]): void {
     this.#assertOpen();
-    applyOperations(this.#tree, operations);
+    for (const operation of keyByKey(operations)) {
+      if (operation.kind === 'put') this.#tree.set(operation.key, operation.value);
+      else this.#tree.delete(operation.key);
+    }
     this.tombstones?.written(operations);
   }
 
-  write(operations: readonly WriteOperation[], options: WriteOptions): Promise<void> {
+  write(operations: readonly WriteOperation[], _options: WriteOptions): Promise<void> {
     if (this.#state !== 'open') return rejectClosed();
-    this.#change({ kind: 'batch', operations });
-    this.tombstones?.written(operations);
-    if (options.sync) this.#settle();
+    this.apply(operations);
     return Promise.resolve();
   }
 
   flush(): Promise<void> {
-    if (this.#state !== 'open') return rejectClosed();
-    this.#settle();
-    return Promise.resolve();
+    return this.#state === 'open' ? Promise.resolve() : rejectClosed();
   }
 
   recover(): Promise<boolean> {
@@ -129,7 +94,7 @@ export class MemoryEngine implements KvEngine {
 
   destroyRange(range: KeyRange): Promise<void> {
     if (this.#state !== 'open') return rejectClosed();
-    this.#change({ kind: 'destroy-range', range });
+    this.#tree.deleteRange(range.start, endOf(range), false);
     return Promise.resolve();
   }
 
@@ -146,35 +111,11 @@ export class MemoryEngine implements KvEngine {
     return Promise.resolve();
   }
 
-  /** Makes a closed or crashed engine usable again, as opening the same directory would. */
-  open(): this {
+  /** Opens a closed engine again, with the contents of `from`. */
+  protected reopen(from: MemoryEngine): void {
+    if (from !== this) this.tombstones &&= new TombstoneRanges();
+    this.#tree = from.#tree.clone();
     this.#state = 'open';
-    return this;
-  }
-
-  /** A power cut: unsynced batches are lost from a random one on. Whoever used the engine finds it closed. */
-  crash(random: Random): void {
-    const kept = random.below(this.#journal.length + 1);
-    for (const entry of this.#journal.slice(0, kept)) applyEntry(this.#durable, entry);
-    this.#tree = this.#durable.clone();
-    this.tombstones &&= new TombstoneRanges();
-    this.#journal = [];
-    this.#state = 'closed';
-  }
-
-  #change(entry: JournalEntry): void {
-    applyEntry(this.#tree, entry);
-    if (this.#isLasting) return;
-    this.#journal.push(entry);
-    if (this.#journal.length > MAX_JOURNAL_LENGTH) {
-      for (const old of this.#journal.splice(0, MAX_JOURNAL_LENGTH / 2)) applyEntry(this.#durable, old);
-    }
-  }
-
-  #settle(): void {
-    if (this.#isLasting) return;
-    this.#durable = this.#tree.clone();
-    this.#journal = [];
   }
 
   #assertOpen(): void {

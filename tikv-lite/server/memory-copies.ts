@@ -27,7 +27,7 @@ export function noteTimestamps(engine: MemoryEngine, ts: Ts): void {
 /** What the store holds at the call, without what is proposed and not applied: nobody was told that it was done. */
 export async function copyInMemory({ node, pd }: Pick<LoneStore, 'node' | 'pd'>): Promise<MemoryEngine> {
   const data = node.store.engine.snapshot();
-  const copy = MemoryEngine.lasting();
+  const copy = new MemoryEngine();
   try {
     await copyData(data, copy);
   } finally {

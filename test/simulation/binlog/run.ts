@@ -8,7 +8,8 @@ import { DiskError, type SeededRandom } from '../../../base/index.ts';
 import { type BinlogNode, MAGIC } from '../../../binlog/index.ts';
 import { SqlError } from '../../../engine/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
-import { type ChangeFeed, MemoryEngine, TransactionError } from '../../../tikv-lite/index.ts';
+import { type ChangeFeed, TransactionError } from '../../../tikv-lite/index.ts';
+import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { SimulatedWorld } from '../env/index.ts';
 import { check, describeFailure, type Outcome, outcomeOf } from '../support/outcome.ts';
 import { type PlannedFault, planFaults, type RunPlan } from '../support/plan.ts';
@@ -45,7 +46,7 @@ class BinlogRun {
   readonly #options: BinlogRunOptions;
   readonly #random: SeededRandom;
   readonly #machine: ReturnType<SimulatedWorld['machine']>;
-  readonly #memory = new MemoryEngine();
+  readonly #memory = new CrashableEngine();
   readonly #replica = new Replica();
   /** How far the replica has read. */
   #read = { file: 'binlog.000001', position: MAGIC.length };

@@ -6,13 +6,8 @@
 import { createLogger, TemporaryFiles, type Ts } from '../../../base/index.ts';
 import { BinlogNode } from '../../../binlog/index.ts';
 import { openSql, type SqlLayer, serverUuid } from '../../../sql/index.ts';
-import {
-  type ChangeFeed,
-  type MemoryEngine,
-  openLoneStore,
-  openStorage,
-  type Storage,
-} from '../../../tikv-lite/index.ts';
+import { type ChangeFeed, openLoneStore, openStorage, type Storage } from '../../../tikv-lite/index.ts';
+import type { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 
@@ -35,7 +30,7 @@ const SMALL_REGIONS = { splitBytes: 1 << 13, splitKeys: 60 };
 
 export interface ServerOptions {
   readonly machine: SimulatedMachine;
-  readonly memory: MemoryEngine;
+  readonly memory: CrashableEngine;
   /** What a log follows; a planted fault gives it a worse one. */
   readonly followed: (feed: ChangeFeed) => ChangeFeed;
 }

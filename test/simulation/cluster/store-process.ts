@@ -18,7 +18,6 @@ import type { FeedEvent } from '../../../tikv-lite/feed/region-feed.ts';
 import {
   type KvEngine,
   type KvService,
-  MemoryEngine,
   openStoreNode,
   type RegionMessage,
   type Store,
@@ -41,6 +40,7 @@ import type { PdWorker } from '../../../tikv-lite/server/pd-worker.ts';
 import type { DeadlockClient } from '../../../tikv-lite/txn/deadlock-service.ts';
 import type { LeaderCheckClient } from '../../../tikv-lite/txn/leader-check.ts';
 import { LockTable } from '../../../tikv-lite/txn/lock-table.ts';
+import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { Fabric } from './fabric.ts';
 import type { Host } from './host.ts';
@@ -110,7 +110,7 @@ const NO_STORE = 0 as StoreId;
 
 export class StoreProcess {
   readonly #options: StoreProcessOptions;
-  readonly #memory = new MemoryEngine();
+  readonly #memory = new CrashableEngine();
   #storeId = NO_STORE;
   #life: StoreLife | undefined;
   /** Of this life, also while it ends. */

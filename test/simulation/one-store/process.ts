@@ -5,14 +5,8 @@
 
 import { type Key, keyOf, type RegionId, type SeededRandom } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
-import {
-  type LocalStorage,
-  MemoryEngine,
-  openStorage,
-  openStore,
-  type RegionKv,
-  type Store,
-} from '../../../tikv-lite/index.ts';
+import { type LocalStorage, openStorage, openStore, type RegionKv, type Store } from '../../../tikv-lite/index.ts';
+import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import { FaultEngine } from '../../tikv-lite/kv/fault-engine.ts';
 import type { TimestampOrder } from '../check/timestamps.ts';
 import type { SimulatedMachine } from '../env/index.ts';
@@ -50,7 +44,7 @@ function split(region: RegionKv): RegionKv[] {
 
 export class StoreProcess {
   readonly machine: SimulatedMachine;
-  readonly #memory = new MemoryEngine();
+  readonly #memory = new CrashableEngine();
   readonly #components: Components;
   readonly #random: SeededRandom;
   readonly #order: TimestampOrder;
@@ -68,7 +62,7 @@ export class StoreProcess {
   }
 
   /** The engine as the next life will find it; for checks. */
-  get memory(): MemoryEngine {
+  get memory(): CrashableEngine {
     return this.#memory;
   }
 

@@ -2,20 +2,14 @@
 
 import { DiskError, type PeerId, type SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import {
-  type Bootstrap,
-  MemoryEngine,
-  openStore,
-  type RegionMessage,
-  type Store,
-  type StoreTransport,
-} from '../../../tikv-lite/index.ts';
+import { type Bootstrap, openStore, type RegionMessage, type Store, type StoreTransport } from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 import type { Components } from './components.ts';
+import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 
 const SEGMENT_BYTES = 1 << 20;
 const ENDLESS = Number.MAX_SAFE_INTEGER;
@@ -36,7 +30,7 @@ export interface NodeLife {
 
 export class Node {
   readonly #options: NodeOptions;
-  readonly #memory = new MemoryEngine();
+  readonly #memory = new CrashableEngine();
   #life: NodeLife | undefined;
   /** The engine may hold the effects of entries up to here, although a start applies them again one after the other. */
   #highestApplied = 0;

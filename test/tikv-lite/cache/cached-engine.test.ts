@@ -3,12 +3,13 @@ import { test } from 'node:test';
 import { type Key, type KeyRange, type KvPair, keyOf, SeededRandom } from '../../../base/index.ts';
 import { CachedEngine, type KvEngine, MemoryEngine, type WriteOperation } from '../../../tikv-lite/index.ts';
 import { fc } from '../../support/fast-check.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { engineConformance, modelScan, put, readable, remove } from '../kv/engine-conformance.ts';
 
 const everything: KeyRange = { start: '' as Key };
 
 engineConformance('CachedEngine', () => {
-  const inner = new MemoryEngine();
+  const inner = new CrashableEngine();
   const options = { cachedRange: everything, quotaBytes: 1 << 20 };
   return Promise.resolve({
     engine: new CachedEngine(inner, options),
@@ -144,7 +145,7 @@ function load(inner: KvEngine, prefix: string, count: number): Promise<void> {
 }
 
 test('many writes all over a range enter where somebody reads, and nowhere else', async () => {
-  const engine = new CachedEngine(new MemoryEngine(), { cachedRange: everything, quotaBytes: 4 << 20 });
+  const engine = new CachedEngine(new CrashableEngine(), { cachedRange: everything, quotaBytes: 4 << 20 });
   await engine.scan(everything, 10, false);
   await load(engine, 'busy', 30_000);
   const read: KeyRange = { start: keyOf('busy000100'), end: keyOf('busy000200') };
@@ -191,7 +192,7 @@ test('a range read once is answered without the engine, in both directions, writ
 });
 
 test('a large scan does not displace the hot set', async () => {
-  const inner = new MemoryEngine();
+  const inner = new CrashableEngine();
   await load(inner, 'hot', 100);
   await load(inner, 'cold', 50_000);
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 200 * 700 });
@@ -225,7 +226,7 @@ test('a load displaces nothing, and what comes behind its last key stays known',
 
 test('keys are found between many others, in whatever order they came', async () => {
   const random = new SeededRandom(5);
-  const inner = new MemoryEngine();
+  const inner = new CrashableEngine();
   const engine = new CachedEngine(inner, { cachedRange: everything, quotaBytes: 64 << 20 });
   await engine.scan(everything, 10, false);
   const keyAt = (place: number): Key => keyOf(String(place).padStart(5, '0'));

@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { composeTs, pause, physicalMsOf, SeededRandom, type Ts } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
-import { MemoryEngine, openStorage, openStore } from '../../../tikv-lite/index.ts';
+import { openStorage, openStore } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { Bank } from './bank.ts';
 import { type Cluster, openCluster } from './cluster.ts';
 
@@ -65,7 +66,7 @@ test('three regions: money is conserved among conflicts, deadlocks, failures of 
   }
 });
 
-async function openAll(world: SimulatedWorld, engine: MemoryEngine, machine: ReturnType<SimulatedWorld['machine']>) {
+async function openAll(world: SimulatedWorld, engine: CrashableEngine, machine: ReturnType<SimulatedWorld['machine']>) {
   const store = await openStore(machine, {
     directory: '/data',
     segmentBytes: 1 << 18,
@@ -81,7 +82,7 @@ test('a real store: power cuts lose no acknowledged transfer and no money', asyn
   for (const seed of [11, 12, 13, 14]) {
     const world = new SimulatedWorld(seed);
     const machine = world.machine('store');
-    const engine = new MemoryEngine();
+    const engine = new CrashableEngine();
     const bank = new Bank(new SeededRandom(seed));
     let life = await world.settle(openAll(world, engine, machine));
     await world.settle(bank.open(life.storage));

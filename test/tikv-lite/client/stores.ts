@@ -260,10 +260,10 @@ export class Stores {
     return defined(this.#sides.get(storeId), 'a running store').host;
   }
 
-  client(pd = this.pd): Client {
+  client(pd = this.pd, { isTikv = false } = {}): Client {
     const wire = new WireStores(this);
     const { clock, timers, random } = this.#clientMachine;
-    return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random }) };
+    return { wire, storage: openClusterStorage({ pd, stores: wire, clock, timers, random, isTikv }) };
   }
 
   /** Lets every store follow the safe point of the cluster; the answer counts the records they removed. */

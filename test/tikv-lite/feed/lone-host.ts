@@ -2,17 +2,17 @@ import { keyOf, SeededRandom, TemporaryFiles, type Ts } from '../../../base/inde
 import {
   type LocalStorage,
   type LoneStore,
-  MemoryEngine,
   openLoneStore,
   openStorage,
   type SplitLimits,
 } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 
 export class LoneHost {
   readonly world: SimulatedWorld;
   readonly machine: SimulatedMachine;
-  readonly memory = new MemoryEngine();
+  readonly memory = new CrashableEngine();
   lone!: LoneStore;
   storage!: LocalStorage;
 

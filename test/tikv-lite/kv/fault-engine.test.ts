@@ -1,12 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError, keyOf } from '../../../base/index.ts';
-import { MemoryEngine } from '../../../tikv-lite/index.ts';
+import { CrashableEngine } from './crashable-engine.ts';
 import { engineConformance, put, readable } from './engine-conformance.ts';
 import { FaultEngine } from './fault-engine.ts';
 
 engineConformance('FaultEngine without faults', () => {
-  const inner = new MemoryEngine();
+  const inner = new CrashableEngine();
   return Promise.resolve({
     engine: new FaultEngine(inner),
     reopen: async () => {
@@ -18,7 +18,7 @@ engineConformance('FaultEngine without faults', () => {
 });
 
 test('reads go on while writes are refused, and recovery writes what waited', async () => {
-  const inner = new MemoryEngine();
+  const inner = new CrashableEngine();
   const engine = new FaultEngine(inner);
   const isFull = (error: unknown): boolean => error instanceof DiskError && error.code === 'ENOSPC';
   await engine.write([put(keyOf('a'), '1')], { sync: true });

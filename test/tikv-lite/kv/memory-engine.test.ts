@@ -1,11 +1,11 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { DiskError, keyOf, SeededRandom } from '../../../base/index.ts';
-import { MemoryEngine } from '../../../tikv-lite/index.ts';
+import { CrashableEngine } from './crashable-engine.ts';
 import { engineConformance, put } from './engine-conformance.ts';
 
 engineConformance('MemoryEngine', () => {
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   return Promise.resolve({
     engine,
     reopen: async () => {
@@ -19,7 +19,7 @@ engineConformance('MemoryEngine', () => {
 test('a crash keeps synced batches and loses only a suffix of the others', async () => {
   const lengths = new Set<number>();
   for (let seed = 0; seed < 40; seed++) {
-    const engine = new MemoryEngine();
+    const engine = new CrashableEngine();
     for (let i = 0; i < 10; i++) {
       await engine.write([put(keyOf(`a${i}`), `${i}`), put(keyOf(`b${i}`), `${i}`)], { sync: i === 4 });
     }
@@ -37,7 +37,7 @@ test('a crash keeps synced batches and loses only a suffix of the others', async
 });
 
 test('a crashed engine changes nothing until it is opened', async () => {
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   const all = { start: keyOf(''), end: keyOf('z') };
   await engine.write([put(keyOf('a'), '1')], { sync: true });
   engine.crash(new SeededRandom(1));

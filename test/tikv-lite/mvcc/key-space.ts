@@ -18,7 +18,7 @@ import type { Changes } from '../../../tikv-lite/mvcc/changes.ts';
 import { checkSecondaryLocks } from '../../../tikv-lite/mvcc/commands/check-secondary-locks.ts';
 import { type CheckTxnStatusRequest, checkTxnStatus } from '../../../tikv-lite/mvcc/commands/check-txn-status.ts';
 import { commit } from '../../../tikv-lite/mvcc/commands/commit.ts';
-import { gcKey } from '../../../tikv-lite/mvcc/commands/gc.ts';
+import { gcKeys } from '../../../tikv-lite/mvcc/commands/gc.ts';
 import {
   type PessimisticLockRequest,
   pessimisticLock,
@@ -178,7 +178,7 @@ export class KeySpace {
   }
 
   gc(key: string, safePoint: number): void {
-    this.apply(gcKey(this.reader, keyOf(key), ts(safePoint)));
+    this.apply(gcKeys(this.reader, [keyOf(key)], ts(safePoint)));
   }
 
   get(key: string, at: number): string | undefined {

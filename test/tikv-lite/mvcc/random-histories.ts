@@ -14,7 +14,7 @@ import { checkSecondaryLocks } from '../../../tikv-lite/mvcc/commands/check-seco
 import { checkTxnStatus } from '../../../tikv-lite/mvcc/commands/check-txn-status.ts';
 import { commit } from '../../../tikv-lite/mvcc/commands/commit.ts';
 import { prewriteOfFlush } from '../../../tikv-lite/mvcc/commands/flush.ts';
-import { gcKey } from '../../../tikv-lite/mvcc/commands/gc.ts';
+import { gcKeys } from '../../../tikv-lite/mvcc/commands/gc.ts';
 import { pessimisticLock } from '../../../tikv-lite/mvcc/commands/pessimistic-lock.ts';
 import { type Mutation, type PrewriteResult, prewrite } from '../../../tikv-lite/mvcc/commands/prewrite.ts';
 import { resolveLock } from '../../../tikv-lite/mvcc/commands/resolve-lock.ts';
@@ -375,7 +375,7 @@ export class History {
       if (lock !== undefined && lock.startTs <= safePoint && !this.#settle(key, true)) return;
     }
     this.#safePoint = safePoint;
-    for (const key of KEYS) this.#space.apply(gcKey(this.#space.reader, key, safePoint));
+    for (const key of KEYS) this.#space.apply(gcKeys(this.#space.reader, [key], safePoint));
   }
 
   #checkEnd(): void {

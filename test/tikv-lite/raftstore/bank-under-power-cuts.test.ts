@@ -2,8 +2,9 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';
 import { LocalOracle } from '../../../pd/index.ts';
-import { MemoryEngine, openStorage, openStore, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
+import { openStorage, openStore, type Storage, TransactionError } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 
 const ACCOUNTS = 12;
 const START = 100;
@@ -17,7 +18,7 @@ function account(n: number): Key {
   return keyOf(`account${String(n).padStart(3, '0')}`);
 }
 
-async function open(machine: SimulatedMachine, engine: MemoryEngine): Promise<Bank> {
+async function open(machine: SimulatedMachine, engine: CrashableEngine): Promise<Bank> {
   const store = await openStore(machine, {
     directory: '/data',
     segmentBytes: 1 << 18,
@@ -59,7 +60,7 @@ async function total(bank: Bank): Promise<number> {
 async function run(seed: number): Promise<number> {
   const world = new SimulatedWorld(seed);
   const machine = world.machine('store');
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   const pick = (bound: number): number => world.random.below(bound);
   const first = await world.settle(open(machine, engine));
   const opening = first.storage.begin(await first.oracle.getTs(), { mode: 'optimistic', maxMemoryBytes: 1 << 20 });

@@ -7,7 +7,6 @@ import assert from 'node:assert/strict';
 import { defined, type Key, type KeyRange, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
 import type { PeerDescriptor, Region } from '../../../pd/index.ts';
 import {
-  MemoryEngine,
   type OutgoingSnapshot,
   openStore,
   type RegionAdmin,
@@ -19,6 +18,7 @@ import {
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 
 export const FIRST_REGION = 2 as RegionId;
 const DIRECTORY = '/data';
@@ -38,7 +38,7 @@ export interface ClusterOptions {
 export class StoreNode {
   readonly storeId: StoreId;
   readonly machine: SimulatedMachine;
-  readonly engine = new MemoryEngine();
+  readonly engine = new CrashableEngine();
   readonly #cluster: Cluster;
   #store: Store | undefined;
   #log: RaftLog | undefined;

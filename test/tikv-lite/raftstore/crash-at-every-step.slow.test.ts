@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, keyOf } from '../../../base/index.ts';
-import { MemoryEngine, openStore, type Store } from '../../../tikv-lite/index.ts';
+import { openStore, type Store } from '../../../tikv-lite/index.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { put } from '../kv/engine-conformance.ts';
 
 const DIRECTORY = '/data';
@@ -14,7 +15,7 @@ interface Life {
   readonly attempted: number[];
 }
 
-function open(machine: SimulatedMachine, engine: MemoryEngine): Promise<Store> {
+function open(machine: SimulatedMachine, engine: CrashableEngine): Promise<Store> {
   return openStore(machine, {
     directory: DIRECTORY,
     segmentBytes: 1 << 18,
@@ -58,7 +59,7 @@ function verify(store: Store, life: Life, label: string): void {
 async function crashAfter(seed: number, steps: number, padding: number): Promise<number> {
   const world = new SimulatedWorld(seed);
   const machine = world.machine('store');
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   const life: Life = { acknowledged: [], attempted: [] };
   let total = 0;
   for (const limit of [steps, Math.floor(steps / 3) % 40]) {

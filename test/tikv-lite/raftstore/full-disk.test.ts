@@ -1,8 +1,9 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
-import { MemoryEngine, openStore, RegionError } from '../../../tikv-lite/index.ts';
+import { openStore, RegionError } from '../../../tikv-lite/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { put } from '../kv/engine-conformance.ts';
 import { FaultEngine } from '../kv/fault-engine.ts';
 
@@ -26,7 +27,7 @@ async function untilAccepted(world: SimulatedWorld, propose: () => Promise<void>
 test('an engine out of space: reads go on, writes are refused, and come back with the space', async () => {
   const world = new SimulatedWorld(1);
   const machine = world.machine('store');
-  const memory = new MemoryEngine();
+  const memory = new CrashableEngine();
   const engine = new FaultEngine(memory);
   const store = await world.settle(
     openStore(machine, { directory: '/data', segmentBytes: 1 << 18, openEngine: () => Promise.resolve(engine) }),
@@ -49,7 +50,7 @@ test('an engine out of space: reads go on, writes are refused, and come back wit
 test('whoever proposes while the engine fails is answered, and told the truth', async () => {
   const world = new SimulatedWorld(5);
   const machine = world.machine('store');
-  const engine = new FaultEngine(new MemoryEngine());
+  const engine = new FaultEngine(new CrashableEngine());
   const store = await world.settle(
     openStore(machine, { directory: '/data', segmentBytes: 1 << 18, openEngine: () => Promise.resolve(engine) }),
   );
@@ -75,7 +76,7 @@ test('whoever proposes while the engine fails is answered, and told the truth', 
 test('a power cut while the engine is out of space loses nothing', async () => {
   const world = new SimulatedWorld(2);
   const machine = world.machine('store');
-  const memory = new MemoryEngine();
+  const memory = new CrashableEngine();
   const engine = new FaultEngine(memory);
   const options = { directory: '/data', segmentBytes: 1 << 18 };
   const store = await world.settle(openStore(machine, { ...options, openEngine: () => Promise.resolve(engine) }));
@@ -94,7 +95,7 @@ test('a power cut while the engine is out of space loses nothing', async () => {
 test('a log out of space: everything accepted is durable, the rest is refused, and it comes back', async () => {
   const world = new SimulatedWorld(3);
   const machine = world.machine('store');
-  const memory = new MemoryEngine();
+  const memory = new CrashableEngine();
   const options = { directory: '/data', segmentBytes: 1 << 18, openEngine: () => Promise.resolve(memory.open()) };
   const store = await world.settle(openStore(machine, options));
   const region = store.regions[0];
@@ -131,7 +132,7 @@ test('a log out of space: everything accepted is durable, the rest is refused, a
 test('a log device that fails stops the store, and says so', async () => {
   const world = new SimulatedWorld(4);
   const machine = world.machine('store');
-  const memory = new MemoryEngine();
+  const memory = new CrashableEngine();
   const store = await world.settle(
     openStore(machine, { directory: '/data', segmentBytes: 1 << 18, openEngine: () => Promise.resolve(memory.open()) }),
   );

@@ -5,7 +5,6 @@ import { LocalOracle, type ScheduleConfig } from '../../../pd/index.ts';
 import {
   type LocalStorage,
   type LoneStore,
-  MemoryEngine,
   openLoneStore,
   openStorage,
   openStore,
@@ -13,6 +12,7 @@ import {
 } from '../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../tikv-lite/raftstore/region-keys.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 
 const MINUTE_MS = 60_000;
 
@@ -25,7 +25,7 @@ interface Shape {
 class Host {
   readonly world: SimulatedWorld;
   readonly machine: SimulatedMachine;
-  readonly memory = new MemoryEngine();
+  readonly memory = new CrashableEngine();
 
   constructor(seed: number) {
     this.world = new SimulatedWorld(seed);

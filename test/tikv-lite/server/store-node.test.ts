@@ -2,9 +2,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PdError, PlacementDriver } from '../../../pd/index.ts';
-import { MemoryEngine, openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
+import { openClusterStorage, openStoreNode, type StoreNode } from '../../../tikv-lite/index.ts';
 import { noTransport } from '../../../tikv-lite/raftstore/transport.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../simulation/env/index.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import { DirectStores } from './direct-stores.ts';
 
 function openDriver(world: SimulatedWorld, host: string): Promise<PlacementDriver> {
@@ -14,7 +15,7 @@ function openDriver(world: SimulatedWorld, host: string): Promise<PlacementDrive
 /** A machine whose engine outlives the process. */
 function machineOf(world: SimulatedWorld, host: string): (pd: PdClient) => Promise<StoreNode> {
   const machine: SimulatedMachine = world.machine(host);
-  const memory = new MemoryEngine();
+  const memory = new CrashableEngine();
   return (pd) =>
     world.settle(
       openStoreNode(machine, {

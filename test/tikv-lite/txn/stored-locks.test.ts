@@ -1,7 +1,7 @@
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, type KeyRange, keyOf, type Ts } from '../../../base/index.ts';
-import { MemoryEngine } from '../../../tikv-lite/index.ts';
 import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { lockKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { encodeLock, type Lock } from '../../../tikv-lite/mvcc/lock.ts';
@@ -20,7 +20,7 @@ const lock: Lock = {
 
 /** The region was split between locks, whose transaction ends in the other parts without a word to this one. */
 test('a part of a region without locks of a transaction forgets it', async () => {
-  const engine = new MemoryEngine().open();
+  const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) {
     locks.note(keyOf(key), lock, undefined);
@@ -48,7 +48,7 @@ test('locks that went in the order of their keys are not looked for again', () =
 });
 
 test('a scan for locks looks only where those of the wanted transactions may be', async () => {
-  const engine = new MemoryEngine().open();
+  const engine = new CrashableEngine().open();
   const locks = new StoredLocks(10);
   for (const key of ['a', 'd', 'f']) locks.note(keyOf(key), lock, undefined);
   locks.note(keyOf('x'), { ...lock, startTs: 6n as Ts }, undefined);

@@ -45,10 +45,6 @@ function together(reader: MvccReader, keys: readonly Key[], rangeOf: (key: Key) 
   };
 }
 
-export function gcKey(reader: MvccReader, key: Key, safePoint: Ts): Changes {
-  return gcKeys(reader, [key], safePoint);
-}
-
 function collect(
   changes: Changes,
   reader: MvccReader,

@@ -1,9 +1,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, PeerId, RegionId } from '../../../../base/index.ts';
-import { MemoryEngine, openStore, RegionError, type Store } from '../../../../tikv-lite/index.ts';
+import { openStore, RegionError, type Store } from '../../../../tikv-lite/index.ts';
 import { regionKeyOf } from '../../../../tikv-lite/raftstore/region-keys.ts';
 import { type SimulatedMachine, SimulatedWorld } from '../../../simulation/env/index.ts';
+import { CrashableEngine } from '../../kv/crashable-engine.ts';
 
 const KEYS = 12;
 
@@ -15,7 +16,7 @@ interface Life {
   splits: number;
 }
 
-function open(machine: SimulatedMachine, engine: MemoryEngine): Promise<Store> {
+function open(machine: SimulatedMachine, engine: CrashableEngine): Promise<Store> {
   return openStore(machine, {
     directory: '/data',
     segmentBytes: 1 << 18,
@@ -79,7 +80,7 @@ function verify(store: Store, life: Life, label: string): void {
 async function crashAfter(seed: number, steps: readonly number[], padding: number): Promise<Life> {
   const world = new SimulatedWorld(seed);
   const machine = world.machine('store');
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   const life: Life = { acknowledged: [], attempted: [], lastId: 100, splits: 0 };
   for (const limit of steps) {
     const running = open(machine, engine).then((store) => {

@@ -1,11 +1,12 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Key, RegionId } from '../../../../base/index.ts';
-import { MemoryEngine, openStore } from '../../../../tikv-lite/index.ts';
+import { openStore } from '../../../../tikv-lite/index.ts';
 import { encodeWrite } from '../../../../tikv-lite/raftstore/command-codec.ts';
 import { openRaftLog } from '../../../../tikv-lite/raftstore/log/replay.ts';
 import { applyStateKey, encodeApplyState } from '../../../../tikv-lite/raftstore/region.ts';
 import { SimulatedWorld } from '../../../simulation/env/index.ts';
+import { CrashableEngine } from '../../kv/crashable-engine.ts';
 
 const REGION = 2 as RegionId;
 const SEGMENT_BYTES = 1 << 18;
@@ -17,7 +18,7 @@ function write(key: string, value: string): Uint8Array {
 test('a store that kept its regions in the engine opens and goes on', async () => {
   const world = new SimulatedWorld(7);
   const machine = world.machine('store');
-  const engine = new MemoryEngine();
+  const engine = new CrashableEngine();
   const record = {
     version: 1,
     state: 'normal',
