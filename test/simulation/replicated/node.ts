@@ -2,14 +2,20 @@
 
 import { DiskError, type PeerId, type SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';
-import { type Bootstrap, openStore, type RegionMessage, type Store, type StoreTransport } from '../../../tikv-lite/index.ts';
+import {
+  type Bootstrap,
+  openStore,
+  type RegionMessage,
+  type Store,
+  type StoreTransport,
+} from '../../../tikv-lite/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 import { openRaftLog } from '../../../tikv-lite/raftstore/log/replay.ts';
 import { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import { LOCAL_RANGE } from '../../../tikv-lite/raftstore/region.ts';
+import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 import type { SimulatedMachine } from '../env/index.ts';
 import type { Components } from './components.ts';
-import { CrashableEngine } from '../../tikv-lite/kv/crashable-engine.ts';
 
 const SEGMENT_BYTES = 1 << 20;
 const ENDLESS = Number.MAX_SAFE_INTEGER;

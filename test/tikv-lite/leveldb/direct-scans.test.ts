@@ -228,5 +228,5 @@ test('a log of many writes in no order is sorted in turns, once for all who read
       found.map(({ key, value }) => `${key} ${Buffer.from(value)}`),
       expected,
     );
-  assert.equal(turns, 6, 'three for its runs, three for merging them');
+  assert.equal(turns, 4, 'three for its runs, one for merging them');
 });

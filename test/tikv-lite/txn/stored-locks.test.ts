@@ -1,4 +1,3 @@
-import { CrashableEngine } from '../kv/crashable-engine.ts';
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { type Key, type KeyRange, keyOf, type Ts } from '../../../base/index.ts';
@@ -6,6 +5,7 @@ import type { KvReader } from '../../../tikv-lite/kv/kv-engine.ts';
 import { lockKey } from '../../../tikv-lite/mvcc/keys.ts';
 import { encodeLock, type Lock } from '../../../tikv-lite/mvcc/lock.ts';
 import { StoredLocks } from '../../../tikv-lite/txn/stored-locks.ts';
+import { CrashableEngine } from '../kv/crashable-engine.ts';
 
 const lock: Lock = {
   kind: 'put',
