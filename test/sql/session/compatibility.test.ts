@@ -14,7 +14,7 @@ import { SqlHarness } from '../support/sql-harness.ts';
 
 const ROOT = join(import.meta.dirname, '..', '..', '..', '..');
 /** These files name variables without acting on their values. */
-const LISTS = /(variable-lines|ignored-variables|set-needs|plan-settings|statement-job|errors|\.test)\.ts$/;
+const LISTS = /(variable-definitions|ignored-variables|set-privileges|plan-settings|statement-job|errors|\.test)\.ts$/;
 
 let sql: SqlHarness;
 

@@ -90,5 +90,5 @@ test('even pairs are written as they would be one by one, or not at all', () => 
 
 test('even pairs whose keys do not rise are a broken invariant', () => {
   for (const tails of ['aaaabaaaab', 'aaaabaaaaa', 'baaaaabbbb'])
-    assert.throws(() => new FixedWidthPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /their keys rise/);
+    assert.throws(() => new FixedWidthPairs(keyOf('k'), Buffer.from(tails), 5, Buffer.from('old')), /ascending keys/);
 });

@@ -130,7 +130,7 @@ test('regions whose majority is lost are named, and go on from the replica that 
 
   // Hours later the old machine is found and switched on.
   await assert.rejects(machines.startStore(2), { kind: 'store-tombstone' });
-  assert.throws(() => machines.driver.recovery.losses([1 as StoreId]), /store 1 lives/);
+  assert.throws(() => machines.driver.recovery.losses([1 as StoreId]), /store 1 is alive/);
 });
 
 test('where nothing is left an empty region begins, and another driver finishes what one began', async () => {

@@ -50,7 +50,7 @@ test('a store nobody knows, or that refuses connections, was certainly not reach
   await assert.rejects(get(openClient(context, () => address)), {
     name: 'StoreUnreachableError',
     mayHaveRun: false,
-    message: /it refuses/,
+    message: /the connection attempt failed/,
   });
 });
 
