@@ -1,4 +1,4 @@
-/** `npm run bench -- NAME [options]`: one entry for all benchmarks. */
+/** `npm run bench -- NAME [options]`: the entry point of all benchmarks. */
 
 import { runBackup } from './backup/main.ts';
 import { runBinlog } from './binlog/main.ts';

@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- backup [--json] [--rows 1000000] [--seconds 5] [--rounds 8] [--below DIRECTORY]`
  *
- * How fast BACKUP copies into a directory, and what small requests of others wait meanwhile, beside what they wait on the
- * same server while it does nothing else. The copies lie below `--below`, or else on the disk of the server's data.
+ * Measures the throughput of BACKUP to a directory, and the latency of small requests during a backup and on the idle
+ * server. Backups are written under `--below`, or by default to the disk that holds the server's data.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -15,7 +15,7 @@ import { startServer } from '../../test/support/server-process.ts';
 import { Probe, type ProbeOptions, summarize } from '../neighbours/probe.ts';
 import { prepare } from '../neighbours/works.ts';
 
-/** One copy after the other, for so long; answers their bytes a second. */
+/** Runs backups back to back for `seconds` and returns the bytes per second. */
 async function copy(connection: Connection, target: string, seconds: number): Promise<number> {
   const beganMs = performance.now();
   let bytes = 0;
@@ -51,7 +51,7 @@ export async function runBackup(argv: readonly string[]): Promise<number> {
     const options = { ...address, user: 'root', multipleStatements: true, flags: ['+LOCAL_FILES'] };
     const connection = await createConnection(options);
     await prepare(connection, Number(flags.rows));
-    // For the compilers, and until LevelDB has merged what was loaded.
+    // Warms up the JIT compiler and lets LevelDB compact the loaded data.
     await copy(connection, target, seconds);
     const [idle, copying]: [number[], number[]] = [[], []];
     let megabytesPerSecond = 0;

@@ -1,11 +1,11 @@
 /**
  * `npm run bench -- binlog [--json] [--rows 100000] [--only 'translate: inserts'] [--transaction-mb 1024]`
  *
- * CPU from committed changes to events, on one core: a table of ten columns as the store has its rows, in transactions of a
- * thousand rows and of one. `translate` alone, and with the merge before it and the checksums behind it. The least of several
- * rounds, since neighbours on the machine only ever add to it.
+ * Measures the CPU time, on one core, of turning committed changes into binlog events. The table has ten columns, and
+ * transactions have 1,000 rows or one. `translate` is measured alone and together with the merge and the checksums. The
+ * minimum of several rounds is reported, because other load on the machine can only add time.
  *
- * With `--transaction-mb` instead one transaction of so many megabytes, once, with what the process has needed of memory.
+ * With `--transaction-mb`, it runs one transaction of that size instead and also reports the memory used.
  */
 
 import { tmpdir } from 'node:os';

@@ -1,6 +1,6 @@
 /**
- * Who leads, the store or the placement driver, is killed with -9, stopped, or its network cable pulled, under inserts: how long
- * until writes are acknowledged again, and is any lost.
+ * Failover benchmark. During inserts, the leading store or the PD leader is killed with SIGKILL, stopped, or cut off
+ * from the network. Measures the time until writes are acknowledged again, and counts lost writes.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -74,7 +74,7 @@ export async function benchFailover(options: FailoverOptions): Promise<FailoverR
   if (options.fault === 'cut' && networks === undefined) return undefined;
   let cluster: ClusterProcesses | undefined;
   try {
-    // What is not tried has one process less to share the machine with.
+    // The role that is not under test runs as one process, to reduce the load on the machine.
     const [drivers, stores] = options.role === 'pd' ? [3, 1] : [1, 3];
     cluster = await startCluster({
       drivers,

@@ -15,7 +15,7 @@ export interface InsertOptions {
   readonly seconds: number;
   readonly rounds: number;
   readonly rows: number;
-  /** Of the replicated contender. */
+  /** The number of stores in the replicated topology. */
   readonly stores: number;
   /** Arguments of node for a member, e.g. a profiler. */
   readonly nodeArguments?: ((name: string) => readonly string[]) | undefined;
@@ -112,7 +112,7 @@ export async function benchInserts(options: InsertOptions): Promise<InsertReport
   try {
     contenders.push(await openCluster(options.stores, options), await openCluster(1, options), await openEmbedded());
     for (const { target } of contenders) await prepareTarget(target, load);
-    // The first run of each is for the compilers.
+    // The first run of each topology warms up the JIT compiler.
     for (const contender of contenders) await measure(contender, load);
     const rounds: Measured[][] = [];
     for (let round = 0; round < options.rounds; round++) {

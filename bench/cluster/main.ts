@@ -2,8 +2,8 @@
  * `npm run bench -- cluster [inserts|failover|cut|pd|splits] [--json] [--seconds 6] [--rounds 3] [--threads 16] [--rows 10000] [--kills 5] [--stores 3]
  *                           [--regions 400] [--profile DIR]`
  *
- * What replication costs and how long a failover takes, with every process on this machine. `--profile` writes a CPU
- * profile of each process of the clusters to DIR.
+ * Measures the cost of replication and the failover time, with all processes on this machine. `--profile` writes a CPU
+ * profile of each cluster process to DIR.
  */
 
 import { parseArgs } from 'node:util';

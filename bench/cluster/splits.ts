@@ -1,6 +1,6 @@
 /**
- * Point selects over three stores while their table splits into as many regions as 100 GB have at 256 MiB each. The rows
- * are few: a split moves no data, its cost does not depend on their number.
+ * Measures point select latency on three stores while the table splits into as many regions as 100 GB would need at 256
+ * MiB each. A few rows are enough, because a split moves no data.
  */
 
 import { setTimeout as delay } from 'node:timers/promises';
@@ -33,7 +33,10 @@ export interface SplitReport {
   readonly regions: number;
 }
 
-/** Of all leaders, on the store that has the most; of a few regions it may have one more than the others. */
+/**
+ * The largest share of leaders on one store that counts as balanced. With few regions, a store may have one more than
+ * the others.
+ */
 const BALANCED_SHARE = 0.37;
 const ROWS_PER_INSERT = 500;
 /** From one key to the next: regions of less than a thousand keys are not made. */

@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- columnar [--json] [--scale 0.1] [--seconds 20]`
  *
- * What columnar copies cost those who write, and how fresh they are: how many rows a second become columns, how long after a
- * commit a query over columns has answered with it while others write, and what small requests wait while TPC-H's queries run
- * over columns, beside what they wait while another program keeps a core busy.
+ * Measures the cost and freshness of columnar replicas: rows ingested per second, the delay until a columnar query sees
+ * a commit under write load, and the latency of small requests during columnar TPC-H queries. The baseline for that
+ * latency is another program that keeps one core busy.
  */
 
 import { spawn } from 'node:child_process';
@@ -27,7 +27,7 @@ async function runAll(connection: Connection, sql: string): Promise<void> {
   for (const statement of sql.split(';')) await connection.query(statement);
 }
 
-/** Rows of all tables a second of CPU, of the server and the process that holds the copies. */
+/** Returns the rows ingested per CPU second of the server and the process that holds the columnar replicas. */
 async function ingest(connection: Connection, { pid }: Target): Promise<number> {
   const [tables] = await connection.query(
     `SELECT SUM(TABLE_ROWS) AS n FROM information_schema.tables WHERE TABLE_SCHEMA = '${DATABASE}'`,
@@ -38,7 +38,10 @@ async function ingest(connection: Connection, { pid }: Target): Promise<number> 
   return Number((tables as { n: string }[])[0]?.n) / seconds;
 }
 
-/** From the answer to a commit to the answer of a query over columns that has it. Fails where one has not. */
+/**
+ * Measures the time from a commit's response to the response of a columnar query. Fails if the query does not see the
+ * commit.
+ */
 async function freshness(target: Target, seconds: number): Promise<Latencies> {
   const own = await connect(target, 'neighbour');
   await own.query('CREATE TABLE fresh (id INT AUTO_INCREMENT PRIMARY KEY, v INT)');
@@ -70,7 +73,7 @@ interface Neighbour {
   readonly commit: Latencies;
 }
 
-/** What small requests wait until `work` is over. */
+/** Measures the latency of small requests while `work` runs. */
 async function beside(target: Target, work: () => Promise<void>): Promise<Neighbour> {
   const probe = await Probe.start(target);
   await work();

@@ -1,4 +1,4 @@
-/** Two databases that run inside a program, asked the same. */
+/** A common interface for the two embedded databases under comparison, Shoal and PGlite. */
 
 import { createRequire } from 'node:module';
 import { join } from 'node:path';

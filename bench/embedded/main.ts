@@ -1,6 +1,6 @@
 /**
- * `npm run bench -- embedded [--rounds N] [--json]`: a database inside a program, beside PGlite, which it fetches. Every figure
- * comes from a process of its own, the two in turns; the median of the rounds counts.
+ * `npm run bench -- embedded [--rounds N] [--json]`: compares embedded Shoal with PGlite, which it downloads. Each
+ * measurement runs in its own process, the two databases alternate, and the median of the rounds is reported.
  */
 
 import { execFile } from 'node:child_process';
@@ -17,7 +17,7 @@ const PEER = '@electric-sql/pglite@0.6.3';
 const PROBE = join(import.meta.dirname, 'probe.js');
 const WORKERS = 4;
 const TESTS = 500;
-/** A copy takes PGlite seconds; what all tests take it follows from two smaller suites. */
+/** PGlite takes seconds to copy a database, so its total time is extrapolated from two smaller suites. */
 const PEER_TESTS = [4, 12] as const;
 
 interface Measurement {

@@ -39,7 +39,7 @@ const select: Statement = (db, i) => db.query('SELECT * FROM t0 WHERE id = ?', [
 /** Until V8 has compiled what they run through. */
 const WARM_UP = 6000;
 
-/** `before` of them are not measured. */
+/** The first `before` statements are not measured. */
 async function statements(
   open: () => Promise<Database>,
   statement: Statement,

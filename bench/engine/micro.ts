@@ -1,6 +1,6 @@
 /**
- * What the expression engine and the operators cost per row, on made-up integer and decimal columns:
- * `node dist/bench/engine/micro.js`.
+ * Measures the cost per row of expressions and operators on synthetic integer and decimal columns: `node
+ * dist/bench/engine/micro.js`.
  */
 
 import {

@@ -1,10 +1,13 @@
-/** A client that reads the binary log as fast as it comes, and looks at little of it. */
+/** A binlog client that reads events as fast as they arrive and parses very little of them. */
 
 import { handshakeResponse, packet, RawClient } from '../../test/sql/server/raw-client.ts';
 
 const HEADER_BYTES = 19;
 const GTID = 33;
-/** Of the commit time in the body of a GTID event: flags, source, number, kind of clock, two clocks. */
+/**
+ * The offset of the commit time in a GTID event body. It follows the flags, source UUID, transaction number, clock type
+ * and two logical clocks.
+ */
 const COMMIT_TIME_AT = 1 + 16 + 8 + 1 + 8 + 8;
 const END_OF_LOG = 0xfe;
 const FAILED = 0xff;
@@ -20,7 +23,7 @@ export class LogClient {
     this.#client = client;
   }
 
-  /** From a place in the log on; `waits`: goes on at its end. */
+  /** Starts at the given binlog position. With `waits`, it waits for new events at the end of the log. */
   static async open(
     { host, port }: { readonly host: string; readonly port: number },
     from: { readonly file: string; readonly position: number },
@@ -59,7 +62,7 @@ export class LogClient {
     }
   }
 
-  /** Takes nothing any more, but stays. */
+  /** Stops reading but stays connected. */
   stall(): void {
     this.#client.pause();
   }

@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- followers [--json] [--seconds 5] [--megabytes 300] [--peer mysql://root@host:port]`
  *
- * What readers of the binary log get and cost, on Shoal and on a real MySQL one after the other: the delay from a commit to a
- * reader's socket while eight writers insert, also right behind a statement that changes 180,000 keys; how fast a new reader
- * gets the whole log; and how fast the writers are with ten readers that take nothing.
+ * Measures binlog readers on Shoal and then on MySQL: the delay from a commit to the reader's socket while eight
+ * writers insert (also right after a statement that changes 180,000 keys), how fast a new reader receives the whole
+ * log, and write throughput with ten stalled readers.
  */
 
 import { parseArgs } from 'node:util';

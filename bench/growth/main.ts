@@ -2,8 +2,9 @@
  * `npm run bench -- growth [--json] [--rows 100000,1000000,10000000] [--only count,group] [--heap MB]
  *                          [--peer mysql://root@host:port]`
  *
- * What ten times the rows cost: loading, scans, changes, a new index, and the start after kill -9, beside a real MySQL. CPU
- * time is that of the server with its threads and helpers, until it is at rest again; memory is the most that was resident during the step.
+ * Measures how loading, scans, updates, index creation and recovery after kill -9 scale with the row count, compared
+ * with MySQL. CPU time covers the server's threads and worker processes until the server is idle again. Memory is the
+ * peak resident size during the step.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';

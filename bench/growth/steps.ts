@@ -1,4 +1,4 @@
-/** The work of which `main.ts` takes the time: one table of 200 bytes a row, loaded, read, changed. */
+/** The workload that `main.ts` times: it loads, reads and modifies one table with 200-byte rows. */
 
 import type { Connection } from 'mysql2/promise';
 

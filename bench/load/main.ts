@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- load [--json] [--rows 1000000] [--peer mysql://root@host:port]`
  *
- * LOAD DATA LOCAL INFILE of a file with ordinary columns (100 bytes a row) into a table with one secondary index, on Shoal
- * and on a real MySQL one after the other; and how long point selects of another connection take meanwhile.
+ * Measures LOAD DATA LOCAL INFILE (ordinary columns, 100 bytes per row) into a table with one secondary index, on Shoal
+ * and then on MySQL. Also measures the latency of point selects on another connection during the load.
  */
 
 import { Readable } from 'node:stream';
@@ -25,7 +25,7 @@ interface Figures {
   readonly seconds: number;
   readonly cpuSeconds: number | undefined;
   readonly residentMb: number | undefined;
-  /** Of point selects meanwhile. */
+  /** The latency of concurrent point selects. */
   readonly medianMs: number;
   readonly p99Ms: number;
 }

@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- neighbours [--json] [--rows 1000000] [--only update,delete] [--peer mysql://root@host:port] [--alone]`
  *
- * How long others wait while one connection works hard: the latencies of small requests beside each heavy work, on Shoal and
- * on a real MySQL one after the other (`--alone`: Shoal only). Work that takes longer than `--seconds` is ended by KILL QUERY.
- * `--turns` also names the longest turns of Shoal's event loop, with the functions that took them.
+ * Noisy neighbour benchmark. Measures the latency of small requests while one connection runs a heavy workload, on
+ * Shoal and then on MySQL (`--alone`: Shoal only). A workload that takes longer than `--seconds` is ended by KILL
+ * QUERY. `--turns` also reports Shoal's longest event-loop iterations and the functions that ran in them.
  */
 
 import { parseArgs } from 'node:util';
@@ -40,7 +40,7 @@ async function connect({ host, port }: Target): Promise<Connection> {
   return createConnection({ host, port, user: 'root', multipleStatements: true, flags: ['+LOCAL_FILES'] });
 }
 
-/** Runs the work for `seconds` at most; answers how it ended. */
+/** Runs the workload for at most `seconds` and returns how it ended. */
 async function runFor(target: Target, connection: Connection, work: Work, options: Options): Promise<string> {
   const killer = await connect(target);
   let killedAtMs = 0;

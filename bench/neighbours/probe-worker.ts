@@ -1,7 +1,7 @@
 /**
- * The neighbour: a thread with connections of its own that asks for little every 10 ms, in turn `SELECT 1`, a row by its key,
- * and a change of one row. Each answer counts from when the request was due, so one that had to start late is as slow as it
- * felt.
+ * The latency probe: a worker thread with its own connections that sends a small request every 10 ms, rotating among
+ * `SELECT 1`, a point select and a single-row update. Latency counts from the time the request was due, which avoids
+ * coordinated omission.
  */
 
 import { parentPort, workerData } from 'node:worker_threads';

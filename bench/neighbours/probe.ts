@@ -1,4 +1,4 @@
-/** Runs the neighbour of `probe-worker.ts` beside some other work and sums up how long its answers took. */
+/** Runs the latency probe of `probe-worker.ts` during another workload and summarizes the latencies. */
 
 import { once } from 'node:events';
 import { Worker } from 'node:worker_threads';
@@ -28,7 +28,7 @@ export class Probe {
     this.#worker = worker;
   }
 
-  /** Answers once it is connected and asks. */
+  /** Resolves once the probe is connected and sending requests. */
   static async start(options: ProbeOptions): Promise<Probe> {
     const { host, port } = options;
     const worker = new Worker(new URL('./probe-worker.js', import.meta.url), { workerData: { host, port } });

@@ -1,7 +1,7 @@
 /**
- * Loaded into a server with `node --import`: samples what runs, and notes each turn of the event loop that took long. SIGUSR2
- * writes the longest ones since the last time, with the functions that took them, into a file. A turn counts as long as the
- * CPU worked for it (on Linux), so that other programs of the machine do not show.
+ * An event-loop stall profiler that is loaded into a server with `node --import`. It samples the stack and records long
+ * iterations. SIGUSR2 writes the longest ones since the last signal, with their functions, to a file. On Linux,
+ * durations are CPU time, so other programs on the machine do not affect them.
  */
 
 import { existsSync, openSync, readSync, renameSync, writeFileSync } from 'node:fs';
@@ -30,7 +30,10 @@ let turns: Turn[] = [];
 let lastMicros = nowMicros();
 let lastCpuMs = cpuMs();
 
-/** Of this thread. Into the same buffer each time: a new one every millisecond would make V8 collect its heap, which is what is watched. */
+/**
+ * Returns this thread's CPU time. The buffer is reused, because allocating one every millisecond would cause the GC
+ * pauses that are being measured.
+ */
 function cpuMs(): number {
   if (schedule === undefined) return performance.now();
   const length = readSync(schedule, scheduleBytes, 0, scheduleBytes.length, 0);

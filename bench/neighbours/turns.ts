@@ -1,4 +1,4 @@
-/** Asks a server that runs with `turn-watch.ts` for the longest turns of its event loop. */
+/** Fetches the longest event-loop iterations from a server that runs with `turn-watch.ts`. */
 
 import { existsSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,6 @@
-/** What the neighbours have to live with: each work runs by itself, on a table of `rows` rows of about 200 bytes. */
+/**
+ * The heavy workloads of the noisy neighbour benchmark. Each runs alone on a table of `rows` rows of about 200 bytes.
+ */
 
 import { rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -10,7 +12,7 @@ import type { Connection } from 'mysql2/promise';
 export interface Work {
   readonly name: string;
   run(connection: Connection, rows: number): Promise<unknown>;
-  /** What is no work of the server's, and is not measured. */
+  /** Cleanup outside the server, which is not measured. */
   cleanUp?(): Promise<void>;
 }
 
@@ -91,7 +93,7 @@ export const WORKS: readonly Work[] = [
   sql('delete', `DELETE FROM big WHERE id <= ${CHANGED_ROWS}`),
   { name: 'load', run: (connection) => load(connection, 'loaded', CHANGED_ROWS + 1, CHANGED_ROWS) },
   { name: 'dump', run: dump },
-  // Of Shoal alone: `--alone`.
+  // Works on Shoal only, so it needs `--alone`.
   { name: 'backup', run: backUp, cleanUp: () => rm(BACKUP_TARGET, { recursive: true, force: true }) },
   sql('add-index', 'ALTER TABLE big ADD INDEX (pad)'),
   sql('pattern', "SELECT CONCAT(REPEAT('a', 40), '!') REGEXP '^(a+)+$'"),

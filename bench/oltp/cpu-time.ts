@@ -1,4 +1,4 @@
-/** What servers cost, from /proc: CPU time and memory, which say more than wall time does on a shared machine. */
+/** Reads a server's CPU time and memory from /proc. On a shared machine they are more reliable than wall time. */
 
 import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
 

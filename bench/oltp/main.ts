@@ -2,10 +2,10 @@
  * `npm run bench -- oltp [--json] [--seconds 10] [--rounds 3] [--threads 8] [--rows 100000] [--text] [--only oltp_insert,…]
  *                        [--warm-up 0] [--peer mysql://root@host:port]`
  *
- * sysbench's scripts against Shoal and a real MySQL, interleaved in one run, both durable, and what loading the table took.
- * The figure that counts is the median of the per-round ratios: absolute numbers swing with the machine's neighbours, ratios
- * of one run do not. `--peer` also takes an older Shoal. `--warm-up` seconds of each script go before its rounds and count for
- * nothing: V8 is still compiling what a server runs for its first half minute.
+ * Runs sysbench's scripts against Shoal and MySQL, interleaved and both with durable commits, and times the table load.
+ * The main result is the median of the per-round ratios, because absolute numbers vary with other load on the machine.
+ * `--peer` may also be an older Shoal. Each script first runs unmeasured for `--warm-up` seconds, because V8 is still
+ * compiling during a server's first half minute.
  */
 
 import { parseArgs } from 'node:util';
@@ -34,7 +34,7 @@ const SCRIPTS = [
 const LAST_SCRIPT = 'oltp_delete';
 
 interface Measured {
-  /** Of rows, where rows are loaded. */
+  /** Counts rows instead when rows are being loaded. */
   readonly transactionsPerSecond: number;
   readonly ignoredErrors: number;
   /** Server CPU microseconds per transaction, with what it left to the background. */
@@ -57,7 +57,7 @@ function median<T>(items: readonly T[], by: (item: T) => number): T {
   return middle;
 }
 
-/** `work` answers its number of transactions. */
+/** `work` returns its number of transactions. */
 async function measured(
   target: Target,
   work: () => Promise<{ readonly count: number; readonly seconds: number; readonly ignoredErrors: number }>,

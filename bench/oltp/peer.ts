@@ -1,4 +1,4 @@
-/** The MySQL that Shoal is held against: one given by URL, or one started through a script beside the checkout. */
+/** The MySQL server that Shoal is compared with. It is given by URL or started by a script next to the checkout. */
 
 import { existsSync } from 'node:fs';
 import { rm } from 'node:fs/promises';

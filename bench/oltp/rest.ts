@@ -1,4 +1,7 @@
-/** Both servers share the cores: what one has left to do in the background must not run into the time of the next measurement. */
+/**
+ * Waits until a server is idle. Both servers share the cores, so the background work of one must not overlap the next
+ * measurement.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { cpuMicros } from './cpu-time.ts';
@@ -8,7 +11,7 @@ const LOOK_MS = 250;
 const IDLE_SHARE = 0.1;
 const LIMIT_MS = 600_000;
 
-/** Answers the seconds until the process was at rest; 0 where that cannot be seen. */
+/** Returns the seconds until the process became idle, or 0 if its CPU time is not available. */
 export async function untilAtRest(pid: number | undefined): Promise<number> {
   let waitedMs = 0;
   for (let before = cpuMicros(pid); before !== undefined && waitedMs < LIMIT_MS; waitedMs += LOOK_MS) {

@@ -7,7 +7,7 @@ export interface Target {
   readonly name: string;
   readonly host: string;
   readonly port: number;
-  /** Of the server, for its CPU time; undefined where it is unknown. */
+  /** The server's process id, used to read its CPU time. Undefined if unknown. */
   readonly pid: number | undefined;
 }
 

@@ -1,7 +1,4 @@
-/**
- * What consensus itself costs: CPU per proposal without disk or network.
- * `npm run bench -- raft`
- */
+/** Measures the CPU time per Raft proposal without disk or network: `npm run bench -- raft` */
 import { EMPTY_SNAPSHOT, MemoryStorage, RawNode, type Ready } from '../../raft/index.ts';
 
 const PAYLOAD = new Uint8Array(100);

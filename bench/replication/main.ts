@@ -1,6 +1,7 @@
 /**
- * What a small replicated commit costs: CPU of three stores and the client together, in one process with real disks, layer
- * by layer: proposals alone, transactions on top, and both with gRPC between all of them. `npm run bench -- replication`
+ * Measures the CPU time of a small replicated commit, with three stores and the client in one process and real disks.
+ * The layers are measured separately: Raft proposals alone, transactions on top of them, and both over gRPC. `npm run
+ * bench -- replication`
  */
 
 import { type Key, keyOf } from '../../base/index.ts';
@@ -13,7 +14,7 @@ const DEFAULT_SECONDS = 2;
 interface Figures {
   readonly perSecond: number;
   readonly cpuMicros: number;
-  /** Of each log write of a store. */
+  /** The number of commits per Raft log write of a store. */
   readonly commitsPerWrite: number;
 }
 

@@ -25,7 +25,7 @@ export type Wire = 'direct' | 'grpc';
 export interface ReplicatedStores {
   readonly nodes: readonly StoreNode[];
   readonly storage: ClusterStorage;
-  /** Of the only region, with three voters. */
+  /** The leader of the only region, which has three voters. */
   readonly leader: RegionKv;
   close(): Promise<void>;
 }

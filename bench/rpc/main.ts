@@ -1,6 +1,6 @@
 /**
- * What talking to a store costs: CPU of both sides, in one process over a loopback connection, per command and per raft
- * message. The store behind answers at once. `npm run bench -- rpc`
+ * Measures the CPU time of store RPCs per command and per Raft message. Client and server run in one process over a
+ * loopback connection, and the store responds immediately. `npm run bench -- rpc`
  */
 import { keyOf, type PeerId, type RegionId, realEnv, type StoreId, type Ts } from '../../base/index.ts';
 import { GrpcServer, kvrpcpb, tikvpb } from '../../base/rpc/index.ts';

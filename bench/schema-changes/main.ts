@@ -1,8 +1,8 @@
 /**
  * `npm run bench -- schema-changes [--json] [--rows 1000000] [--peer mysql://root@host:port] [--alone] [--limit-ms 500]`
  *
- * What changes of a large table take, and how long writers of the same table wait meanwhile, beside a real MySQL. Ends with 1
- * where the longest wait on Shoal is above the limit and above MySQL's.
+ * Measures the duration of DDL on a large table and the latency of concurrent writes to it, compared with MySQL. Exits
+ * with 1 if the longest wait on Shoal exceeds both the limit and MySQL's.
  */
 
 import { parseArgs } from 'node:util';
@@ -47,7 +47,7 @@ async function fill(connection: Connection, rows: number): Promise<void> {
   }
 }
 
-/** Writes one row after the other until it is told to stop; answers how long each took. */
+/** Updates one row at a time until `isOver`, and returns the latencies. */
 async function write(connection: Connection, rows: number, isOver: () => boolean): Promise<number[]> {
   const waits: number[] = [];
   while (!isOver()) {

@@ -4,7 +4,7 @@ import type { BoundParameter, SqlSession } from '../../sql/server/session-port.t
 import { Capability, Status } from '../../sql/server/wire/constants.ts';
 import { PacketBuffer } from '../../sql/server/wire/packet-buffer.ts';
 
-/** A session and what its answers are written into. */
+/** A SQL session together with the packet buffer that its results are written to. */
 export class Client {
   readonly #session: SqlSession;
   readonly #out = new PacketBuffer();

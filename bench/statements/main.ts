@@ -2,10 +2,10 @@
  * `npm run bench -- statements [--json] [--rows 20000] [--batches 40] [--only range,count] [--cache 256]
  *                              [--transactions read_write,delete_insert,… [--clients 8]]`
  *
- * CPU per statement of sysbench's kind, from the bound parameters to the bytes of the answer, in one process without
- * sockets. The figure is the least of many batches: neighbours on the machine only ever add to it, so that two versions
- * can be compared where throughput tells nothing. `--transactions` runs sysbench's in place of the statements, several
- * clients at a time, with the binary log on.
+ * Measures the CPU time per sysbench-style statement, from the bound parameters to the response bytes, in one process
+ * without sockets. The minimum of many batches is reported, because other load on the machine can only add time. This
+ * makes two versions comparable even when throughput is too noisy. `--transactions` runs sysbench's transactions
+ * instead, with concurrent clients and the binlog enabled.
  */
 
 import { parseArgs } from 'node:util';

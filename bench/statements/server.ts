@@ -1,4 +1,4 @@
-/** A server's layers in this process, without sockets: one durable store, the binary log if wanted, SQL. */
+/** An in-process server without sockets: one durable store, an optional binlog, and the SQL layer. */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** sysbench's transactions, as several clients run them at a time. */
+/** sysbench's transactions, run by several concurrent clients. */
 
 import { fieldTypes } from '../../engine/index.ts';
 import type { BoundParameter } from '../../sql/server/session-port.ts';
@@ -26,7 +26,7 @@ const QUERIES = {
 
 type QueryName = keyof typeof QUERIES;
 
-/** The rows that a worker changes: one of `of`. So none waits for another, and none meets a duplicate. */
+/** A worker's share of the rows, one in every `of`. Workers therefore meet no lock waits or duplicate keys. */
 export interface Part {
   readonly number: number;
   readonly of: number;

@@ -1,6 +1,7 @@
 /**
- * What idle regions cost: `node dist/bench/store/hibernation.js [regions [seconds]]`. Three stores in this process hold
- * the same regions; their messages are handed over in memory. CPU and memory are those of the process, divided by three.
+ * Measures the cost of idle (hibernated) regions: `node dist/bench/store/hibernation.js [regions [seconds]]`. Three
+ * stores in this process hold the same regions and exchange messages in memory. CPU and memory are the process totals
+ * divided by three.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';

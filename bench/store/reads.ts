@@ -1,4 +1,7 @@
-/** Reads through the range cache and through LevelDB alone, and the coding of entries: `node dist/bench/store/reads.js`. */
+/**
+ * Measures reads through the range cache, reads from LevelDB alone, and entry encoding: `node
+ * dist/bench/store/reads.js`.
+ */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

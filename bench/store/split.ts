@@ -1,9 +1,9 @@
 /**
  * `node dist/bench/store/split.js [--regions 400] [--rows 100000] [--seconds 3]`
  *
- * Point reads while one region splits into as many as 100 GB have at 256 MiB each. A client asks in every turn of the
- * event loop, so that its times contain whatever the splits do to the loop. The rows are few: a split moves no data, its
- * cost does not depend on their number.
+ * Measures point read latency while one region splits into as many as 100 GB would need at 256 MiB each. A client reads
+ * in every event-loop iteration, so its latencies include any stall that the splits cause. A few rows are enough,
+ * because a split moves no data.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';

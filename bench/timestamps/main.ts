@@ -1,9 +1,9 @@
 /**
  * `npm run bench -- timestamps [--json] [--drivers 1] [--seconds 3] [--callers 1000]`
  *
- * What timestamps cost over gRPC, in CPU of the placement driver and of its clients, and how many two cores could hand out:
- * requests for many at a time, as another server would send them, and eight clients with many
- * callers each (as many as pd-tso-bench has).
+ * Measures the CPU time of TSO requests over gRPC, in PD and in its clients, and estimates the rate that two cores
+ * could serve. There are two workloads: large batch requests, as another server would send them, and eight clients with
+ * many callers each (as in pd-tso-bench).
  */
 
 import { parseArgs } from 'node:util';

@@ -1,10 +1,13 @@
-/** Whether two servers answer the same: averages and quotients to a billionth, everything else exactly. */
+/**
+ * Compares the query results of two servers. Averages and quotients must match to a billionth, and everything else
+ * exactly.
+ */
 
 import type { Measured, Side } from './sides.ts';
 
 type Rows = Measured['rows'];
 
-/** By the number of the query, the places of its averages and quotients. */
+/** The column positions of averages and quotients, by query number. */
 const QUOTIENTS: Readonly<Record<number, readonly number[]>> = { 1: [6, 7, 8], 8: [1], 14: [0], 17: [0] };
 const TOLERANCE = 1e-9;
 

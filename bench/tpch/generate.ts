@@ -1,4 +1,7 @@
-/** TPC-H's tables with the distributions of its specification, as lines for LOAD DATA; the same data each time. */
+/**
+ * A deterministic TPC-H data generator. It follows the distributions of the specification and produces lines for LOAD
+ * DATA.
+ */
 
 import { SeededRandom } from '../../base/index.ts';
 import {

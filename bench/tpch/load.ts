@@ -1,4 +1,4 @@
-/** The eight tables on a server, as rows and as columns. */
+/** Loads the eight TPC-H tables into a server and creates their columnar replicas. */
 
 import { Readable } from 'node:stream';
 import { type Connection, createConnection } from 'mysql2/promise';
@@ -41,7 +41,7 @@ export async function copyAsColumns(connection: Connection): Promise<void> {
 
 const ENGINES = { columns: 'tiflash', rows: 'tikv' } as const;
 
-/** From then on, and from nothing else. */
+/** Restricts the session's reads to the given storage engine. */
 export async function readFrom(connection: Connection, copy: keyof typeof ENGINES): Promise<void> {
   await connection.query(`SET SESSION tidb_isolation_read_engines = '${ENGINES[copy]}'`);
 }

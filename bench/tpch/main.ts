@@ -2,10 +2,11 @@
  * `npm run bench -- tpch [--json] [--scale 0.1] [--rounds 3] [--only 3,17] [--limit 60] [--peer mysql://root@host:port | duckdb]
  *                        [--columns] [--rows-too] [--server mysql://root@host:port] [--keep]`
  *
- * The 22 queries of TPC-H on Shoal and on a real MySQL or DuckDB, interleaved in one run; the answers must be the same. The
- * figure that counts is the geometric mean of the ratios. `--columns` (always beside DuckDB) has Shoal answer from columnar
- * copies alone; with `--rows-too` it then answers each query once from its rows, which is compared and not part of the mean.
- * `--server` measures a Shoal that runs already; `--keep` takes the data that the servers have. A query ends after `--limit` seconds.
+ * Runs the 22 TPC-H queries on Shoal and on MySQL or DuckDB, interleaved, and checks that the results match. The main
+ * result is the geometric mean of the ratios. `--columns` (implied with DuckDB) makes Shoal read only columnar
+ * replicas. With `--rows-too`, each query also runs once on the row store; that run is compared but is not part of the
+ * mean. `--server` measures a Shoal that is already running, and `--keep` reuses the data on the servers. A query is
+ * ended after `--limit` seconds.
  */
 
 import { parseArgs } from 'node:util';

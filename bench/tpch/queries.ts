@@ -1,4 +1,4 @@
-/** The 22 questions of TPC-H in MySQL's SQL, with the values that its specification validates them with. */
+/** The 22 TPC-H queries in MySQL's dialect, with the validation parameters of the specification. */
 
 const queries: readonly string[] = [
   `SELECT l_returnflag, l_linestatus, SUM(l_quantity) AS sum_qty, SUM(l_extendedprice) AS sum_base_price,

@@ -1,4 +1,4 @@
-/** Those who answer: a server that speaks MySQL, with all it does counted, and DuckDB inside this process. */
+/** The systems under test: a MySQL-protocol server, whose whole CPU time is counted, and DuckDB inside this process. */
 
 import { appendFileSync, mkdtempSync, rmSync } from 'node:fs';
 import { createRequire } from 'node:module';

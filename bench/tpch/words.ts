@@ -1,4 +1,4 @@
-/** The vocabulary of TPC-H's columns: what its queries look for by name. */
+/** The word lists from which TPC-H's text columns are generated. The queries search for some of these words. */
 
 function list(text: string): readonly string[] {
   return text.split(' ');

@@ -1,6 +1,6 @@
 /**
- * Transactions over a real store on this machine's disk: raft log with grouped fdatasync, LevelDB, one region.
- * CPU (all threads) and wall time per transaction. `node dist/bench/txn/durable.js [seconds]`
+ * Measures CPU time (all threads) and wall time per transaction on a real store with one region: a Raft log with group
+ * commit, and LevelDB. `node dist/bench/txn/durable.js [seconds]`
  */
 
 import { mkdtempSync, rmSync } from 'node:fs';

@@ -1,6 +1,6 @@
 /**
- * What the transaction layer costs above the engine: CPU per operation over regions in memory, one process, no log.
- * `node dist/bench/txn/micro.js`
+ * Measures the CPU time per operation of the transaction layer alone, over in-memory regions without a Raft log. `node
+ * dist/bench/txn/micro.js`
  */
 
 import {

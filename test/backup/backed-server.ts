@@ -1,4 +1,6 @@
-/** A server in this process with its binary log, which makes backups on a disk that several of them share. */
+/**
+ * An in-process server with a binlog, for backup tests. Several such servers can share the disk that holds the backups.
+ */
 
 import { join } from 'node:path';
 import { BackupService } from '../../backup/backup-service.ts';

@@ -1,4 +1,4 @@
-/** A server goes into a backup and comes out of it: all of it, up to a moment, or nothing and the reason. */
+/** Tests BACKUP and RESTORE: a full restore, point-in-time recovery, and errors that leave nothing restored. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -22,13 +22,13 @@ async function run({ sql }: BackedServer, ...statements: readonly string[]): Pro
   for (const statement of statements) await sql.query(statement);
 }
 
-/** Everything that was committed before the call is in the target. */
+/** Waits until everything committed before the call is in the backup target. */
 async function untilShipped({ backups }: BackedServer): Promise<void> {
   const nowMs = Date.now();
   while (((await backups.logStatus())?.reachedMs ?? 0) <= nowMs) await delay(20);
 }
 
-/** Contents that a file must not have, and what is said of them. */
+/** Returns corrupted versions of a file, each with the expected error message. */
 function harmedForms(bytes: Buffer, isRecord: boolean): readonly (readonly [Buffer, RegExp])[] {
   if (isRecord) {
     const json = bytes.toString().replace(/\n[0-9a-f]{8}\n$/, '');
@@ -108,7 +108,7 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   assert.doesNotMatch((await old.rows(shown)).join(), /hush/);
 
   await run(old, ...SCHEMA, "BACKUP LOGS TO 'local:///backup'");
-  // The first file is needed only if something is committed in it after the order.
+  // The first file is needed only if it has a commit from after the log backup was started.
   await run(old, 'CREATE DATABASE scratch', 'DROP DATABASE scratch', 'FLUSH BINARY LOGS');
   await run(old, "BACKUP DATABASE * TO 'local:///backup'", ...LATER);
   const wanted: (readonly string[])[] = [];
@@ -117,7 +117,7 @@ test('a copy and the log behind it bring a server back to the moment before a mi
   await run(old, ...MISTAKES);
   await untilShipped(old);
   const { faults, logs } = await verifyTarget(new DirectoryTarget(disk, '/backup'));
-  // From the order to ship it on, though another file had begun when the first bytes went.
+  // The log is shipped from the point where shipping was started, although it had rotated before the first upload.
   assert.deepEqual([faults, logs.map(({ first }) => first)], [[], ['binlog.000001']]);
   assert.match(await refusal(old, "RESTORE DATABASE * FROM 'local:///backup'"), /not empty, it has a database, shop/);
 

@@ -1,4 +1,7 @@
-/** Everything that a cluster had is deleted, and another one has it again from the backup's target alone. */
+/**
+ * A disaster recovery scenario: all data of a cluster is deleted, and a new cluster is restored from the backup target
+ * alone.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -27,7 +30,7 @@ async function connect(playground: PlaygroundProcess, name: string): Promise<Con
   return createConnection({ host, port, user: 'root', rowsAsArray: true });
 }
 
-/** Every process of it. */
+/** Kills every process of the playground. */
 async function kill(playground: PlaygroundProcess): Promise<void> {
   await playground.end('SIGKILL');
   for (const { pid } of playground.parts) if (isAlive(pid)) process.kill(pid, 'SIGKILL');

@@ -1,4 +1,4 @@
-/** Copies that hold only what has changed since, and what becomes of them where a link is missing. */
+/** Tests incremental backups, including a chain in which one backup is missing. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -25,7 +25,7 @@ test('a copy writes what changed, and brings back everything', async () => {
      SELECT i, REPEAT(SHA2(i, 512), 20), 0 FROM s`,
   );
   const changes = [
-    // The first one is whole, as there is none before it.
+    // The first backup is a full one, because there is none before it.
     [],
     ['UPDATE t SET n = 1 WHERE id = 1900', 'INSERT INTO t VALUES (10000, 0x00, 1)'],
     ['DELETE FROM t WHERE id BETWEEN 100 AND 700', 'INSERT INTO t SELECT id + 1000000, v, n FROM t WHERE id = 7'],

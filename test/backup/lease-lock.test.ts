@@ -1,4 +1,4 @@
-/** Several machines that have mounted the same backup directory, on a simulated clock. */
+/** Tests the lease lock of a backup directory that several machines have mounted, on a simulated clock. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

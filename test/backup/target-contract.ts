@@ -1,9 +1,9 @@
-/** What every place for backups has to keep, whether it is a directory or a bucket. */
+/** The conformance suite for backup targets, run against both directories and buckets. */
 
 import assert from 'node:assert/strict';
 import { BackupError, type BackupTarget, type TargetReader } from '../../backup/target.ts';
 
-/** Begins empty; each call is another process that names the same place. */
+/** The target starts empty. Each call stands for another process that opens the same location. */
 export type OpenTarget = () => Promise<BackupTarget>;
 
 const MEGABYTE = 1 << 20;
@@ -93,7 +93,7 @@ async function growsFiles(open: OpenTarget): Promise<void> {
     const target = await open();
     for (let i = 0; i < 20; i++) {
       const bytes = bytesOf(i % 7 === 6 ? MEGABYTE : 4 * (i + 1), process * 100 + i);
-      // The one before may not have heard that its last bytes arrived.
+      // The previous process may not have received the acknowledgement of its last write.
       const at = i === 0 ? Math.max(0, expected.length - 10) : expected.length;
       const kept = expected.subarray(at);
       await target.extend('log/grown.000001', at, [kept, bytes]);

@@ -1,4 +1,4 @@
-/** Logs beside the cluster's: one that MariaDB reads, and several that share the tables. */
+/** Tests the additional binlogs: one for MariaDB replicas, and several that divide the tables among them. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A writer of the log that comes back when the store has forgotten what it would go on with. */
+/** Tests a binlog writer that returns after the store has discarded the changes that it needs to resume. */
 
 import assert from 'node:assert/strict';
 import { readdir, readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** What must hold after every crash: checked from outside, through SQL. */
+/** Checks, through SQL, the invariants that must hold after every crash. */
 
 import { type Connection, createConnection } from 'mysql2/promise';
 import { ACCOUNTS, OPENING_BALANCE } from './transfers.ts';
@@ -23,7 +23,7 @@ function balancesFromLedger(ledger: readonly number[][]): number[][] {
   return balances.map((balance, id) => [id, balance]);
 }
 
-/** Everything that is wrong, empty when nothing is. */
+/** Returns the violations, or an empty list if there are none. */
 export async function audit(url: string, acknowledged: ReadonlySet<number>): Promise<string[]> {
   const connection = await createConnection({ uri: url });
   try {

@@ -1,9 +1,9 @@
 /**
  * `npm run test:full-disk [-- --size-mb 256]`
  *
- * Shoal on a small tmpfs of its own: writes until the disk is full, then checks that writes fail with an error, reads go
- * on, everything acknowledged is there, also after kill -9 and restart; then makes room and checks that writes return.
- * Needs root for the mount; without it says so and counts nothing.
+ * Runs Shoal on a small tmpfs and writes until the disk is full. Checks that writes fail with an error, reads continue,
+ * and all acknowledged data is present, also after kill -9 and a restart. Then it frees space and checks that writes
+ * succeed again. Mounting needs root; without it, the test prints a notice and counts no checks.
  */
 
 import { spawnSync } from 'node:child_process';
@@ -87,7 +87,7 @@ async function writesReturn(connection: Connection, acknowledged: number[]): Pro
   return false;
 }
 
-/** The disk is full before the store has filled anything that it could give up at a start. */
+/** Tests a disk that fills up before the store has written anything that it could free at startup. */
 async function startWhereOthersTookAll(directory: string): Promise<void> {
   const dataDirectory = join(directory, 'small');
   let server = await startServer({ dataDirectory });

@@ -1,8 +1,9 @@
 /**
  * `npm run test:chaos -- [--rounds 200] [--clients 8] [--seed N]`
  *
- * Each round: transfers on 8 connections beside copying ALTERs, kill -9 at a random instant, restart on the same directory, audit. The ledger
- * of acknowledged commits is kept across all rounds; the database grows with them. With `--cluster` see cluster/main.ts.
+ * The crash recovery test. Each round runs transfers on 8 connections concurrently with copying ALTERs, kills the
+ * server with SIGKILL at a random moment, restarts it on the same directory and audits the data. Acknowledged commits
+ * are tracked across all rounds, and the database keeps growing. For `--cluster`, see cluster/main.ts.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,4 +1,7 @@
-/** Money moving between accounts on several connections, with a ledger of what was acknowledged. */
+/**
+ * The bank workload of the crash test: transfers between accounts on several connections, with a record of acknowledged
+ * commits.
+ */
 
 import { type Connection, createConnection } from 'mysql2/promise';
 import type { SeededRandom } from '../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Stores join a playground under load and take their share; one leaves it again, and no client notices. */
+/**
+ * Tests rebalancing under load: stores join a playground and receive their share of regions, and one leaves without
+ * affecting clients.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';

@@ -7,7 +7,7 @@ import { startCluster } from '../support/cluster-process.ts';
 
 const COM_QUERY = 3;
 const COM_BINLOG_DUMP = 0x12;
-/** Behind the byte that says that an event follows. */
+/** The offsets include the packet's leading status byte. */
 const [TYPE_AT, LENGTH_AT, POSITION_AT] = [5, 10, 14];
 
 async function startDump(client: RawClient): Promise<void> {
@@ -30,7 +30,7 @@ test('a reader of the binary log does not notice when the node that it reads fro
     await writer.query('CREATE DATABASE d');
     await writer.query('CREATE TABLE d.t (id INT PRIMARY KEY)');
     await startDump(reader);
-    // each event stands behind the one before, and nothing is told twice
+    // Events must be contiguous, with no duplicates.
     let position = 4;
     const untilCommit = async (): Promise<void> => {
       for (let type = 0; type !== EVENT.xid; ) {

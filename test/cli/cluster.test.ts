@@ -21,7 +21,7 @@ async function connect(gateway: number): Promise<Connection> {
   return connection;
 }
 
-/** Runs a command that has to fail; answers what it says. */
+/** Runs a command that must fail and returns its error output. */
 async function refused(args: readonly string[]): Promise<string> {
   const child = spawn(process.execPath, [mainScript, ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,4 +1,4 @@
-/** A server that is killed while it changes a large table, each kind of change once. */
+/** Kills a server during DDL on a large table, once for each kind of schema change. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

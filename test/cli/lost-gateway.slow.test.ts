@@ -1,11 +1,11 @@
-/** What a gateway held when it died, or when it hangs, holds the others up for a few seconds only. */
+/** Tests that the locks of a dead or hung gateway block other gateways for only a few seconds. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { type Connection, createConnection } from 'mysql2/promise';
 import { type ClusterProcesses, type Member, startCluster } from '../support/cluster-process.ts';
 
-/** Locks without a beat live for 20 seconds, and a gateway's registration for ten. */
+/** Without heartbeats, locks expire after 20 seconds and a gateway's registration after ten. */
 const LIMIT_MS = 12_000;
 
 let cluster: ClusterProcesses;

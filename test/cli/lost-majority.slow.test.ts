@@ -1,4 +1,7 @@
-/** Two of three stores are lost for good, as an operator sees it: what is named, what the command says, what is left. */
+/**
+ * Tests unsafe recovery after two of three stores are permanently lost: the diagnostics, the command's output and the
+ * remaining data.
+ */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -89,7 +92,7 @@ test('two stores of three are lost; the cluster goes on from the third, and they
 
   const recovering = ctl('recover', '--yes', ...ids.map(String));
   while (JSON.parse((await ctl('--json', 'recover', '--status')).text) === null) await delay(50);
-  // Another driver takes over in the middle.
+  // Another PD member takes over during the recovery.
   const { driver } = await leadingDriver(cluster);
   await driver.end('SIGKILL');
   const { code, text, problem } = await recovering;

@@ -1,4 +1,7 @@
-/** All placement drivers are lost with their directories: one is made anew from the stores, and everybody goes on. */
+/**
+ * Tests rebuilding PD from the stores after all PD members and their data are lost. The cluster must then continue to
+ * work.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Stores that are gone for good, as an operator sees them: real processes, real disks. */
+/** Tests the permanent loss of stores, with real processes and disks. */
 
 import assert from 'node:assert/strict';
 import { rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Real processes under more than they can take: a store that hangs, and an account that storms. */
+/** Tests real processes under overload: a store that hangs, and an account that floods the server with statements. */
 
 import assert from 'node:assert/strict';
 import { after, test } from 'node:test';
@@ -75,7 +75,10 @@ test("one account's storm is in the way of another's statements like a statement
     });
     const calm = await connect(urlOf('calm'), 'd');
     while (stormed < STORM_CONNECTIONS) await calm.query('SELECT 1');
-    /** Statements of the storm that were answered while one of the others waited: that tells nothing of the machine's speed. */
+    /**
+     * Counts the flood's statements that completed during each of the other account's statements. This is independent
+     * of the machine's speed.
+     */
     const passed: number[] = [];
     for (let id = 0; id < 300; id++) {
       await readWhatHasArrived();

@@ -1,4 +1,4 @@
-/** Three placement drivers as an operator has them: one dies, one leaves, one joins, while a gateway writes. */
+/** Tests a three-member PD cluster while a gateway writes: one member dies, one leaves and one joins. */
 
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -38,7 +38,7 @@ async function membersAt({ host, port }: Pick<Member, 'host' | 'port'>): Promise
   }
 }
 
-/** Runs `shoal pd`, which has to fail; answers what it says. */
+/** Runs `shoal pd`, which must fail, and returns its error output. */
 async function refused(args: readonly string[]): Promise<string> {
   const child = spawn(process.execPath, [mainScript, 'pd', '--status-port', '0', ...args], {
     stdio: ['ignore', 'ignore', 'pipe'],

@@ -1,4 +1,7 @@
-/** A whole cluster by one command, and what looks after it: `shoal ctl`, system tables, statements. */
+/**
+ * Tests `shoal playground`, which starts a whole cluster, and its administration through `shoal ctl`, system tables and
+ * SQL.
+ */
 
 import assert from 'node:assert/strict';
 import { execFile, spawn } from 'node:child_process';

@@ -1,4 +1,7 @@
-/** Every process of a cluster is restarted in its turn, and no client loses a transaction that it has begun at a gateway. */
+/**
+ * Tests a rolling restart of every process in a cluster. No client may lose a transaction that it has begun on a
+ * gateway.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A server that grows from one store into several, with real processes. */
+/** Tests growing a server from one store to several, with real processes. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

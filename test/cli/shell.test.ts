@@ -1,4 +1,4 @@
-/** A server in memory that begins with a script, and the shell that talks to it. */
+/** Tests the SQL shell against an in-memory server that is initialized by a script. */
 
 import { equal, match } from 'node:assert/strict';
 import { spawn } from 'node:child_process';

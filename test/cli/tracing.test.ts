@@ -1,4 +1,6 @@
-/** Spans of a statement through a gateway and a store, as a collector gets them. */
+/**
+ * Tests the spans that an OpenTelemetry collector receives for a statement that passes through a gateway and a store.
+ */
 
 import assert from 'node:assert/strict';
 import { createServer } from 'node:http';

@@ -1,9 +1,18 @@
 /**
- * Clients that others wrote against our servers: `npm run test:ecosystem -- tikv` (in Go), `-- tikv-rust`, and
- * `-- clients`, the drivers of MySQL, `-- orm`, what stands on them, `-- dumps`, its dump tools, `-- cdc`, those who read its
- * binary log, `-- replica`, a MySQL replica, `-- flight`, users of Arrow, `-- s3`, our backups in an object store, `-- tpch`, the same queries to DuckDB, `-- alerts`, our
- * rules in Prometheus, `-- kubernetes`, our manifests. Needs the clients' own tools and the network to fetch them; says so when they are
- * missing.
+ * Runs third-party clients and tools against Shoal: `npm run test:ecosystem -- tikv` (TiKV's Go client), or one of:
+ * - `tikv-rust`: TiKV's Rust client
+ * - `clients`: MySQL drivers
+ * - `orm`: ORMs
+ * - `dumps`: dump tools
+ * - `cdc`: binlog consumers
+ * - `replica`: a MySQL replica
+ * - `flight`: Arrow Flight SQL clients
+ * - `s3`: backups to an object store
+ * - `tpch`: TPC-H results compared with DuckDB
+ * - `alerts`: the alert rules in Prometheus
+ * - `kubernetes`: the manifests
+ *
+ * The suites need the clients' toolchains and the network to download them, and report what is missing.
  */
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
@@ -25,7 +34,7 @@ import { runDrivers } from './tikv-pd/run-drivers.ts';
 import { runTpch } from './tpch/run-tpch.ts';
 
 const sources = join(import.meta.dirname, '..', '..', '..', 'test', 'ecosystem');
-/** Ends what hangs. */
+/** A suite that hangs is ended after this time. */
 const TIMEOUT_MS = 10 * 60 * 1000;
 
 /** How the tests of a client are run, and how many stores the cluster behind each variable has. */
@@ -72,7 +81,7 @@ async function exitCodeOf(child: ChildProcess): Promise<number> {
   return code ?? 1;
 }
 
-/** With servers of their own. */
+/** Suites that start their own servers. */
 const others: Readonly<Record<string, (args: readonly string[]) => Promise<number>>> = {
   'tikv-pd': runDrivers,
   'tikv-gateway': runTikvGateway,

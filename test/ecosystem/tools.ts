@@ -1,4 +1,7 @@
-/** Fetches what other people's programs need, by the ordinary package clients, into a folder outside the repository. */
+/**
+ * Installs the dependencies of third-party programs with the usual package managers, into a directory outside the
+ * repository.
+ */
 
 import { execFile, spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -19,7 +22,7 @@ export interface Needs {
   readonly prepare: readonly string[];
 }
 
-/** Installs the Debian packages that some program lacks; what went wrong, if something did. */
+/** Installs the missing Debian packages. Returns an error message if that fails. */
 async function installPackages(programs: readonly Needs[], cache: string): Promise<string | undefined> {
   const wanted = new Set(programs.flatMap((program) => program.debian ?? []));
   const lacks = [...wanted].filter((name) => spawnSync('dpkg', ['-s', name]).status !== 0);
@@ -38,7 +41,7 @@ async function prepare(program: Needs, packages: string | undefined, cache: stri
   return undefined;
 }
 
-/** Makes programs ready one after the other, while those before them are at work already. */
+/** Prepares the programs one after another, so that earlier ones can run while later ones are being prepared. */
 export function prepareAll(programs: readonly Needs[], cache: string): readonly Promise<string | undefined>[] {
   const packages = installPackages(programs, cache);
   let before: Promise<unknown> = Promise.resolve();
@@ -50,7 +53,7 @@ export function prepareAll(programs: readonly Needs[], cache: string): readonly 
   });
 }
 
-/** Runs a command in the cache folder; what it said last when it failed. */
+/** Runs a command in the cache directory. Returns the end of its output if it fails. */
 async function shell(command: string, cache: string): Promise<string | undefined> {
   try {
     await run('bash', ['-c', command], { cwd: cache, timeout: PREPARE_TIMEOUT_MS, maxBuffer: MAX_OUTPUT_BYTES });

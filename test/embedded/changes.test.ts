@@ -1,4 +1,4 @@
-/** Following what is committed. */
+/** Tests the embedded API's change feed, which delivers committed changes. */
 
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A database in a directory. */
+/** Tests an embedded database that is persisted in a data directory. */
 
 import { deepEqual, equal, notEqual, ok, rejects } from 'node:assert/strict';
 import { mkdtemp, readdir, rm, writeFile } from 'node:fs/promises';
@@ -49,7 +49,7 @@ test('a copy of it lives in memory, and it goes back to a snapshot for good', as
   const pool = createPool(db.mysql2);
   await pool.query('DROP TABLE item');
   const reset = db.reset(filled);
-  // Whoever comes meanwhile waits.
+  // Queries that arrive during the reset wait for it.
   deepEqual(await idsOf(db), [1, 2]);
   await reset;
   deepEqual((await pool.query('SELECT id FROM item'))[0], [{ id: 1 }, { id: 2 }]);
@@ -124,7 +124,7 @@ test("a server's binary log goes on while a program has its data", async () => {
   await again.reset(snapshot);
   await again.close();
   const anew = await logAfter('DROP TABLE shop.fresh');
-  // What a program went back from is in the old log: the next begins behind it.
+  // The changes that the reset undid are in the old binlog, so the new binlog begins after them.
   deepEqual(anew.texts.filter((text) => / TABLE /.test(text)).length, 1, anew.texts.join('\n'));
   notEqual(anew.purged, '');
   await rm(directory, { recursive: true });

@@ -1,4 +1,4 @@
-/** The library as programs use it. */
+/** Tests the public API of the embedded library. */
 
 import { deepEqual, equal, rejects } from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -110,7 +110,7 @@ test('a snapshot goes through a file', async () => {
   await (await db.snapshot()).save(join(directory, 'items'));
   await db.close();
   const from = await Snapshot.load(join(directory, 'items'));
-  // What one copy writes, when it is closed too, is nothing to the next.
+  // Writes to one copy are never visible in the next, even after it is closed.
   for (let i = 0; i < 3; i++) {
     const copy = await Shoal.create({ from });
     equal(await stockOf(copy, 'scones'), 5);

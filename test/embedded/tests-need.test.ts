@@ -1,4 +1,4 @@
-/** What tests of programs ask of a database: time that stands still, chance that repeats, failures on demand. */
+/** Tests the embedded features for application tests: a frozen clock, seeded randomness and injected failures. */
 
 import { deepEqual, equal, match, notEqual, rejects } from 'node:assert/strict';
 import { spawn } from 'node:child_process';
@@ -12,7 +12,7 @@ import { Shoal } from '../../embedded/index.ts';
 
 const LIBRARY = join(import.meta.dirname, '..', '..', 'embedded', 'index.js');
 
-/** Runs a program of its own and answers what it prints, once it has ended by itself. */
+/** Runs a program in a child process and returns its output once it exits. */
 async function run(program: string, directory = tmpdir()): Promise<string> {
   const text = `import { Shoal, prepared } from ${JSON.stringify(LIBRARY)};\n${program}`;
   const child = spawn(process.execPath, ['--input-type=module', '--eval', text], { cwd: directory });

@@ -1,4 +1,4 @@
-/** Random changes of a table that has rows. Its `id` stays as it is. */
+/** Generates random ALTER TABLE statements for a table that has rows. The `id` column is never changed. */
 
 import type { Choices } from './choices.ts';
 import { type Column, randomColumn, type Table, valueFor } from './tables.ts';

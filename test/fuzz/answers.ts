@@ -1,4 +1,4 @@
-/** What a server answers to a statement, and where two answers differ. */
+/** Captures a server's response to a statement and finds the differences between two responses. */
 
 import { type Connection, createConnection, type FieldPacket, type ResultSetHeader } from 'mysql2/promise';
 

@@ -1,4 +1,4 @@
-/** Random changes of rows whose outcome does not depend on a server's choice of plan. */
+/** Generates random DML statements whose outcome does not depend on the query plan. */
 
 import type { Choices } from './choices.ts';
 import type { Expressions } from './expressions.ts';

@@ -1,6 +1,6 @@
 import { SeededRandom } from '../../base/env/seeded-random.ts';
 
-/** Repeatable decisions. */
+/** Seeded random choices for the fuzzer's generators. */
 export class Choices {
   readonly #random: SeededRandom;
 
@@ -17,7 +17,7 @@ export class Choices {
     return least + this.#random.below(most - least + 1);
   }
 
-  /** True once in so many times. */
+  /** Returns true with a probability of 1 / `inSoMany`. */
   once(inSoMany: number): boolean {
     return this.#random.below(inSoMany) === 0;
   }

@@ -1,6 +1,7 @@
 /**
- * Runs random statements on Shoal and on MySQL 8.0. Rows, types, errors and warnings have to be the same. A statement whose answers differ
- * is shrunk, and fails unless `explained.ts` excuses each of its differences.
+ * The differential fuzzer. It runs random statements on Shoal and MySQL 8.0 and compares rows, types, errors and
+ * warnings. A statement whose results differ is shrunk, and fails unless `explained.ts` recognizes each difference as a
+ * known one.
  */
 
 import { Alterations } from './alterations.ts';

@@ -1,6 +1,6 @@
 /**
- * What is known about a statement that the servers answer differently. Each of its subexpressions is evaluated alone on both servers,
- * for all rows, so that an excuse can look at the types and values that are involved.
+ * Collects evidence about a statement whose results differ. Each subexpression is evaluated alone on both servers, for
+ * all rows, so that the rules for known differences can inspect the types and values involved.
  */
 
 import type { Answer, Servers } from './answers.ts';

@@ -1,4 +1,4 @@
-/** Random expressions over the columns in reach. */
+/** Generates random expressions over the columns in scope. */
 
 import type { Choices } from './choices.ts';
 import { clause, type Kind, list, type Piece, piece } from './piece.ts';
@@ -16,7 +16,7 @@ export interface Scope {
   readonly columns: readonly ScopeColumn[];
   /** An order of the rows that leaves no two alike. */
   readonly order?: string;
-  /** A subquery that answers one column of a kind. */
+  /** Generates a subquery that returns one column of the given kind. */
   readonly subquery?: (kind: ValueKind, outer: Scope, rows: 'one' | 'many') => Piece;
 }
 
@@ -39,7 +39,7 @@ export const CONSTANTS: Readonly<Record<ValueKind, readonly string[]>> = {
   condition: ['TRUE', 'FALSE', 'NULL', '1 = 1'],
 };
 
-/** What few write, and where servers like to differ. */
+/** Rarely used constants, on which servers tend to differ. */
 const ODD_CONSTANTS: Readonly<Record<ValueKind, readonly string[]>> = {
   number: [
     '2147483647',

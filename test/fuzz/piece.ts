@@ -1,4 +1,4 @@
-/** SQL as a tree, so that a statement that two servers answer differently can be taken apart until only the reason is left. */
+/** Represents SQL as a tree, so that a failing statement can be shrunk to a minimal one. */
 
 /** What a piece may be replaced by: another one of its kind. */
 export type Kind = 'number' | 'text' | 'moment' | 'time' | 'json' | 'condition' | 'clause' | 'list' | 'other';
@@ -6,7 +6,7 @@ export type Kind = 'number' | 'text' | 'moment' | 'time' | 'json' | 'condition' 
 export interface Piece {
   readonly kind: Kind;
   readonly parts: readonly (string | Piece)[];
-  /** Stands between the parts, of which all but one can be left out. */
+  /** The separator of the parts. Shrinking may remove all parts but one. */
   readonly between?: string;
 }
 
@@ -19,7 +19,7 @@ export function list(parts: readonly Piece[], between = ', '): Piece {
   return { kind: 'list', parts, between };
 }
 
-/** What a statement can do without. */
+/** Returns an optional part, which shrinking may remove. */
 export function clause(...parts: readonly (string | Piece)[]): Piece {
   return { kind: 'clause', parts };
 }

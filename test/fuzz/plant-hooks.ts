@@ -1,4 +1,4 @@
-/** Changes the text of a module on its way to the interpreter. */
+/** Module loader hooks that patch a planted fault into a module's source as it is loaded. */
 
 import type { InitializeHook, LoadHook } from 'node:module';
 import { PLANTED, type Planted } from './planted.ts';

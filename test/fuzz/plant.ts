@@ -1,4 +1,6 @@
-/** `node --import plant.js …` with the number of a planted fault in SHOAL_FUZZ_PLANT: the process runs with it. */
+/**
+ * Runs the process with the planted fault whose number is in SHOAL_FUZZ_PLANT. Load it with `node --import plant.js …`.
+ */
 
 import { register } from 'node:module';
 

@@ -1,4 +1,4 @@
-/** Faults to be planted into the compiled code, each one that a comparison with MySQL has to find. */
+/** Mutation tests for the fuzzer: faults that are patched into the compiled code and that it must detect. */
 
 export interface Planted {
   readonly name: string;

@@ -1,4 +1,4 @@
-/** Random queries whose answer does not depend on a server's choice of plan. */
+/** Generates random queries whose result does not depend on the query plan. */
 
 import type { Choices } from './choices.ts';
 import { type Expressions, type Scope, type ScopeColumn, several, type ValueKind } from './expressions.ts';

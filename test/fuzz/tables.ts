@@ -1,4 +1,4 @@
-/** Random tables: columns of all types, keys, defaults, generated columns, and rows. */
+/** Generates random tables with columns of all types, indexes, defaults, generated columns and rows. */
 
 import type { Choices } from './choices.ts';
 import { CONSTANTS, type ScopeColumn, type ValueKind } from './expressions.ts';

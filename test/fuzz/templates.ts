@@ -1,7 +1,6 @@
 /**
- * What expressions are made of, by what they answer. `:n` stands for a number, `:s` for a text, `:d` for a date or a moment,
- * `:t` for a time, `:j` for JSON, `:c` for a condition, `:x` for any of them, `:i` for a small whole number, and `:u` for a
- * unit of time.
+ * Expression templates, grouped by result type. The placeholders are `:n` for a number, `:s` a string, `:d` a date or
+ * datetime, `:t` a time, `:j` JSON, `:c` a condition, `:x` any of those, `:i` a small integer, and `:u` a time unit.
  */
 
 import type { Kind } from './piece.ts';

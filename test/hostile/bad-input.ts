@@ -1,4 +1,4 @@
-/** What is as large, as many or as rude as the protocol allows. */
+/** Robustness cases at the limits of the protocol: huge inputs, very many connections, and misbehaving clients. */
 
 import { once } from 'node:events';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
@@ -16,7 +16,7 @@ const TOO_DEEP = 1436;
 const PATTERN_TIMED_OUT = 3699;
 
 const LONG_TEXT = "REPEAT('a,b ', 4e6)";
-/** What they make of their arguments is larger than the heap. */
+/** Calls whose intermediate results would exceed the heap. */
 const GREEDY_CALLS = [
   `SOUNDEX(${LONG_TEXT})`,
   `'a' LIKE ${LONG_TEXT}`,
@@ -31,7 +31,7 @@ function repeated(text: string, times: number, separator: string): string {
   return new Array<string>(times).fill(text).join(separator);
 }
 
-/** A statement with `count` markers for 0, 2, 4 …, and the number that it answers. */
+/** A statement with `count` placeholders, bound to 0, 2, 4 …, and its expected result. */
 function withMarkers(name: string, sql: string, count: number, expected: number, errors: number[] = []): Hostile {
   return {
     name,

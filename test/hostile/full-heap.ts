@@ -1,4 +1,4 @@
-/** What fills the heap by adding up: each piece is within its own limit. */
+/** Cases that exhaust the heap cumulatively, although each allocation is within its own limit. */
 
 import assert from 'node:assert/strict';
 import { type Connection, createConnection, type RowDataPacket } from 'mysql2/promise';
@@ -10,7 +10,10 @@ function listOf(count: number, item: (i: number) => string): string {
   return Array.from({ length: count }, (_, i) => item(i)).join(',');
 }
 
-/** Clients at once in a database of their own: all end well or for lack of memory, and one at least ends well. */
+/**
+ * Runs concurrent clients in a separate database. Each must succeed or fail with an out-of-memory error, and at least
+ * one must succeed.
+ */
 function crowd(name: string, work: (client: Connection, i: number) => Promise<unknown>): Hostile {
   return {
     name,

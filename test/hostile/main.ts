@@ -1,8 +1,9 @@
 /**
  * `npm run test:hostile [-- --heap-mb 256] [--only WORD]`
  *
- * Statements that ordinary clients send and that need far more memory than the server has, and bad input, against a server with a
- * small heap. Each has to answer, or fail as MySQL would, with the server alive and quick for others.
+ * Runs bad input, and ordinary statements that need far more memory than is available, against a server with a small
+ * heap. Each must succeed or fail as it would on MySQL, and the server must stay alive and responsive for other
+ * clients.
  */
 
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** The statements, each with what MySQL makes of it. */
+/** The memory-intensive statements, each with MySQL's result or error. */
 
 import type { Connection as CallbackConnection } from 'mysql2';
 import type { Connection, RowDataPacket } from 'mysql2/promise';
@@ -13,7 +13,7 @@ export interface HostileContext {
 
 export interface Hostile {
   readonly name: string;
-  /** Undefined when the answer was right, else what was wrong. */
+  /** Returns a description of the failure, or undefined if the result was correct. */
   run(context: HostileContext): Promise<string | undefined>;
   /** Error numbers that are right, too. */
   readonly errors?: readonly number[];

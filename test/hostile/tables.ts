@@ -1,4 +1,7 @@
-/** `t`: 40,000 rows of 700 bytes; `wide`: 40 rows of 2 MB. Both are larger than what statements may hold. */
+/**
+ * Loads the test tables: `t` with 40,000 rows of 700 bytes, and `wide` with 40 rows of 2 MB. Both exceed a statement's
+ * memory limit.
+ */
 
 import { createConnection } from 'mysql2/promise';
 import type { ServerProcess } from '../support/server-process.ts';

@@ -1,7 +1,7 @@
 /**
- * `npm run test:neighbours [-- NAME…]`: real processes. While one connection runs a statement that takes two seconds or more,
- * twenty of each small statement of another connection are answered; KILL ends any statement within a second, and
- * max_execution_time any SELECT.
+ * `npm run test:neighbours [-- NAME…]`: tests fairness with real processes. While one connection runs a statement that
+ * takes at least two seconds, another must complete each small statement twenty times. KILL must end any statement
+ * within a second, and max_execution_time any SELECT.
  */
 
 import { once } from 'node:events';
@@ -13,7 +13,7 @@ import { type ServerProcess, startServer } from '../support/server-process.ts';
 import { makeTables, WORKS, type Work } from './works.ts';
 
 const MIN_HEAVY_MS = 2000;
-/** Of the next size, by the time that the last one took. */
+/** The target duration, from which the next size is computed. */
 const AIMED_MS = 2800;
 const MAX_GROWTH = 16;
 const MAX_SIZE = 1024;
@@ -37,7 +37,10 @@ async function ending(statement: Promise<unknown>): Promise<Ended> {
   }
 }
 
-/** A KILL that comes before its statement ends nothing. `seconds`: for so long, by the server's own word. */
+/**
+ * Waits until the process list shows that the statement has run for `seconds`. A KILL sent before the statement starts
+ * would have no effect.
+ */
 async function untilRunning(asking: Connection, threadId: number, ended: Promise<Ended>, seconds = 0): Promise<void> {
   const sql = `SELECT 1 FROM information_schema.processlist WHERE id = ${threadId} AND command = 'Query' AND time >= ${seconds}`;
   for (;;) {
@@ -72,7 +75,7 @@ class Neighbours {
     console.log(`${isRight ? 'ok  ' : 'FAIL'} ${name}: ${found}`);
   }
 
-  /** In growing sizes, until the statement goes on alone for long enough behind the small ones. */
+  /** Increases the size until the heavy statement outlasts the small ones by a sufficient margin. */
   async beside(work: Work): Promise<void> {
     for (let size = 1; ; ) {
       const startedAtMs = performance.now();

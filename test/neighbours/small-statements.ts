@@ -1,6 +1,6 @@
 /**
- * The thread that sends the small statements: in the one that takes a large result apart they would wait for the client, whatever
- * the server does. Each message asks for so many rounds, and is answered when they are done.
+ * The worker thread that sends the small statements. In the main thread they would be delayed by the parsing of large
+ * results, regardless of the server. Each message requests a number of rounds and is acknowledged when they are done.
  */
 
 import { on } from 'node:events';

@@ -1,4 +1,4 @@
-/** Statements that take long, each in a size that can grow until it takes long enough on the machine at hand. */
+/** Long-running statements, each with a size that can grow until it takes long enough on the current machine. */
 
 import { Readable } from 'node:stream';
 import type { Connection } from 'mysql2/promise';

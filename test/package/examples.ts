@@ -1,6 +1,6 @@
 /**
- * The examples of the manual, as a reader would try them: the files that its pages name, in an empty project with the package
- * installed, each run by the tool it is for. What a line is said to print, it prints.
+ * Runs the examples of the manual in an empty project with the package installed, each with its intended tool, and
+ * checks the output that the manual promises.
  */
 
 import { deepEqual } from 'node:assert/strict';
@@ -11,7 +11,7 @@ import { promisify } from 'node:util';
 
 const run = promisify(execFile);
 
-/** What the examples use beside Shoal. */
+/** The other packages that the examples use. */
 const TOOLS = {
   '@types/node': '20.19.43',
   'drizzle-orm': '0.45.4',

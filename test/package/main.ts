@@ -1,9 +1,9 @@
 /**
  * `npm run test:package`
  *
- * The package as its users get it: packed in a fresh clone and installed from the file, and installed from git. Each time
- * `npx shoal start` serves SQL, and ends with the npx that ran it, and the examples of the manual do what they say. Every other
- * command is started once from the installed package, which is small and holds what runs and nothing else. What the last commit holds is tested, not what is changed since.
+ * Tests the package as users install it: from a tarball packed in a fresh clone, and from git. In both cases `npx shoal
+ * start` must serve SQL and exit with its npx, and the manual's examples must work. Every other command is started
+ * once, and the package must be small and free of unneeded files. The test uses the last commit, not the working tree.
  */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
@@ -26,7 +26,7 @@ const MAX_PACKAGE_BYTES = 3e6;
 const MAX_INSTALLED_BYTES = 30e6;
 const PAGES = ['README.md', 'docs/in-tests.md', 'docs/library.md'];
 
-/** As on a machine of its own: this process runs below an npm, whose settings its children would take for theirs. */
+/** Removes the parent npm's settings from the environment, so that child processes do not inherit them. */
 const environment: NodeJS.ProcessEnv = {
   ...Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^npm_/i.test(name))),
   npm_config_prefer_offline: 'true',
@@ -53,7 +53,7 @@ async function check(what: string, action: () => Promise<void>): Promise<void> {
 interface Serving {
   readonly child: ChildProcess;
   readonly sqlPort: number;
-  /** Of the server itself, which npx runs. */
+  /** The process id of the server itself, not of npx. */
   readonly pid: number;
 }
 

@@ -1,4 +1,7 @@
-/** The statement collections outside the repository: what drivers send, two dumps, the sqllogictest sample. */
+/**
+ * Parses the statement corpora that are kept outside the repository: driver statements, two dumps and the sqllogictest
+ * sample.
+ */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

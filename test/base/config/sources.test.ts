@@ -69,7 +69,7 @@ test('variables that Kubernetes makes of a Service are none of ours', () => {
     SHOAL_PORT_4000_TCP_PORT: '4000',
     SHOAL_PORT_4000_TCP_ADDR: '10.0.0.7',
     SHOAL_PD_SERVICE_HOST: '10.0.0.8',
-    // Of a Service that is called shoal-server-sql.
+    // Kubernetes sets this for a Service named shoal-server-sql.
     SHOAL_SERVER_SQL_PORT: address,
   };
   assert.deepEqual(load(undefined, variables), { server: { host: '127.0.0.1', 'sql-port': 4000 } });

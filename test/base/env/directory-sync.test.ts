@@ -1,4 +1,4 @@
-/** Windows refuses to sync a directory. Its answer is imitated here. */
+/** Windows cannot fsync a directory. This test imitates its error. */
 
 import assert from 'node:assert/strict';
 import { promises as fs } from 'node:fs';

@@ -4,7 +4,7 @@ import { hasHeapHeadroom, realEnv, relieveHeap, SoftMap } from '../../../base/in
 
 const MB = 1024 * 1024;
 
-/** The real heap, with a limit so far above what lives in it. */
+/** Returns the real host with a heap limit that leaves `roomMb` of headroom. */
 function hostWithRoom(roomMb: number): typeof realEnv.host {
   realEnv.host.collectGarbage?.();
   return { ...realEnv.host, heapLimitBytes: 48 * MB + (realEnv.host.heapUsedBytes() + roomMb * MB) / 0.7 };

@@ -1,4 +1,4 @@
-/** Files that statements name, through Node: what is refused and how, and pipes that nobody writes to. */
+/** Tests access to files that SQL statements name: the errors for refused paths, and pipes that have no writer. */
 
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';

@@ -5,7 +5,7 @@ import { SimulatedWorld } from '../../simulation/env/index.ts';
 
 const LIMIT_MS = 100;
 
-/** Timers that know which of them are still to go off. */
+/** Returns a machine whose timers track which of them are pending. */
 function newMachine() {
   const world = new SimulatedWorld(1);
   const { timers, clock } = world.machine('a');

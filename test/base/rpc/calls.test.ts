@@ -1,4 +1,4 @@
-/** Plain calls and streams over real loopback connections. */
+/** Tests unary and streaming gRPC calls over real loopback connections. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:http2';

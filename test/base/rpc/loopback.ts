@@ -1,4 +1,4 @@
-/** A server and a channel to it on a port of this machine, closed with the test. */
+/** A gRPC server on a loopback port and a channel to it. Both are closed when the test ends. */
 import type { TestContext } from 'node:test';
 import { realEnv } from '../../../base/index.ts';
 import { GrpcChannel, GrpcServer, type RpcSecurity } from '../../../base/rpc/index.ts';

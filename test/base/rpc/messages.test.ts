@@ -1,4 +1,7 @@
-/** The generated messages speak the wire format: field numbers, 64-bit integers, presence, unknown fields. */
+/**
+ * Tests the protobuf wire format of the generated messages: field numbers, 64-bit integers, presence and unknown
+ * fields.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { errorpb, kvrpcpb, pdpb, tikvpb, tipb } from '../../../base/rpc/index.ts';

@@ -1,4 +1,4 @@
-/** Mutual TLS: both sides show a certificate of the same authority, or there is no connection. */
+/** Tests mutual TLS: a connection requires both sides to present a certificate from the same CA. */
 import assert from 'node:assert/strict';
 import { isIP } from 'node:net';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** A file that a single transaction has made larger than event headers can say. Most of it is a hole here. */
+/**
+ * Tests a binlog file that one transaction has grown beyond the 32-bit positions of event headers. The test file is
+ * sparse.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

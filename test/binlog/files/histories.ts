@@ -1,4 +1,4 @@
-/** Committed histories, and logs written from them. */
+/** Helpers that generate commit histories and write them to a binlog. */
 
 import { createHash } from 'node:crypto';
 import {
@@ -103,7 +103,7 @@ export function openLog({ clock, disk, timers }: Machine, options: Partial<LogFi
   });
 }
 
-/** Hands over what the log does not have yet. */
+/** Appends the commits that the log does not contain yet. */
 export async function writeHistory(
   log: LogFiles,
   history: readonly Commit[],
@@ -131,7 +131,7 @@ export async function filesOf(disk: Disk, directory = '/binlog'): Promise<readon
   return files;
 }
 
-/** A log that consists of files of other origin, one behind the other. */
+/** Opens a log that consists of the given files from another server, in order. */
 export async function openFiles(machine: Machine, files: readonly Buffer[]): Promise<LogFiles> {
   const { disk } = machine;
   for (const [i, contents] of files.entries()) {

@@ -5,7 +5,7 @@ import { readEvents } from '../../../binlog/index.ts';
 import { SimulatedWorld } from '../../simulation/env/index.ts';
 import { type Commit, filesOf, openLog, randomHistory, writeHistory } from './histories.ts';
 
-/** A world in which nothing went wrong. */
+/** Writes the history in a simulation without faults. */
 async function calmWorld(history: readonly Commit[]) {
   const world = new SimulatedWorld(1);
   const machine = world.machine('calm');

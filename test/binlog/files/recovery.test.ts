@@ -1,4 +1,4 @@
-/** Disks that fill up or lie, and transactions that break off. */
+/** Tests binlog recovery from full or unreliable disks and from interrupted transactions. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,6 @@
 /**
- * A binlog of MySQL 9.7 (`mysql-9.7.sql` made it): what our reader understands of it our writer makes the same bytes of.
- * Its statements ran with full, minimal and noblob images.
+ * Tests that events read from a MySQL 9.7 binlog (made by `mysql-9.7.sql`) are encoded again to the same bytes. Its
+ * statements ran with full, minimal and noblob row images.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,7 @@
-/** Random transactions, torn to pieces as regions and disk would: they come out whole, in order, each change with its before. */
+/**
+ * Tests the transaction merge with random transactions whose changes arrive fragmented, as they do from regions and
+ * from disk. They must come out complete, in commit order, and with the before image of each change.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -16,7 +19,7 @@ interface Expected {
 
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 
-/** Changes a few keys, some several times, and tells of it as a store does. */
+/** Changes a few keys, some of them several times, and emits the changes as a store does. */
 class History {
   readonly #random: SeededRandom;
   readonly #rows = new Map<Key, Uint8Array>();
@@ -51,7 +54,7 @@ class History {
       last.set(key, item);
       items.push(item);
     }
-    // One that leaves its rows as they were tells of them all the same.
+    // A transaction that leaves its rows unchanged still emits them.
     const isUndone = number % 5 === 3;
     for (const { key, order, after } of last.values()) {
       const oldValue = before.get(key);
@@ -62,7 +65,7 @@ class History {
         else this.#rows.set(key, oldValue);
         continue;
       }
-      // The store knows nothing of a key that came and went.
+      // The store has no record of a key that was inserted and deleted in one transaction.
       if (oldValue === undefined && after === undefined) note(order, { kind: 'image', key, value: undefined });
       else this.changes.push({ ...names, key, value: after, oldValue, order });
     }

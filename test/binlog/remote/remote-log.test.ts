@@ -1,4 +1,4 @@
-/** The log of a cluster as a gateway asks for it, while its nodes come and go. */
+/** Tests a gateway's access to the cluster's binlog while binlog nodes start and stop. */
 
 import assert from 'node:assert/strict';
 import { join } from 'node:path';

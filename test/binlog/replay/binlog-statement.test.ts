@@ -1,4 +1,7 @@
-/** BINLOG statements that a server refuses, and how their rows find those of tables that are not the same. */
+/**
+ * Tests the BINLOG statement: which ones are rejected, and how row events are applied to tables with a different
+ * definition.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,6 @@
-/** GTID_NEXT: what transactions are called in the log, which are passed over, and what MySQL refuses. */
+/**
+ * Tests GTID_NEXT: the GTIDs that transactions get in the binlog, which transactions are skipped, and MySQL's errors.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

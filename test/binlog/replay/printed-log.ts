@@ -1,4 +1,4 @@
-/** A whole file of the log as the statements that mysqlbinlog makes of it. */
+/** Converts a whole binlog file to the SQL statements that mysqlbinlog would print. */
 
 import { LogStatements, MAGIC } from '../../../binlog/index.ts';
 

@@ -1,4 +1,4 @@
-/** A server that reads BINLOG statements, and what is in the tables of a server. */
+/** Helpers for replay tests: a server that executes BINLOG statements, and a dump of a server's tables. */
 
 import { realEnv } from '../../../base/index.ts';
 import { SessionDecoder } from '../../../binlog/index.ts';

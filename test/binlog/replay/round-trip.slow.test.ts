@@ -1,4 +1,7 @@
-/** What a server has logged, another one does again: the statements whose events are compared with MySQL's, the same tables and the same GTIDs. */
+/**
+ * Replays one server's binlog on another and checks that both have the same tables and GTIDs. The statements are the
+ * cases whose events are compared with MySQL's.
+ */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';

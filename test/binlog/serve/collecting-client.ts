@@ -1,4 +1,4 @@
-/** A client of a dump that keeps what it gets. */
+/** A binlog dump client that collects the events it receives. */
 
 import { EVENT, type ReadEvent, readEvents } from '../../../binlog/index.ts';
 import type { DumpClient, DumpRequest } from '../../../sql/index.ts';

@@ -1,4 +1,4 @@
-/** A file in which nobody wants to read from the beginning. */
+/** Tests reading a large binlog file without scanning it from the beginning. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
-/** A file that MySQL 9.7 wrote: `mysql-9.7.events` is what its SHOW BINLOG EVENTS says of it. */
+/**
+ * Tests serving a binlog file written by MySQL 9.7. `mysql-9.7.events` holds MySQL's SHOW BINLOG EVENTS output for it.
+ */
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** However a change of the schema goes through the rows of a table: the binlog has its statement, and none of the rows. */
+/** Tests that DDL which rewrites a table's rows logs only its statement and no row events. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -30,7 +30,7 @@ test('definitions tell no rows', async () => {
       await server.log([`INSERT INTO ${table} ${numbers} SELECT i, i, 'x' FROM n`]);
       for (const change of CHANGES) {
         const events = await server.log([change.replace('%s', table)]);
-        // Behind what each dump begins with.
+        // Skips the two events that begin every dump.
         const types = events.slice(2).map(({ type }) => type);
         assert.deepEqual(types, [EVENT.gtid, EVENT.query], `${table}: ${change}`);
       }

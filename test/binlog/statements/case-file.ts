@@ -1,7 +1,7 @@
 /**
- * Statements as data, with the events that MySQL 9.7 writes for them. Records are separated by empty lines: the statements,
- * one a line, then `----` and the lines of `event-lines.ts`. Lines that start with `#` are comments. A statement may
- * fail; that is no part of the log.
+ * The file format of binlog test cases: statements with the events that MySQL 9.7 writes for them. Records are
+ * separated by empty lines. Each has one statement per line, then `----` and the lines of `event-lines.ts`. Lines that
+ * start with `#` are comments. A statement may fail; its error is not recorded.
  */
 
 export interface StatementCase {

@@ -1,6 +1,6 @@
 /**
- * Events as lines that two servers can be compared by: everything but times, positions, thread ids, and numbers of
- * transactions and tables. A checksum at the end of a line stands for the bytes behind what is shown.
+ * Formats binlog events as text lines for comparing two servers. Times, positions, thread ids, transaction numbers and
+ * table ids are omitted. A checksum at the end of a line covers the bytes that are not shown.
  */
 
 import { crc32 } from 'node:zlib';
@@ -24,7 +24,7 @@ const KINDS: Readonly<Record<number, string>> = {
   [EVENT.deleteRows]: 'delete',
 };
 
-/** Of one transaction; what stands between transactions is passed over. */
+/** Formats the events of one transaction and skips events between transactions. */
 export function eventLines(events: Iterable<ReadEvent>): string[] {
   const tables = new Map<number, MappedTable>();
   const lines: string[] = [];

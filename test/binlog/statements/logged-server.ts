@@ -1,4 +1,7 @@
-/** SQL in, events out: a session over a real store in memory, and the binlog that follows it. */
+/**
+ * A test server that runs SQL and returns the resulting binlog events. It uses a real in-memory store and a binlog
+ * node.
+ */
 
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -19,7 +22,7 @@ export async function openLoggedServer() {
     directory: join(directory, 'tmp'),
     quotaBytes: 1 << 30,
   });
-  /** Whoever writes the same log has a folder of its own. */
+  /** Each writer of the same log has its own directory. */
   const openNode = (name = 'log', others?: OtherWriters): Promise<BinlogNode> =>
     BinlogNode.open({
       env: realEnv,
@@ -58,7 +61,7 @@ export async function openLoggedServer() {
       await binlog.dump(REQUEST, client);
       return [...client.files().values()].at(-1) ?? Buffer.alloc(0);
     },
-    /** Runs statements, some of which may fail, then `last`, and answers their events. */
+    /** Runs the statements, which may fail, then `last`, and returns their events. */
     async log(statements: readonly string[], last?: () => Promise<void>): Promise<readonly ReadEvent[]> {
       const before = await binlog.status();
       for (const statement of statements) {

@@ -1,4 +1,4 @@
-/** A row that goes from one partition to another is one row of one table to whoever reads the binlog. */
+/** Tests that a row that moves between partitions appears in the binlog as an update of one row in one table. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** What the binlog has of statements that a MySQL replica could not run as written. The `replica` suite uses a real one. */
+/**
+ * Tests how statements that a MySQL replica could not run as written are rewritten for the binlog. The `replica` suite
+ * uses a real replica.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Passwords are in the binlog as hashes only, the same that the accounts have. */
+/** Tests that the binlog contains passwords only as hashes, the same ones that are stored for the accounts. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A file that was loaded beside its empty table is one transaction in the log. */
+/** Tests that a bulk load through a shadow table appears in the binlog as one transaction. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Rows copied from the store into events are the bytes that their values give. */
+/** Tests that transcoding stored rows directly into row events gives the same bytes as encoding their values. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** What cases of statements cannot show: definitions with rows, large transactions, a log that begins later. */
+/**
+ * Translator tests that the statement cases cannot express: DDL with rows, large transactions, and a log that starts
+ * later.
+ */
 
 import assert from 'node:assert/strict';
 import { tmpdir } from 'node:os';

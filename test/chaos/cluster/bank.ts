@@ -1,4 +1,7 @@
-/** Transfers between accounts and sums over them; the ledger of what was acknowledged outlives all faults. */
+/**
+ * The bank workload: transfers between accounts and reads of their sum. The record of acknowledged transfers is kept
+ * across all faults.
+ */
 
 import type { SeededRandom } from '../../../base/index.ts';
 import { ACCOUNTS, lockBalance, OPENING_BALANCE } from '../transfers.ts';
@@ -54,7 +57,7 @@ export class Bank {
     });
   }
 
-  /** Transfers that were told to have failed but are there. */
+  /** Reports transfers that failed for the client but are in the ledger. */
   async revenants(query: Query): Promise<string[]> {
     const rows = await query('SELECT id FROM bank.ledger ORDER BY id');
     const back = rows.map(([id]) => Number(id)).filter((id) => this.aborted.has(id));

@@ -1,4 +1,7 @@
-/** One client of a cluster under faults: comes back by itself, and knows what it was told about each transaction. */
+/**
+ * A chaos test client. It reconnects automatically and reports the outcome of each transaction as committed, aborted or
+ * unknown.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import { type Connection, createConnection } from 'mysql2/promise';
@@ -97,7 +100,7 @@ export class ChaosClient {
 
 export type Query = (sql: string, values?: readonly (string | number)[]) => Promise<unknown[][]>;
 
-/** The database answered something impossible. */
+/** The database returned an impossible result. */
 export class WrongResult extends Error {
   override readonly name = 'WrongResult';
 }

@@ -1,6 +1,6 @@
 /**
- * Columnar copies of the tables that everybody writes: in one snapshot they answer what the rows answer, whatever is killed, cut
- * off, split or changed meanwhile, or they do not answer.
+ * Checks columnar replicas under faults. Within one snapshot, a columnar query must either return the same result as
+ * the row store or fail, regardless of kills, partitions, splits and DDL.
  */
 
 import { type ChaosClient, type Outcome, type Query, WrongResult } from './client.ts';
@@ -21,7 +21,7 @@ export class Copies {
     for (const table of TABLES) await query(`ALTER TABLE ${table} SET TIFLASH REPLICA 1`);
   }
 
-  /** Where the copies are away or behind, the statement fails, and so does the transaction. */
+  /** If the columnar replicas are unavailable or lagging, the statement and its transaction fail. */
   step(client: ChaosClient): Promise<Outcome> {
     return client.transaction(SNAPSHOT, (query) => this.#readBoth(query));
   }

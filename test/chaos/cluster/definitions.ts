@@ -1,6 +1,6 @@
 /**
- * Schema changes under fire: an index that comes and goes while both gateways write its table. A gateway that wrote with an
- * older schema than the change believed would leave the index unlike its table.
+ * Online DDL under faults: an index is created and dropped while both gateways write to its table. A gateway that wrote
+ * with an outdated schema would leave the index inconsistent with the table.
  */
 
 import type { SeededRandom } from '../../../base/index.ts';
@@ -17,7 +17,7 @@ async function hasIndex(query: Query): Promise<boolean> {
   return rows.length > 0;
 }
 
-/** One change, on and off in turns; it may fail, and nobody may know whether it did. */
+/** Creates the index if it is missing and drops it otherwise. The outcome may be a failure or unknown. */
 export function changeIndex(client: ChaosClient, random: SeededRandom): Promise<Outcome> {
   return client.transaction('BEGIN', async (query) => {
     await query(`SET lock_wait_timeout = ${1 + random.below(LOCK_WAIT_SECONDS)}`);

@@ -1,4 +1,4 @@
-/** What happens to the members of a cluster in one round, and how it is undone. */
+/** Fault injection for the cluster chaos test: plans the faults of a round, applies them and undoes them. */
 
 import { cp, rm } from 'node:fs/promises';
 import { join } from 'node:path';
@@ -13,13 +13,13 @@ export type FaultKind =
   | 'kill'
   /** Stopped and continued. */
   | 'stop'
-  /** Nothing reaches it or leaves it. */
+  /** Partitioned from the network. */
   | 'cut'
   /** Its disk is full. */
   | 'fill'
   /** Its disk stalls again and again. */
   | 'slow'
-  /** Killed, and what it knew when the last backup was made is all it has. */
+  /** Killed and restarted from the last backup of its data directory. */
   | 'restore';
 
 export interface Fault {
@@ -29,7 +29,7 @@ export interface Fault {
   readonly lastsMs: number;
 }
 
-/** What faults are made with; what cannot be had here is undefined. */
+/** The means of fault injection. Those that are unavailable on this machine are undefined. */
 export interface Tools {
   readonly cluster: ClusterProcesses;
   readonly networks: Networks | undefined;
@@ -41,7 +41,7 @@ export interface Tools {
 const MAX_DELAY_MS = 600;
 const MIN_LENGTH_MS = 300;
 const MAX_LENGTH_MS = 4000;
-/** Longer than any lease or patience that hangs on the placement driver. */
+/** Longer than any lease or timeout that depends on PD. */
 const LONG_STOP_MS = 8000;
 const MAX_LEFT_BYTES = 20 * 2 ** 20;
 const MAX_STALL_MS = 400;

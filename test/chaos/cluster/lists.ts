@@ -1,6 +1,6 @@
 /**
- * Lists that transactions read and append to, through SQL. A transaction that appends reads with FOR UPDATE, so it sees
- * and writes the newest; one that only reads sees a snapshot. Together they must form a history without cycles.
+ * The list-append workload, run through SQL. A transaction that appends reads with FOR UPDATE, so it sees the latest
+ * version; a read-only one reads a snapshot. The dependency graph of the history must have no cycles.
  */
 
 import { NO_TS, type SeededRandom } from '../../../base/index.ts';
@@ -117,8 +117,9 @@ export class Lists {
 }
 
 /**
- * What a transaction read FOR UPDATE belongs together only if it commits: locks may be lost with the store that held
- * them, which the transaction learns when it commits. Until then each such read is as of an instant of its own.
+ * A transaction's FOR UPDATE reads are consistent with each other only if it commits. Locks can be lost with the store
+ * that held them, and the transaction detects that at commit. Otherwise each such read is treated as a separate
+ * transaction.
  */
 function provable(history: readonly RecordedTransaction[], present: ReadonlySet<number>): ListTransaction[] {
   let nextId = history.length;

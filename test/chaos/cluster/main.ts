@@ -2,12 +2,14 @@
  * `npm run test:chaos -- --cluster [--rounds 100] [--seed N] [--drivers 1] [--stores 3] [--gateways 2] [--binlogs 0]
  *                                    [--columnars 0] [--clients 8] [--aim pd|store|sql|binlog|columnar]`
  *
- * Placement drivers, stores and SQL gateways as processes, each in a network of its own where that is possible. Each
- * round: bank and list-append transactions through the MySQL port of all gateways, while members are killed with -9,
- * stopped and continued, or cut off, their disks fill up or stall, a placement driver that is alone is put back to a backup, and
- * regions are split and merged again; then everything heals, every gateway must acknowledge writes again, and what the
- * clients remember is compared with what is there: nothing acknowledged is lost, nothing that failed is there, every sum
- * was constant, histories have no cycle, no timestamp is handed out twice.
+ * The cluster chaos test. PD members, stores and SQL gateways run as processes, each in its own network where possible.
+ *
+ * In each round, bank and list-append transactions run on all gateways. Meanwhile members are killed with SIGKILL,
+ * paused or partitioned, their disks fill up or stall, a sole PD is restored from a backup, and regions split and
+ * merge. Then all faults heal and every gateway must acknowledge writes again.
+ *
+ * The checks: no acknowledged write is lost, no failed write is present, every sum was constant, histories have no
+ * cycle, and no timestamp is issued twice.
  */
 
 import { mkdtemp, rm } from 'node:fs/promises';
@@ -34,7 +36,7 @@ import { TimestampWatch } from './timestamps.ts';
 
 const ROUNDS_PER_AUDIT = 10;
 const ROUNDS_PER_BACKUP = 5;
-/** Regions are measured and told of all the time, and what was split is merged again a few seconds later. */
+/** Split checks and heartbeats run every second, and split regions are merged again a few seconds later. */
 const STORMS: Readonly<Record<string, string>> = {
   SHOAL_STORE_REGION_SPLIT_MB: '1',
   SHOAL_STORE_SPLIT_CHECK_INTERVAL_S: '1',
@@ -164,7 +166,7 @@ async function auditAll(url: string, bank: Bank): Promise<void> {
   if (problems.length > 0) throw new WrongResult(problems.join('\n  '));
 }
 
-/** Prints `N passed, N failed`; answers the exit status. */
+/** Prints `N passed, N failed` and returns the exit status. */
 export async function runCluster(argv: readonly string[]): Promise<number> {
   const settings = settingsOf(argv);
   const names = ['pd'];

@@ -1,4 +1,7 @@
-/** One round of clients on all gateways of a cluster, from the first fault until writes are acknowledged again. */
+/**
+ * One round of the cluster chaos test: clients run on all gateways from the first fault until writes are acknowledged
+ * again.
+ */
 
 import { setTimeout as delay } from 'node:timers/promises';
 import type { SeededRandom } from '../../../base/index.ts';
@@ -9,7 +12,7 @@ import { ChaosClient, type Outcome, WrongResult } from './client.ts';
 import { changeIndex, rebuildAccounts, splitTable } from './definitions.ts';
 import type { Lists } from './lists.ts';
 
-/** In which every gateway must acknowledge a write after everything healed. */
+/** The time within which every gateway must acknowledge a write after all faults have healed. */
 const RECOVERY_LIMIT_MS = 60_000;
 const MAX_DEFINITION_DELAY_MS = 3000;
 const WRITES_AFTER_HEALING = 5;
@@ -36,7 +39,7 @@ export class Round {
     this.#random = random;
   }
 
-  /** Answers how long it took until every gateway acknowledged writes again. */
+  /** Returns the time until every gateway acknowledged writes again. */
   async run(clients: number, faults: readonly Promise<void>[]): Promise<number> {
     const gateways = this.#gateways;
     const running = Array.from({ length: clients }, (_, i) => {

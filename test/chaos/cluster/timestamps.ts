@@ -1,4 +1,7 @@
-/** Timestamps as the placement drivers hand them out under fire: each is new, and greater than all that were answered before it was asked for. */
+/**
+ * Checks the TSO under faults: each timestamp is unique and greater than all that were returned before it was
+ * requested.
+ */
 
 import { createLogger, realEnv, type Ts } from '../../../base/index.ts';
 import { GrpcPdClient } from '../../../pd/rpc/index.ts';
@@ -7,7 +10,7 @@ import { WrongResult } from './client.ts';
 
 const ASKING = 4;
 const PAUSE_MS = 5;
-/** Those that may still be answered twice. */
+/** The number of timestamps kept for duplicate detection. */
 const REMEMBERED = 100_000;
 
 export class TimestampWatch {

@@ -1,8 +1,8 @@
 /**
  * `npm run conformance:binlog -- FILE|DIRECTORY…`
  *
- * Binlogs that MySQL servers wrote: each event is read, written again, and has to be the same bytes. Then each file is served as
- * if it were one of ours: a client gets the bytes that it has.
+ * Checks binlog files written by MySQL servers. Each event is decoded and encoded again, and must give the same bytes.
+ * Then each file is served as a Shoal binlog, and a client must receive it unchanged.
  */
 
 import { readdir, readFile, stat } from 'node:fs/promises';

@@ -1,6 +1,6 @@
 /**
- * Reads the events of a binlog that a MySQL server wrote and writes them again: what our reader understood and our writer
- * makes of it has to be the same bytes.
+ * Decodes the events of a MySQL binlog and encodes them again, so that the result can be compared with the original
+ * bytes.
  */
 
 import { ByteReader } from '../../../base/index.ts';
@@ -40,7 +40,7 @@ export interface Rewritten {
 
 const KINDS = { [EVENT.writeRows]: 'write', [EVENT.updateRows]: 'update', [EVENT.deleteRows]: 'delete' } as const;
 
-/** Events of which every byte comes from what was read; others are not answered. */
+/** Yields only the events that can be rebuilt entirely from their decoded fields. */
 export function* rewriteEvents(file: Buffer): Generator<Rewritten> {
   const tables = new Map<number, MappedTable>();
   for (const event of readEvents(file)) {

@@ -1,4 +1,4 @@
-/** A file of another server in a log of ours, and what a client gets of it. */
+/** Serves another server's binlog file from Shoal and checks what a client receives. */
 
 import { ServedLog } from '../../../binlog/index.ts';
 import { openFiles, UUID } from '../../binlog/files/histories.ts';

@@ -1,9 +1,10 @@
 /**
  * `node dist/test/conformance/expressions/main.js --url mysql://root@127.0.0.1:3306 --peer mysql://root@127.0.0.1:4000 [--share N]`
  *
- * Every type of column compared with literals and columns of every other, through all operators and joins, on a real MySQL
- * server and on Shoal: which rows are found, with a key and without. `--share 10` asks every tenth question only. The database
- * `typed_comparisons` is made on both sides and dropped at the end. Exit 1 when Shoal finds other rows with a key than without.
+ * A differential test of comparisons on MySQL and Shoal. Every column type is compared with literals and columns of
+ * every other type, using all operators and joins, with and without an index. `--share 10` runs only every tenth query.
+ * The database `typed_comparisons` is created on both servers and dropped at the end. Exits with 1 if Shoal finds
+ * different rows with an index than without.
  */
 
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** One column of each type with values that are awkward, and literals to meet them with. */
+/** Test data for comparisons: one column of each type with edge-case values, and literals to compare them with. */
 
 export interface TypedColumn {
   readonly name: string;

@@ -1,4 +1,7 @@
-/** Random texts for the comparison with a server: operator chains, select lists with odd spacing, mutilated statements. */
+/**
+ * Generates random SQL for differential parser tests: operator chains, select lists with odd spacing, and mutated
+ * statements.
+ */
 
 /** Uniform in 0 … limit − 1. */
 export type Random = (limit: number) => number;

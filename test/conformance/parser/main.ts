@@ -1,11 +1,13 @@
 /**
  * `node dist/test/conformance/parser/main.js --url mysql://root@127.0.0.1:3306 [--seconds N] [--seed N] [--sql-mode LIST]`
  *
- * Random statements against a real MySQL server, which is asked instead of trusted memory:
- * expressions: the value as written equals the value as printed with all parentheses, and refusals are the same 1064;
- * names: result columns are called the same;
- * statements: the list of valid statements, mutilated, through PREPARE (nothing is executed): accepted and refused alike.
- * Differences are printed; raw-text statements (CHANGE REPLICATION …) are known to accept too much.
+ * A differential test of the parser against a real MySQL server, with three kinds of random input:
+ * - Expressions must have the same value as written and when printed fully parenthesized, and syntax errors (1064) must
+ *   match.
+ * - Result columns must have the same names.
+ * - Mutated valid statements must be accepted or rejected alike. They are only prepared, not executed.
+ *
+ * Differences are printed. Statements that are kept as raw text (CHANGE REPLICATION …) are known to accept too much.
  */
 
 import { readFileSync } from 'node:fs';

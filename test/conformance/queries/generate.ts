@@ -1,7 +1,7 @@
 /**
- * Random queries over a few small tables: joins of all kinds, subqueries in every clause, groups, windows, common table
- * expressions and set operations. Each has one answer, whatever the plan: an order is only asked for together with a limit, and
- * then by all columns.
+ * Generates random queries over a few small tables: all kinds of joins, subqueries in every clause, grouping, windows,
+ * common table expressions and set operations. Each result is independent of the plan, because ORDER BY appears only
+ * with LIMIT and then covers all columns.
  */
 
 /** Uniform in 0 … limit − 1. */

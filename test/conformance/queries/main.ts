@@ -87,7 +87,10 @@ function essence(answer: string): string {
   return /^error \d+/.exec(answer)?.[0] ?? answer;
 }
 
-/** What a server refuses for the way in which it computes: windows below ANY, and HAVING where it has made IN a condition. */
+/**
+ * Recognizes errors caused by a server's execution strategy: windows inside ANY, and HAVING after IN was rewritten as a
+ * condition.
+ */
 function isOwnLimit(answer: string): boolean {
   return answer.startsWith('error 1235') || /^error 1055 .* of HAVING clause/.test(answer);
 }

@@ -1,7 +1,6 @@
 /**
- * A cluster of nodes in one process whose disks and network are moved by hand: nothing is written, sent or applied
- * unless a directive says so. The state machine appends the data of what it applies; each applied entry leaves a
- * snapshot behind, and the newest one is what followers are given.
+ * An in-process Raft cluster for data-driven tests. Nothing is written, sent or applied until a directive requests it.
+ * The state machine appends the data of each applied entry and then takes a snapshot; followers receive the newest one.
  */
 import {
   type ConfChange,

@@ -1,4 +1,4 @@
-/** The confchange/ cases: transitions of one configuration, which lives as long as the file. */
+/** Runs the confchange/ cases, which apply a sequence of changes to one Raft configuration per file. */
 import {
   type ConfChangeSingle,
   describeTrackerConfig,

@@ -1,4 +1,4 @@
-/** The interaction/ cases: one cluster per file, moved by directives. */
+/** Runs the interaction/ cases, in which directives drive one Raft cluster per file. */
 import {
   type ConfChange,
   type ConfChangeTransition,

@@ -1,6 +1,5 @@
 /**
- * Where a cluster under test writes: its log lines and what the directives show, in one stream. Log level `none`
- * silences everything.
+ * Collects the log lines and directive output of a test cluster in one stream. Log level `none` suppresses everything.
  */
 import type { Logger } from '../../../raft/index.ts';
 

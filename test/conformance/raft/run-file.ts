@@ -1,4 +1,4 @@
-/** Runs the cases of one file and compares. */
+/** Runs the cases of one file and compares their output with the expected output. */
 import { confChangeRunner } from './conf-change.ts';
 import { interactionRunner } from './interaction.ts';
 import { runQuorumCase } from './quorum.ts';

@@ -1,7 +1,7 @@
 /**
- * The format of data-driven cases (cockroachdb/datadriven): a directive line `command key key=value key=(a,b)`, which goes
- * on in the next line behind a backslash, input lines, a line `----`, the expected output up to the next blank line; with
- * a doubled `----` up to the next doubled one. `subtest` lines stand alone.
+ * Parses the cockroachdb/datadriven test format. A case has a directive line `command key key=value key=(a,b)` (a
+ * trailing backslash continues it), input lines, a line `----`, and the expected output up to the next blank line.
+ * After a doubled `----`, the output extends to the next doubled one. `subtest` lines stand alone.
  */
 
 export interface Argument {

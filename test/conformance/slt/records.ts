@@ -19,8 +19,7 @@ export type SltRecord =
     };
 
 /**
- * The files know of writes through views in Microsoft's server only, and mark them so; MySQL has them, too, and answers
- * those records as that one does.
+ * The files mark writes through views as allowed only on SQL Server. MySQL allows them too and gives the same results.
  */
 const SHARED_WITH_MSSQL = /^(skipif|onlyif)\s+mssql\s+# this is allowed$/;
 

@@ -1,6 +1,7 @@
 /**
- * `npm run test:ecosystem -- alerts`: the alert rules of docs/deploy. promtool holds each of them against figures that are made up; then a real
- * Prometheus watches a real cluster on which things go wrong. Needs Debian's package prometheus, which is installed where it is missing.
+ * `npm run test:ecosystem -- alerts`: tests the alert rules in docs/deploy. promtool checks each rule against synthetic
+ * metrics, and then a real Prometheus monitors a real cluster with injected faults. Needs Debian's prometheus package,
+ * which is installed if it is missing.
  */
 
 import assert from 'node:assert/strict';
@@ -41,7 +42,7 @@ class Prometheus {
     this.#url = url;
   }
 
-  /** With the rules as they are, but for their patience. */
+  /** Starts Prometheus with the shipped rules, but with every `for` duration set to zero. */
   static async start(targets: readonly string[]): Promise<Prometheus> {
     const directory = await mkdtemp(join(tmpdir(), 'shoal-prometheus-'));
     const rules = (await readFile(RULES, 'utf8')).replace(/^( *for:).*$/gm, '$1 0s');
@@ -101,7 +102,7 @@ class Prometheus {
   }
 }
 
-/** Whatever the rules speak of is told by some process. */
+/** Checks that every metric in the rules is exported by some process. */
 async function isAllTold(prometheus: Prometheus): Promise<void> {
   const names = new Set((await readFile(RULES, 'utf8')).match(/\bshoal_[a-z_]+\b/g));
   // Of a log that goes to a backup, and of errors, which there are none yet.

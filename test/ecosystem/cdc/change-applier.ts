@@ -1,6 +1,6 @@
 /**
- * Makes a copy of what a program reads from the log: rows and definitions are applied to a database of a real MySQL, one
- * transaction at a time. It is strict: a row that is not there, or there already, is a fault.
+ * Applies the rows and DDL that a CDC consumer reads from the binlog to a real MySQL database, one transaction at a
+ * time. It is strict: a missing or duplicate row is an error.
  */
 
 import mysql, { type Connection, type ResultSetHeader, type RowDataPacket } from 'mysql2/promise';

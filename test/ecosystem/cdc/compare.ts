@@ -1,4 +1,4 @@
-/** Compares the followed databases of two servers: their tables, columns and indexes by name, and every row. */
+/** Compares the replicated databases of two servers: tables, columns and indexes by name, and every row. */
 
 import type { Connection, RowDataPacket } from 'mysql2/promise';
 import { type Copy, FOLLOWED, type IsLeftOut } from './consumer.ts';

@@ -1,4 +1,4 @@
-/** What follows a server: how it is started, and the copy that it makes. */
+/** The interface of a CDC consumer under test: how it is started, and the copy of the data that it maintains. */
 
 import type { Connection } from 'mysql2/promise';
 import type { Needs } from '../tools.ts';
@@ -33,15 +33,15 @@ export interface Consumer {
   readonly copy: Copy;
   /** Ends it, or what connects it, at any point. */
   stop(): Promise<void>;
-  /** Goes on where it was. */
+  /** Resumes from the last position. */
   resume(): Promise<void>;
   /** Reads what is still missing, when it does not follow by itself. */
   catchUp?(): Promise<void>;
-  /** Why it does not get on, in its own words. */
+  /** Returns the consumer's own error message if it is stuck. */
   complaint(): Promise<string | undefined>;
-  /** Grows while it gets on. */
+  /** A counter that grows while the consumer makes progress. */
   progress?(): number;
-  /** What it said last, complaint or not. */
+  /** Returns the consumer's most recent output. */
   lastWords?(): string;
   close(): Promise<void>;
 }

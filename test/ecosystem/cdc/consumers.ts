@@ -1,4 +1,7 @@
-/** All consumers: what each needs, and what it gets wrong from any server. Programs are in `programs/`. */
+/**
+ * The list of CDC consumers, with their requirements and their known faults against any server. The programs are in
+ * `programs/`.
+ */
 
 import { join } from 'node:path';
 import { folders } from '../clients/folders.ts';

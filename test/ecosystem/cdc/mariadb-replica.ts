@@ -1,6 +1,6 @@
 /**
- * A MariaDB server as a replica, by file and position: it knows neither MySQL's GTIDs nor its JSON, but for the log that Shoal
- * writes for such replicas.
+ * A MariaDB replica as a CDC consumer. It replicates by file and position, because it does not support MySQL's GTIDs.
+ * It cannot read MySQL's JSON either, unless it reads the binlog that Shoal writes for MariaDB.
  */
 
 import { spawn, spawnSync } from 'node:child_process';

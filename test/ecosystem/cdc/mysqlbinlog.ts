@@ -1,4 +1,4 @@
-/** MySQL's own reader of its log: what it prints of the remote log is replayed into an empty MySQL server. */
+/** mysqlbinlog as a CDC consumer: its output for the remote binlog is replayed into an empty MySQL server. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

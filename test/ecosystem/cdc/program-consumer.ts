@@ -1,6 +1,6 @@
 /**
- * A consumer that is a program: it gets `HOST PORT USER PASSWORD DIRECTORY POSITION`, prints one change a line (see
- * change-applier.ts), and ends when its standard input does.
+ * Runs an external program as a CDC consumer. The program receives `HOST PORT USER PASSWORD DIRECTORY POSITION`, prints
+ * one change per line (see change-applier.ts), and exits when its standard input closes.
  */
 
 import { type ChildProcessByStdio, spawn } from 'node:child_process';

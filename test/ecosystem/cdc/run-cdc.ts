@@ -1,7 +1,9 @@
 /**
- * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|mysql|mysql://…] [--seed N] [--transactions N] [--patience SECONDS]`:
- * real consumers of MySQL's binary log follow a server while a mixed workload runs, are stopped and go on; then the copy of each
- * is compared with the tables, row by row.
+ * `npm run test:ecosystem -- cdc [NAME…] [--source shoal|cluster|mysql|mysql://…] [--seed N] [--transactions N]
+ * [--patience SECONDS]`
+ *
+ * Real binlog consumers replicate from a server during a mixed workload, and are stopped and resumed. Then each
+ * consumer's copy is compared with the source tables, row by row.
  */
 
 import { mkdirSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -99,7 +101,10 @@ class Run {
     else await traffic().then(statements);
   }
 
-  /** Where stores are killed the end of a statement may be unknown: it is said again then, and refused where it took place. */
+  /**
+   * If stores are being killed, a statement's outcome may be unknown. It is then retried, and fails if it had taken
+   * effect.
+   */
   async #say(statement: string): Promise<void> {
     try {
       await this.#connection.query(statement);
@@ -136,8 +141,8 @@ class Run {
   }
 
   /**
-   * Something happens while consumers are stopped; they go on where they were. Who reads definitions late must not miss
-   * one, so it has a time of its own.
+   * Runs `work` while consumers are stopped, then resumes them. Consumers that read table definitions from the source
+   * must not miss any DDL, so they are stopped separately.
    */
   async without(kind: 'most' | 'late', work: () => Promise<void>): Promise<void> {
     const away = this.followers.filter((it) => (it.kind.readsDefinitionsLate === true) === (kind === 'late'));

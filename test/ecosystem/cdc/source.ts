@@ -1,4 +1,7 @@
-/** The server that is followed: Shoal, a cluster of it, a MySQL of our own, or one that runs already. */
+/**
+ * The replication source of the CDC tests: one Shoal server, a Shoal cluster, a MySQL started by the test, or a running
+ * server.
+ */
 
 import mysql, { type Connection, type RowDataPacket } from 'mysql2/promise';
 import { startCluster } from '../../support/cluster-process.ts';

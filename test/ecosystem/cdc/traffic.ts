@@ -1,6 +1,6 @@
 /**
- * Several sessions change the same tables at once, in transactions of every shape: some fail, some are given up. The sum of
- * all balances stays the same at any moment, in a copy too.
+ * The concurrent workload of the CDC tests. Several sessions change the same tables in varied transactions, some of
+ * which fail or roll back. The sum of all balances is constant at every moment, also in a copy.
  */
 
 import mysql, { type Connection } from 'mysql2/promise';

@@ -1,7 +1,7 @@
 /**
- * What clients print, and where it differs between two servers. A line that starts with `# ` begins a step; the lines
- * below it are what the client got. Differences that stay are told by `differences.txt`: text that a rule matches is
- * left out of both sides before they are compared.
+ * Compares a client's output against two servers. A line that starts with `# ` begins a step, and the following lines
+ * are the client's results. `differences.txt` lists the known differences: text that matches a rule is removed from
+ * both sides before the comparison.
  */
 
 export interface Step {

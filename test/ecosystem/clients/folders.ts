@@ -1,4 +1,4 @@
-/** Where the ecosystem suites find their sources and keep what they fetch. */
+/** The directories of the ecosystem suites: their sources and their download cache. */
 
 import { homedir } from 'node:os';
 import { join } from 'node:path';

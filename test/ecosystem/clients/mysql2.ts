@@ -1,4 +1,4 @@
-/** mysql2 (Node) at work: prints what it gets. Arguments: PORT DATABASE STATEMENTS-FILE. */
+/** The test program for the mysql2 driver (Node). It prints its results. Arguments: PORT DATABASE STATEMENTS-FILE. */
 
 import { readFileSync } from 'node:fs';
 import { Readable } from 'node:stream';

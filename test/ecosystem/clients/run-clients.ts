@@ -1,6 +1,6 @@
 /**
- * `npm run test:ecosystem -- clients [NAME…]`: drivers do the same work on Shoal and on MySQL 8.0, and their answers are
- * compared line by line. Needs the network once; CLIENTS_CACHE names the folder that keeps what was fetched.
+ * `npm run test:ecosystem -- clients [NAME…]`: runs the same driver programs against Shoal and MySQL 8.0 and compares
+ * their output line by line. The first run needs the network; CLIENTS_CACHE names the download cache.
  */
 
 import { spawn } from 'node:child_process';
@@ -19,7 +19,7 @@ const RUN_TIMEOUT_MS = 90 * 1000;
 const MAX_SHOWN_LINES = 6;
 const MAX_SHOWN_CHARACTERS = 300;
 
-/** An account with a password, which all clients but the protocol itself sign in with. */
+/** Creates the account with a password that all clients except the raw protocol client use. */
 async function setUp(port: number): Promise<void> {
   const connection = await mysql.createConnection({ host: '127.0.0.1', port, user: 'root' });
   await connection.query("CREATE USER IF NOT EXISTS client IDENTIFIED BY 'secret'");
@@ -28,7 +28,10 @@ async function setUp(port: number): Promise<void> {
   await connection.end();
 }
 
-/** The steps of one client on one server; what it said when it did not end well is a step of its own. */
+/**
+ * Runs one client against one server and returns its steps. If the client fails, its error output is an additional
+ * step.
+ */
 async function answersOf(client: Client, port: number): Promise<readonly Step[]> {
   const database = `clients_${client.name.replace(/\W/g, '_')}`;
   const connection = await mysql.createConnection({ host: '127.0.0.1', port, user: 'root' });
@@ -85,7 +88,7 @@ async function compareClient(
   return { passed: equal, failed: differences.length };
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runClients(names: readonly string[]): Promise<number> {
   mkdirSync(folders.cache, { recursive: true });
   const clients = allClients(folders).filter(({ name }) => names.length === 0 || names.includes(name));

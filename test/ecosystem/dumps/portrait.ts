@@ -1,9 +1,12 @@
-/** All that a dump has to carry of a database, to be compared with a copy: definitions, rows, and what views answer. */
+/**
+ * Captures everything that a dump must preserve, for comparing a database with its copy: definitions, rows and the
+ * results of views.
+ */
 
 import { createHash } from 'node:crypto';
 import type { Connection } from 'mysql2/promise';
 
-/** What is there, by kind and name: the name is the last word. */
+/** The objects of a database, keyed by kind and name. The name is the last word of the key. */
 export type Portrait = ReadonlyMap<string, string>;
 
 type Row = Readonly<Record<string, string | null>>;
@@ -62,7 +65,7 @@ export async function portraitOf(
     }
   }
   const triggers = await rowsOf(connection, 'SHOW TRIGGERS');
-  // With its place, as they run in their order.
+  // The position is included, because triggers run in order.
   for (const [i, { Trigger }] of triggers.entries()) await define('TRIGGER', Trigger, `${i} `);
   for (const kind of ['PROCEDURE', 'FUNCTION']) {
     const routines = await rowsOf(connection, `SHOW ${kind} STATUS WHERE Db = '${database}'`);
@@ -72,10 +75,10 @@ export async function portraitOf(
   return found;
 }
 
-/** Of results without rows: what is the server's own business. */
+/** Server-specific fields of results without rows, which are not compared. */
 const STATES: ReadonlySet<string> = new Set(['serverStatus', 'stateChanges', 'warningStatus']);
 
-/** Answers by the text of their statements. */
+/** Returns the results, keyed by SQL text. */
 export async function answersOf(connection: Connection, statements: readonly string[]): Promise<Portrait> {
   const found = new Map<string, string>();
   for (const sql of statements) {
@@ -90,7 +93,7 @@ export async function answersOf(connection: Connection, statements: readonly str
 
 const SHOWN_CHARACTERS = 160;
 
-/** Throws where one has something that the other lacks or has otherwise. */
+/** Throws if an object is missing on one side or differs. */
 export function compare(expected: Portrait, found: Portrait): void {
   for (const name of new Set([...expected.keys(), ...found.keys()])) {
     const [left = 'nothing', right = 'nothing'] = [expected.get(name), found.get(name)];

@@ -1,4 +1,4 @@
-/** The servers between which dumps travel, and the programs that write and read them. */
+/** Helpers for the dump tests: connections to the servers, and wrappers for the dump and load programs. */
 
 import { spawnSync } from 'node:child_process';
 import mysql, { type Connection } from 'mysql2/promise';
@@ -21,12 +21,12 @@ export async function connect(name: string, port: number): Promise<Server> {
   return { name, port, connection: await mysql.createConnection(options) };
 }
 
-/** Of the unpacked MySQL, or of the system. */
+/** Returns the command for a program, from the unpacked MySQL or from the system. */
 function commandOf(program: string): string {
   return /^(mariadb|my(dumper|loader)$)/.test(program) ? program : mySqlProgram(program);
 }
 
-/** What it prints. Throws what it says where it fails. */
+/** Returns the program's output. Throws with its error output if it fails. */
 export function run(program: string, { port }: Server, args: readonly string[], input?: Buffer): Buffer {
   const defaults = /^my(dumper|loader)$/.test(program) ? [] : ['--no-defaults'];
   const server = [...defaults, '--host=127.0.0.1', `--port=${port}`, '--user=root'];
@@ -39,7 +39,7 @@ export function run(program: string, { port }: Server, args: readonly string[], 
   return stdout;
 }
 
-/** The Debian package that has the program is installed where it is missing. Undefined, or what is missing still. */
+/** Installs the Debian package if the program is missing. Returns an error message if that fails. */
 export function install(program: string, debianPackage: string): string | undefined {
   if (spawnSync('which', [program]).status === 0) return undefined;
   const { status } = spawnSync('apt-get', ['install', '--yes', '--no-install-recommends', debianPackage]);

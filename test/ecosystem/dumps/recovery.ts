@@ -1,6 +1,6 @@
 /**
- * Point-in-time recovery with MySQL's tools: a dump that is taken while clients write, and the binary log from the dump's
- * position up to a moment, give the tables of that moment. The accident happens behind it.
+ * Tests point-in-time recovery with MySQL's tools. A dump taken under write load, plus the binlog from the dump's
+ * position to a chosen time, must reproduce the tables as of that time. The simulated accident happens afterwards.
  */
 
 import { execFile } from 'node:child_process';
@@ -9,11 +9,11 @@ import { mySqlProgram } from '../../support/mysql-server.ts';
 
 const WRITERS = 4;
 const ACCOUNTS = 40;
-/** Before the dump, and behind it. */
+/** The duration of the write load before the dump, and again after it. */
 const TRAFFIC_MS = 1500;
 const TIMEOUT_MS = 90_000;
 const MAX_OUTPUT_BYTES = 256 * 1024 * 1024;
-/** What transactions end with that others were in the way of. */
+/** Lock wait timeout and deadlock, which concurrent transactions may cause. */
 const REPEATED: ReadonlySet<unknown> = new Set([1205, 1213]);
 
 const TABLES = `CREATE DATABASE kept; USE kept;

@@ -1,9 +1,10 @@
 /**
- * `npm run test:ecosystem -- dumps`: a database with all that dumps find difficult travels between a real MySQL and Shoal,
- * written and read by the tools of MySQL and MariaDB with the options that people use, and arrives as it was; a server is
- * recovered up to a moment; and the sample database Sakila travels, too.
- * A MySQL replica follows Shoal throughout, and is compared with it after each load. Needs Debian's mariadb-client and mydumper, and the
- * network once.
+ * `npm run test:ecosystem -- dumps`
+ *
+ * Dumps and loads a database with many edge cases between MySQL and Shoal, using the MySQL and MariaDB tools with
+ * common options, and checks that it is unchanged. Also tests point-in-time recovery and the Sakila sample database. A
+ * MySQL replica follows Shoal throughout and is compared with it after each load. Needs Debian's mariadb-client and
+ * mydumper, and the network for the first run.
  */
 
 import { createHash } from 'node:crypto';
@@ -113,7 +114,7 @@ async function carryInFiles(from: Server, to: Server): Promise<void> {
   }
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runDumps(): Promise<number> {
   const missing = install('mariadb-dump', 'mariadb-client');
   if (missing !== undefined) {

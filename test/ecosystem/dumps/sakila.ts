@@ -1,7 +1,7 @@
 /**
- * MySQL's sample database Sakila travels from Shoal, by the dump tools that people use, into a new database of Shoal's and
- * into a real MySQL, and is there what it was: tables, views, routines, triggers, an event. Its two files are not part of
- * this repository; `DUMPS_SAKILA` names their folder, without which they are looked for beside the checkout.
+ * Dumps MySQL's Sakila sample database from Shoal with common tools, loads it into Shoal and into MySQL, and compares
+ * tables, views, routines, triggers and an event. Sakila's two files are not in this repository. `DUMPS_SAKILA` names
+ * their directory; the default is the external test data.
  */
 
 import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
@@ -33,9 +33,9 @@ const CALLS = [
 interface Way {
   readonly name: string;
   readonly program: string;
-  /** Those that are asked for; absent: the whole database. */
+  /** The tables to dump. If absent, the whole database is dumped. */
   readonly tables?: readonly string[];
-  /** What the tools can carry of a portrait. */
+  /** Returns the part of the database's contents that these tools preserve. */
   carried?(portrait: Portrait): Portrait;
   carry(from: Server, to: Server): void;
 }
@@ -112,7 +112,7 @@ async function check(source: Portrait, from: Server, to: Server, way: Way): Prom
   compare(carried(new Map([...source].filter(([name]) => isWanted(name)))), carried(copy));
 }
 
-/** `report` does a piece of work and counts it. Says so where something is missing. */
+/** `report` runs one check and counts its result. Prints a notice if something is missing. */
 export async function carrySakila(
   own: Server,
   mySql: Server,

@@ -1,6 +1,7 @@
 /**
- * `npm run test:ecosystem -- flight`: pandas, Polars and ADBC's own driver read and write through the Arrow endpoint. They
- * and DuckDB also exchange Parquet files with the server. Their program checks the answers itself. Needs Python, and the network once.
+ * `npm run test:ecosystem -- flight`: tests reads and writes by pandas, Polars and the ADBC driver through the Arrow
+ * Flight SQL endpoint. They and DuckDB also exchange Parquet files with the server. The Python program checks the
+ * results itself. Needs Python, and the network for the first run.
  */
 
 import { spawn } from 'node:child_process';
@@ -21,7 +22,7 @@ const PACKAGES = [
   'pyarrow==27.0.0',
 ];
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runFlight(): Promise<number> {
   mkdirSync(folders.cache, { recursive: true });
   const python = join(folders.cache, 'flight', 'bin', 'python');

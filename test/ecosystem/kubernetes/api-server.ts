@@ -1,4 +1,4 @@
-/** The part of Kubernetes that takes manifests and checks them, on loopback: nothing runs what they ask for. */
+/** Starts a Kubernetes API server on loopback. It validates and stores manifests but runs no pods. */
 
 import { type ChildProcess, execFile, spawn } from 'node:child_process';
 import { generateKeyPairSync } from 'node:crypto';

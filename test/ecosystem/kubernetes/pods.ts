@@ -1,4 +1,7 @@
-/** The containers of StatefulSets as processes of this machine: the same arguments and settings, with other addresses and folders. */
+/**
+ * Runs the containers of StatefulSets as local processes, with the same arguments and settings but different addresses
+ * and directories.
+ */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -107,7 +110,7 @@ export class Pod {
   }
 }
 
-/** Of all sets, with what they have in common in `directory`. */
+/** Returns the pods of all StatefulSets. Their shared files are in `directory`. */
 export async function podsOf(
   sets: readonly StatefulSet[],
   settings: string,
@@ -116,7 +119,7 @@ export async function podsOf(
   const addresses = new Map<string, string>();
   const pods: Pod[] = [];
   const wanted = sets.map(({ spec }) => spec.replicas * spec.template.spec.containers[0].ports.length);
-  // At once: a port that is asked for later may be one of those before.
+  // All ports are reserved in one call, because a later call could return the same ports again.
   const free = [...(await freePorts(wanted.reduce((sum, count) => sum + count, 0)))];
   for (const set of sets) {
     const { ports } = set.spec.template.spec.containers[0];

@@ -1,6 +1,7 @@
 /**
- * `npm run test:ecosystem -- kubernetes`: a real API server takes the manifests of docs/deploy/kubernetes, and their containers run as
- * processes, of which the probes tell the truth. micromamba fetches Kubernetes once.
+ * `npm run test:ecosystem -- kubernetes`: applies the manifests in docs/deploy/kubernetes to a real API server, runs
+ * their containers as processes, and checks that the probes report their true state. micromamba downloads Kubernetes on
+ * the first run.
  */
 
 import assert from 'node:assert/strict';
@@ -14,7 +15,7 @@ import { type Pod, type ProbeKind, podsOf, type StatefulSet } from './pods.ts';
 
 const MANIFESTS = join(import.meta.dirname, '..', '..', '..', '..', 'docs', 'deploy', 'kubernetes');
 const TIMEOUT_MS = 240_000;
-/** One of a kind tells as much as two; the others need each other. */
+/** One binlog node and one gateway are enough for the test. The other roles need all of their pods. */
 const NOT_STARTED = ['shoal-binlog-1', 'shoal-sql-1'];
 
 async function until(pods: readonly Pod[], kind: ProbeKind, passes: boolean): Promise<void> {
@@ -40,7 +41,7 @@ async function probesTellTheTruth(pods: readonly Pod[]): Promise<void> {
   }
   await until(pods, 'readinessProbe', true);
 
-  // Without a majority of drivers nothing works, and restarts would not help.
+  // Without a PD quorum nothing works, and restarts would not help.
   for (const pod of drivers.slice(1)) await pod.end('SIGKILL');
   const left = drivers.slice(0, 1);
   await until([...left, ...gateways], 'readinessProbe', false);
@@ -48,7 +49,7 @@ async function probesTellTheTruth(pods: readonly Pod[]): Promise<void> {
   for (const pod of drivers.slice(1)) pod.start();
   await until(pods, 'readinessProbe', true);
 
-  // One that is to stop gets no new clients, and those that it has go on until it has waited for the load balancer.
+  // A terminating gateway gets no new clients, and existing ones continue while it waits for the load balancer.
   const [gateway] = gateways;
   assert.ok(gateway !== undefined);
   const connection = await createConnection({ host: '127.0.0.1', port: gateway.ports.get('mysql') ?? 0, user: 'root' });
@@ -81,7 +82,7 @@ async function check({ kubectl }: ApiServer): Promise<void> {
   }
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runKubernetes(): Promise<number> {
   let server: ApiServer;
   try {

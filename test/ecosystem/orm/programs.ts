@@ -1,4 +1,4 @@
-/** What each ORM needs, and how its program is run; port and database follow. */
+/** The requirements and command line of each ORM program. The port and database are appended to the command. */
 
 import { join } from 'node:path';
 import type { Needs } from '../tools.ts';

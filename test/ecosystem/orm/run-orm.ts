@@ -1,7 +1,7 @@
 /**
- * `npm run test:ecosystem -- orm [NAME…]`: ORMs migrate, introspect and work on a small shop, with relations and transactions,
- * each in an empty database. Their programs check the answers themselves. Needs the network once. With ORM_MYSQL_PORT a
- * server that runs already is taken, to see whether MySQL gives the same answers.
+ * `npm run test:ecosystem -- orm [NAME…]`: each ORM migrates, introspects and queries a small shop schema with
+ * relations and transactions, in an empty database. The programs check the results themselves. The first run needs the
+ * network. ORM_MYSQL_PORT selects a running server instead, to check that MySQL gives the same results.
  */
 
 import { execFile } from 'node:child_process';
@@ -18,7 +18,7 @@ const RUN_TIMEOUT_MS = 3 * 60 * 1000;
 const MAX_SHOWN_LINES = 30;
 const sources = join(folders.sources, '..', 'orm');
 
-/** What the program said when it did not end well. */
+/** Returns the program's output if it failed. */
 async function problemOf({ name, run: [command, ...args] }: Program, port: number): Promise<string | undefined> {
   const database = `orm_${name}`;
   const connection = await mysql.createConnection({ host: '127.0.0.1', port, user: 'root' });
@@ -38,7 +38,7 @@ async function problemOf({ name, run: [command, ...args] }: Program, port: numbe
   }
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runOrm(names: readonly string[]): Promise<number> {
   mkdirSync(folders.cache, { recursive: true });
   const programs = ormPrograms(sources, folders.cache).filter(({ name }) => names.length === 0 || names.includes(name));

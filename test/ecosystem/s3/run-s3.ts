@@ -1,6 +1,6 @@
 /**
- * `npm run test:ecosystem -- s3`: backups in a real object store, SeaweedFS on loopback. Needs `weed`, or micromamba and the network
- * once to fetch it.
+ * `npm run test:ecosystem -- s3`: tests backups to a real object store, SeaweedFS on loopback. Needs `weed`, or
+ * micromamba and the network to download it once.
  */
 
 import assert from 'node:assert/strict';
@@ -38,7 +38,7 @@ async function bearsTrouble(endpoint: string): Promise<void> {
   }
 }
 
-/** What was sent before the connection was lost is not sent again. */
+/** Parts that were uploaded before the connection was lost are not uploaded again. */
 async function goesOnWithUploads(endpoint: string): Promise<void> {
   const way = await openTroubledWay(endpoint);
   try {
@@ -61,7 +61,7 @@ async function goesOnWithUploads(endpoint: string): Promise<void> {
   }
 }
 
-/** Nobody waits for ever, and no message has a secret in it. */
+/** Failures must not hang, and no error message may contain a secret. */
 async function saysWhatIsWrong(endpoint: string): Promise<void> {
   const way = await openTroubledWay(endpoint);
   way.isCut = true;
@@ -115,7 +115,7 @@ function checks(): readonly (readonly [string, Check])[] {
   ];
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. `words`: parts of the names of what is wanted. */
+/** Prints `N passed, N failed` and returns the exit code. `words` selects checks by parts of their names. */
 export async function runS3(words: readonly string[]): Promise<number> {
   let store: ObjectStore;
   try {

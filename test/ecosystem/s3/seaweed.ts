@@ -1,4 +1,4 @@
-/** SeaweedFS, an object store that speaks like AWS's, as a child process on loopback with a new directory. */
+/** Starts SeaweedFS, an S3-compatible object store, as a child process on loopback with a new directory. */
 
 import { type ChildProcess, spawn } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,15 +1,15 @@
-/** A way to a store on which things go wrong: answers that ask for patience, and connections that break off. */
+/** A fault-injecting proxy in front of the object store. It returns SlowDown responses and drops connections. */
 
 import { once } from 'node:events';
 import { createServer, type IncomingMessage, request, type ServerResponse } from 'node:http';
 
 export interface TroubledWay {
   readonly endpoint: string;
-  /** Every so many requests something goes wrong; 0: never. */
+  /** Every n-th request fails; 0 disables this. */
   everyNth: number;
   /** Nothing gets through any more. */
   isCut: boolean;
-  /** Of what got through: bodies of PUT requests. */
+  /** The total size of the PUT bodies that were forwarded. */
   sentBytes: number;
   close(): Promise<void>;
 }

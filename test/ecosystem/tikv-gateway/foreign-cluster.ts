@@ -1,4 +1,7 @@
-/** A TiKV cluster that is not ours, in one process: the program in `server/`, which is built where it has changed. */
+/**
+ * Runs a third-party TiKV cluster (mocktikv) in one process. The program is in `server/` and is rebuilt when it
+ * changes.
+ */
 
 import { type ChildProcess, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** SQL gateways over one cluster, and clients of theirs. */
+/** Starts SQL gateways over one cluster and connects clients to them. */
 
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

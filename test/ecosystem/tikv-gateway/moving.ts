@@ -1,4 +1,4 @@
-/** The way from our stores to TiKV: a backup that is taken while the old server works, and restored over the new one. */
+/** Tests migration to TiKV: a backup is taken from a running Shoal server and restored through a gateway on TiKV. */
 
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync } from 'node:fs';

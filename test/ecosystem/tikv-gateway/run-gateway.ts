@@ -1,7 +1,7 @@
 /**
- * `npm run test:ecosystem -- tikv-gateway [WORDS…]`: SQL gateways over a TiKV cluster that is not ours: the test stores of TiKV's client
- * behind a placement driver with PD's calls. SQL cases answer as everywhere; then two gateways work together, fail and come back.
- * Needs Go and the network once.
+ * `npm run test:ecosystem -- tikv-gateway [WORDS…]`: runs SQL gateways over mocktikv, the test stores of TiKV's Go
+ * client, with a server that implements PD's API. The SQL cases must give their usual results. Then two gateways work
+ * concurrently, fail and restart. Needs Go, and the network for the first run.
  */
 
 import { readFileSync } from 'node:fs';
@@ -53,7 +53,7 @@ async function answersOf(file: string, gateway: Gateway): Promise<void> {
   }
 }
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runTikvGateway(words: readonly string[]): Promise<number> {
   const built = buildForeignCluster();
   if ('missing' in built) {

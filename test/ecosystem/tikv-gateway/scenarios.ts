@@ -1,4 +1,4 @@
-/** What a gateway has to do over any store that speaks TiKV's protocol, beside answering statements. */
+/** Scenarios that gateways must pass on any store that speaks TiKV's protocol, in addition to the SQL cases. */
 
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -35,7 +35,7 @@ export const scenarios: Readonly<Record<string, Scenario>> = {
   'transfers through two gateways keep their sum': async ({ gateways, database }) => {
     const connection = await gateways[0].connect(database);
     await openAccounts(connection);
-    // Beside deadlocks, mocktikv ends every transaction with 1213 that has locked a row which is newer than its start.
+    // Besides real deadlocks, mocktikv fails with 1213 every transaction that has locked a row newer than its start_ts.
     const work = [...gateways, ...gateways].map((gateway, first) =>
       transfer({ gateway, database, count: 25, first, tries: 100 }),
     );

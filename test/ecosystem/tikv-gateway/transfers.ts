@@ -1,4 +1,4 @@
-/** Money that moves between accounts through several gateways, with conflicts; none is made and none is lost. */
+/** A bank workload with conflicting transfers through several gateways. The total balance must stay constant. */
 
 import assert from 'node:assert/strict';
 import type { Connection } from 'mysql2/promise';
@@ -60,7 +60,7 @@ async function rollBack(connection: Connection): Promise<boolean> {
   }
 }
 
-/** Ends with the connection when its gateway dies. Answers the transfers that were committed. */
+/** Returns the transfers that were committed. Stops early if the gateway dies. */
 export async function transfer({ gateway, database, count, first, tries = 1 }: Errand): Promise<Transfer[]> {
   const connection = await gateway.connect(database);
   // A gateway that dies ends the connection, which the next statement tells.

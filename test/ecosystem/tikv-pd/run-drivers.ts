@@ -1,4 +1,6 @@
-/** `npm run test:ecosystem -- tikv-pd`: PD's own client with three placement drivers, of which the leading one is killed. */
+/**
+ * `npm run test:ecosystem -- tikv-pd`: tests PD's own Go client against three PD members while the leader is killed.
+ */
 
 import { spawnSync } from 'node:child_process';
 import { join } from 'node:path';
@@ -7,7 +9,7 @@ import { startCluster } from '../../support/cluster-process.ts';
 const sources = join(import.meta.dirname, '..', '..', '..', '..', 'test', 'ecosystem', 'tikv-pd');
 const TIMEOUT_MS = 10 * 60 * 1000;
 
-/** Gives the exit code. */
+/** Returns the exit code. */
 export async function runDrivers(words: readonly string[]): Promise<number> {
   if (spawnSync('go', ['version']).error !== undefined) {
     console.error("go is not installed: PD's client cannot be run");

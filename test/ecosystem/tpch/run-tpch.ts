@@ -1,6 +1,7 @@
 /**
- * `npm run test:ecosystem -- tpch [SCALE]`: the 22 queries of TPC-H answered from columns alone, from rows alone, and by DuckDB
- * on the same data: all three are the same. So are those of a cluster with two columnar nodes. Needs the network once, for DuckDB.
+ * `npm run test:ecosystem -- tpch [SCALE]`: checks that the 22 TPC-H queries give the same results on columnar
+ * replicas, on the row store and in DuckDB, and also on a cluster with two columnar nodes. The first run needs the
+ * network to download DuckDB.
  */
 
 import { mkdirSync } from 'node:fs';
@@ -15,7 +16,7 @@ import { folders } from '../clients/folders.ts';
 import { prepareAll } from '../tools.ts';
 import { compareSeveralNodes } from './several-nodes.ts';
 
-/** Ends with a line `N passed, N failed`; gives the exit code. */
+/** Prints `N passed, N failed` and returns the exit code. */
 export async function runTpch([scaleText = '0.1']: readonly string[]): Promise<number> {
   const scale = Number(scaleText);
   const place = join(folders.cache, 'duckdb');

@@ -1,6 +1,6 @@
 /**
- * The 22 queries over two columnar nodes, each of which has a part of every table: the same answers as from the rows, also after one
- * of them was killed and came back.
+ * Runs the 22 TPC-H queries on two columnar nodes, each holding part of every table. The results must match the row
+ * store, also after one node is killed and restarted.
  */
 
 import { type ChildProcess, spawn } from 'node:child_process';
@@ -24,7 +24,7 @@ interface Cluster {
   readonly shoal: Side;
 }
 
-/** Answers how many queries are not answered from columns as from rows. */
+/** Returns the number of queries whose columnar result differs from the row store's. */
 async function compare(cluster: Cluster, when: string): Promise<number> {
   let failed = 0;
   for (let query = 1; query <= QUERIES; query++) {
@@ -66,7 +66,7 @@ async function untilMissed(connection: Connection): Promise<void> {
   while (((await connection.query(there))[0] as unknown[]).length > 0) await pause(realEnv.timers, 100);
 }
 
-/** As the playground says that it is done. */
+/** Restarts the node with the command that the playground prints. */
 async function startAgain(playground: PlaygroundProcess): Promise<ChildProcess> {
   const [, words = ''] = await playground.says(new RegExp(`${KILLED} has exited.*: shoal (.*)`));
   const script = playground.child.spawnargs[1]!;

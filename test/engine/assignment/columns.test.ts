@@ -19,7 +19,7 @@ interface Outcome {
   readonly messages: readonly string[];
 }
 
-/** Only what assignment asks of a context. */
+/** Returns a context with only the members that assignment uses. */
 function contextOf(strict: boolean, messages: string[]): EvaluationContext {
   const sqlMode = {
     strict,

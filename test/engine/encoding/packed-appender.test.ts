@@ -15,7 +15,7 @@ import {
 } from '../../../engine/index.ts';
 import { column, index, table, utc } from './fixtures.ts';
 
-/** The pairs one behind the other, with something between them. */
+/** Packs the pairs consecutively, with filler bytes between them. */
 function packed(pairs: readonly (readonly [string, Uint8Array])[]) {
   const parts: Buffer[] = [];
   const places: number[] = [];

@@ -1,7 +1,7 @@
 /**
- * Golden files of expressions: each line is an expression, ` => `, and what MySQL answers: the protocol's type family, the
- * value as text, and the numbers of its warnings. `node dist/test/engine/expression/golden.js` checks them against the
- * engine; with `--rewrite` and MYSQL_PORT set they are collected again from a real server.
+ * Golden files for expressions. Each line has an expression, ` => `, and MySQL's result: the protocol type family, the
+ * value as text, and the warning numbers. `node dist/test/engine/expression/golden.js` checks them against the engine.
+ * With `--rewrite` and MYSQL_PORT set, it records them again from a real server.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -68,7 +68,7 @@ function quoted(text: string): string {
   return JSON.stringify(text);
 }
 
-/** What the engine answers, in the golden form. */
+/** Returns the engine's result in the format of the golden files. */
 export function answerOf(sql: string): string {
   try {
     const expression = bindSql(parseExpression(sql));

@@ -12,7 +12,7 @@ import { call, column, constant, ints } from './harness.ts';
 
 const numbers = (count: number) => ints(...Array.from({ length: count }, (_, i) => [i]));
 
-/** As much of a context as a pace asks for; time passes when the test says so. */
+/** Returns a minimal context whose clock the test advances. */
 function world() {
   const state = { micros: 1_000_000, turns: 0, isKilled: false };
   const context = {

@@ -1,4 +1,7 @@
-/** Operators that have to go to disk answer what they answer in memory, leave no file, and give all memory back. */
+/**
+ * Tests that operators which spill to disk return the same results as in memory, delete their files and release all
+ * memory.
+ */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, readdir, rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** What an excuse is, and what it can look at. */
+/** Defines an excuse, a rule that recognizes a known difference from MySQL, and the evidence that it can inspect. */
 
 import type { Difference } from '../answers.ts';
 import type { Evidence } from '../evidence.ts';

@@ -1,9 +1,10 @@
 /**
- * node-sql-parser behind our tree: a second, independent reader of queries and data manipulation. It sees only canonical
- * text (`canonical.ts`), its nesting is replaced by MySQL's (`reassociate.ts`), every key of its tree must be known, and
- * every placeholder must come back exactly once. Anything else, and the answer is undefined: the own grammar reads it.
+ * Adapts node-sql-parser to Shoal's AST, as an independent parser for queries and DML. It sees only canonical text
+ * (`canonical.ts`), and its operator nesting is replaced by MySQL's (`reassociate.ts`). Every key of its AST must be
+ * known and every placeholder must appear exactly once; otherwise the result is undefined.
  *
- * It is the oracle of the differential tests: wherever it returns a tree, both trees must be equal up to positions.
+ * It is the oracle of the differential tests: whenever it returns an AST, that must equal Shoal's, apart from source
+ * positions.
  */
 
 import nodeSqlParser from 'node-sql-parser/build/mysql.js';

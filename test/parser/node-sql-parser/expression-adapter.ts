@@ -1,4 +1,4 @@
-/** Expressions of node-sql-parser's tree to ours. What is not on the list throws `UnsupportedTree`. */
+/** Converts node-sql-parser's expressions to Shoal's AST. Unsupported nodes throw `UnsupportedTree`. */
 
 import type {
   AggregateFunction,
@@ -316,7 +316,7 @@ export abstract class ExpressionAdapter {
     return { kind: 'call', schema: undefined, name: bare[name] ?? name, args, start: 0, end: 0 };
   }
 
-  /** Built-in names behind which a blank changes the meaning. */
+  /** Returns true if a built-in function name is followed by a space that changes its meaning. */
   #isWrittenApart(name: string): boolean {
     const { tokenList, parserMode } = this.canonical;
     if (parserMode.ignoreSpace || !(isAdjacencySensitive(name) || ADJACENT_FUNCTIONS.has(name))) return false;

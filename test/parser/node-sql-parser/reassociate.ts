@@ -1,6 +1,6 @@
 /**
- * Puts an unparenthesised run of operands and operators into MySQL's nesting. node-sql-parser gives AND, OR, XOR, NOT, the
- * bit operators and the predicates levels of its own, so its nesting is thrown away and only the order is kept.
+ * Rebuilds an unparenthesized sequence of operands and operators with MySQL's precedence. node-sql-parser uses
+ * different precedence for AND, OR, XOR, NOT, bit operators and predicates, so only its token order is kept.
  */
 
 import type { BinaryOperator, ComparisonOperator, Expression, IntervalUnit } from '../../../parser/ast.ts';

@@ -1,4 +1,4 @@
-/** Queries and data manipulation of node-sql-parser's tree to ours. */
+/** Converts node-sql-parser's queries and DML statements to Shoal's AST. */
 
 import type {
   Assignment,

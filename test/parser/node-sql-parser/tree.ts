@@ -1,4 +1,4 @@
-/** node-sql-parser's tree as the adapter sees it: unknown until every key has been looked at. */
+/** Accessors for node-sql-parser's AST, which is treated as `unknown` until each key has been validated. */
 
 import { UnsupportedTree } from './unsupported.ts';
 

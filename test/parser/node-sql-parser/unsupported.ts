@@ -1,4 +1,7 @@
-/** Thrown inside the adapter when node-sql-parser's tree is not understood completely; the statement goes to the own grammar. */
+/**
+ * Thrown when the adapter does not fully understand node-sql-parser's AST. The adapter then returns no AST for the
+ * statement.
+ */
 export class UnsupportedTree extends Error {
   override readonly name = 'UnsupportedTree';
 }

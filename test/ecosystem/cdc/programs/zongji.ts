@@ -1,4 +1,7 @@
-/** @vlasky/zongji, from the folder given first. A position is FILE:OFFSET. */
+/**
+ * A CDC consumer that uses @vlasky/zongji, loaded from the directory in the first argument. A position has the form
+ * FILE:OFFSET.
+ */
 
 import { join } from 'node:path';
 import { pathToFileURL } from 'node:url';

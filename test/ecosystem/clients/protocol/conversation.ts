@@ -1,4 +1,4 @@
-/** Commands and what the server answers, printed field by field. */
+/** Sends protocol commands and prints the server's responses field by field. */
 
 import { Capability, Command, Status } from '../../../../sql/server/wire/constants.ts';
 import {
@@ -58,7 +58,7 @@ export class Conversation {
     return this.#client.close();
   }
 
-  /** OK, ERR or EOF; its status flags. */
+  /** Prints an OK, ERR or EOF packet and returns its status flags. */
   #ending(packet: Packet): number {
     const { payload } = packet;
     if (payload[0] === 0xff) {
@@ -71,7 +71,7 @@ export class Conversation {
     return ending.status;
   }
 
-  /** The answer to a command that has no rows. */
+  /** Reads the response to a command that returns no rows. */
   async answer(): Promise<void> {
     this.#ending(await this.#client.receive());
   }
@@ -123,7 +123,7 @@ export class Conversation {
     return this.rows(format, columns);
   }
 
-  /** Rows up to their end; its status. */
+  /** Reads rows up to the terminating packet and returns its status flags. */
   async rows(format: 'text' | 'binary', columns: readonly Column[]): Promise<number> {
     for (;;) {
       const packet = await this.#client.receive();

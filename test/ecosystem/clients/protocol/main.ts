@@ -1,4 +1,4 @@
-/** The protocol itself as a client: prints every field of every packet. Arguments: PORT DATABASE STATEMENTS-FILE. */
+/** A raw protocol client that prints every field of every packet. Arguments: PORT DATABASE STATEMENTS-FILE. */
 
 import { readFileSync } from 'node:fs';
 import { Capability, Command } from '../../../../sql/server/wire/constants.ts';

@@ -1,4 +1,4 @@
-/** Every field of the server's packets as a line of text, so that the answers of two servers can be compared. */
+/** Formats every field of a server packet as text, so that the responses of two servers can be compared. */
 
 import { Capability, ColumnFlag, Status, WireType } from '../../../../sql/server/wire/constants.ts';
 import { PayloadReader } from '../../../../sql/server/wire/payload-reader.ts';
@@ -118,7 +118,7 @@ export interface Column {
   readonly unsigned: boolean;
 }
 
-/** `withDefault`: the answer to COM_FIELD_LIST has a default value behind each definition. */
+/** Parses a column definition. Use `withDefault` for COM_FIELD_LIST, whose definitions end with a default value. */
 export function columnOf(payload: Buffer, withDefault = false): Column {
   const reader = new PayloadReader(payload);
   const names = Array.from({ length: 6 }, () => shown(reader.lenencBytes()));

@@ -1,6 +1,6 @@
 /**
- * A connection that speaks MySQL's protocol packet by packet: it sends payloads and gives back payloads with their
- * sequence ids, where a driver would hide them. Signs in as root without a password.
+ * A packet-level MySQL client. It sends and receives payloads with their sequence ids, which a driver would hide. It
+ * logs in as root without a password.
  */
 
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ export const BASIC_CAPABILITIES =
   Capability.LOCAL_FILES;
 
 export interface Packet {
-  /** Of the last frame, where the payload came in several. */
+  /** The sequence id of the last frame, if the payload was split into several. */
   readonly sequence: number;
   readonly payload: Buffer;
 }
@@ -56,7 +56,7 @@ export class ProtocolClient {
     });
   }
 
-  /** Connects and gives back the answer to the handshake response, usually OK. */
+  /** Connects and returns the server's reply to the handshake response, usually OK. */
   static async open({ port, database, capabilities, collationId }: SignIn): Promise<[ProtocolClient, Packet]> {
     const client = new ProtocolClient(port);
     const greeting = greetingOf((await client.receive()).payload);

@@ -1,4 +1,7 @@
-/** Talks that no driver has on purpose, or that drivers hide: each prints the packets it got. */
+/**
+ * Protocol exchanges that drivers either never perform or hide from the application. Each scenario prints the packets
+ * that it receives.
+ */
 
 import { Capability, Command, WireType } from '../../../../sql/server/wire/constants.ts';
 import { Conversation } from './conversation.ts';

@@ -1,4 +1,6 @@
-/** What the programs beside this one share: where their packages are, and the empty database that they get. */
+/**
+ * Shared setup of the ORM programs in this directory: the location of their packages, and the empty database to use.
+ */
 
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
