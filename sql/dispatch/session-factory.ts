@@ -1,6 +1,7 @@
 /** Authenticates accounts and opens sessions. The MySQL and Flight servers enter the SQL layer here. */
 
 import { type SqlError, sqlErrors } from '../../engine/index.ts';
+import type { ServerStatus } from '../monitoring/server-status.ts';
 import { AccountAccess, fullAccess, INTERNAL_ACCOUNT } from '../privilege/account-access.ts';
 import { type Account, type AccountCredentials, credentialsOf } from '../privilege/account-store.ts';
 import type { RoleSettings } from '../privilege/roles.ts';
@@ -39,6 +40,10 @@ export class SqlSessionFactory implements SessionFactory {
   /** One more than the variable says: an administrator's, who may have to make room. */
   get maxConnections(): number {
     return this.#server.globals.number('max_connections') + 1;
+  }
+
+  get status(): ServerStatus {
+    return this.#server.status;
   }
 
   get requiresSecureTransport(): boolean {

@@ -100,7 +100,7 @@ export class StatementSummaries {
   readonly #byHash = new Map<string | null, Map<number, StatementSummary>>();
   #knownHashes = 0;
   readonly #byText = new Map<string, StatementSummary>();
-  readonly #others = new StatementSummary(null, null, null);
+  #others = new StatementSummary(null, null, null);
 
   constructor(clock: Clock) {
     this.#clock = clock;
@@ -161,5 +161,6 @@ export class StatementSummaries {
     this.#byHash.clear();
     this.#byText.clear();
     this.#knownHashes = 0;
+    this.#others = new StatementSummary(null, null, null);
   }
 }

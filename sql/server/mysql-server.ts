@@ -210,7 +210,8 @@ export class MySqlServer {
 
   #statistics(): string {
     const uptime = Math.max(1, Math.floor((this.#env.clock.monotonicMs() - this.#startedMs) / 1000));
-    return `Uptime: ${uptime}  Threads: ${this.#connections.size}  Questions: 0  Slow queries: 0  Opens: 0  Flush tables: 1  Open tables: 0  Queries per second avg: 0.0`;
+    const { questions = 0, slowQueries = 0 } = this.#host.sessions.status ?? {};
+    return `Uptime: ${uptime}  Threads: ${this.#connections.size}  Questions: ${questions}  Slow queries: ${slowQueries}  Opens: 0  Flush tables: 1  Open tables: 0  Queries per second avg: ${(questions / uptime).toFixed(3)}`;
   }
 }
 

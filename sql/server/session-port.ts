@@ -150,6 +150,8 @@ export interface SessionFactory {
   readonly tlsVersions?: readonly TlsVersion[];
   /** Reports a failed login to the logs. */
   refused?(login: RefusedLogin, error: SqlError): void;
+  /** The server's counters, for COM_STATISTICS. */
+  readonly status?: { readonly questions: number; readonly slowQueries: number };
   findAccount(user: string, host: string): ValueOrPromise<AccountCredentials | undefined>;
   /** Throws SqlError (1049 unknown database, 1040 too many connections …). */
   open(identity: ConnectionIdentity, control: ConnectionControl): ValueOrPromise<SqlSession>;

@@ -178,3 +178,13 @@ test('the answer about warnings has none itself', async () => {
   });
   assert.equal(lines.at(-1), 'EOF warnings=0 status=AUTOCOMMIT');
 });
+
+test('COM_STATISTICS reports the number of statements', async () => {
+  const signIn = { port: server.port, database: 'db', capabilities: BASIC_CAPABILITIES, collationId: UTF8MB4 };
+  const to = await Conversation.open(signIn, () => undefined);
+  to.send(Command.STATISTICS);
+  const text = await to.textAnswer();
+  await to.close();
+  assert.ok(server.sql.context.status.questions > 0);
+  assert.match(text, new RegExp(`Questions: ${server.sql.context.status.questions} `));
+});

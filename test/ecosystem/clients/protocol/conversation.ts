@@ -76,9 +76,10 @@ export class Conversation {
     this.#ending(await this.#client.receive());
   }
 
-  async textAnswer(): Promise<void> {
+  async textAnswer(): Promise<string> {
     const packet = await this.#client.receive();
     this.#say(packet, packet.payload[0] === 0xff ? errorText(packet.payload) : `text of ${packet.payload.length > 0}`);
+    return packet.payload.toString();
   }
 
   async #columns(count: number, what: string): Promise<readonly Column[]> {
