@@ -71,7 +71,7 @@ const BEGINNINGS = [
   'INSERT t SELECT value',
 ];
 
-/** Those that come without a node are what the node holds. */
+/** Checks that each value returned without an AST node equals the value in its node. */
 function checkValues(plain: PlainRows): void {
   for (let at = 0; at < plain.count; at++) {
     const values = plain.values(at);
@@ -83,7 +83,7 @@ function checkValues(plain: PlainRows): void {
   }
 }
 
-/** The tree with all rows in it, or the error; and how many rows were passed over. */
+/** Returns the AST with all rows, or the error, and the number of rows that the fast path skipped. */
 function outcome(text: Buffer, options: ParseOptions): { readonly found: unknown; readonly passed: number } {
   try {
     const statement = parse(text, options);

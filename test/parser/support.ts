@@ -1,4 +1,4 @@
-/** What the parser's tests share: trees without positions, statement lists. */
+/** Shared helpers of the parser tests: ASTs without source positions, and lists of statements. */
 
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';

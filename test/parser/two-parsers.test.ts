@@ -1,4 +1,7 @@
-/** The own grammar against node-sql-parser behind its adapter: wherever the latter answers, the trees must be equal. */
+/**
+ * Differential test of Shoal's parser against node-sql-parser. Whenever the adapter returns an AST, the two must be
+ * equal.
+ */
 
 import assert from 'node:assert/strict';
 import test from 'node:test';

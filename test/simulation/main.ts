@@ -1,7 +1,8 @@
 /**
- * `npm run sim -- [--seed=N] [--count=K] [--seconds=V] [--scenario=NAME] [--jobs=J] [--replay=FILE]`: runs K seeds from N
- * on, each with V virtual seconds of faults, on J threads. A failing seed prints what was violated, the last lines of its
- * trace and how to run it again; it is shrunk and kept below `regressions/`.
+ * `npm run sim -- [--seed=N] [--count=K] [--seconds=V] [--scenario=NAME] [--jobs=J] [--replay=FILE]`: runs the
+ * deterministic simulator for K seeds starting at N, each with V virtual seconds of faults, on J threads. For a failing
+ * seed it prints the violation, the end of the trace and the command to repeat it. The run is then shrunk and saved in
+ * `regressions/`.
  */
 
 import { execFileSync } from 'node:child_process';
@@ -54,7 +55,7 @@ function indented(lines: readonly string[]): string {
   return lines.map((line) => `    ${line}\n`).join('');
 }
 
-/** Prints the failure, then tries to make it smaller and writes the smallest plan down. */
+/** Prints the failure, shrinks the plan and saves the smallest one. */
 async function report(scenario: string, plan: RunPlan, outcome: Outcome): Promise<void> {
   const again = `npm run sim -- --scenario=${scenario} --seed=${plan.seed} --count=1 --seconds=${plan.seconds}`;
   process.stdout.write(
@@ -80,7 +81,7 @@ function describeMarks(reached: ReadonlyMap<string, { readonly runs: number; rea
   return ordered.map(([mark, { runs, times }]) => `  ${mark}: ${times} times in ${runs} runs\n`).join('');
 }
 
-/** Said in runs of many seeds, so often. */
+/** Progress is printed after this many runs. */
 const RUNS_PER_NEWS = 50;
 
 async function runSeeds({ name, plan: planOf, marks, seconds: usual = 10 }: Scenario): Promise<void> {

@@ -1,4 +1,4 @@
-/** The simulations there are, by name. */
+/** The registry of simulation scenarios. */
 
 import { planBinlogCluster, runBinlogCluster } from './binlog/cluster-run.ts';
 import { STEP_MARKS } from './binlog/cluster-steps.ts';
@@ -19,13 +19,13 @@ import type { RunPlan } from './support/plan.ts';
 
 export interface Scenario {
   readonly name: string;
-  /** Virtual seconds of faults in a run that nobody gives another length. */
+  /** The default duration of the fault phase, in virtual seconds. */
   readonly seconds?: number;
   /** The same seed makes the same plan. */
   plan(seed: number, seconds: number): RunPlan;
   /** The same plan makes the same run. */
   run(plan: RunPlan): Promise<Outcome>;
-  /** What its runs should come by now and then. */
+  /** The coverage marks that its runs should reach. */
   readonly marks: readonly string[];
 }
 

@@ -1,4 +1,4 @@
-/** How soon another member of the group leads, and that no two ever do. */
+/** Tests PD leader failover: how quickly another member takes over, and that there are never two leaders. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -30,7 +30,7 @@ async function start(seed: number) {
   const leading = (): Replica | undefined => replicas.find((one) => one.leads);
   assert.ok(await world.run(10_000, () => leading() !== undefined));
   await world.run(2000);
-  /** Cuts the leader off; answers for how long nobody led. */
+  /** Isolates the leader and returns how long there was no leader. */
   const failOver = async (): Promise<number> => {
     const former = leading() ?? assert.fail('somebody leads');
     lost.add(former.memberId);

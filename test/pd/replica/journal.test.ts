@@ -35,7 +35,7 @@ test('a journal gives back what was written, after power cuts too, and nothing o
       await world.settle(journal.append(next));
       expected.push(next);
     }
-    // One more is on its way when the power goes.
+    // One more append is in flight at the power loss.
     const lost = round(2 + expected.length, 'lost');
     void journal.append(lost).catch(() => undefined);
     machine.crash();

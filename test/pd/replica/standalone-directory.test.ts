@@ -1,4 +1,4 @@
-/** The directory of a driver that was alone becomes that of the first member of a group. */
+/** Tests converting the data directory of a standalone PD into that of the first member of a Raft group. */
 
 import assert from 'node:assert/strict';
 import { readFile } from 'node:fs/promises';

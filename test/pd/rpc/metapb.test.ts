@@ -1,4 +1,4 @@
-/** Regions and stores survive the way over the wire. */
+/** Tests that regions and stores are unchanged by a protobuf round trip. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { keyOf, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** Garbage collection with a placement driver of PD's: the same calls of ours, by its older means. */
+/** Tests that Shoal's GC calls fall back to the older safe point API when the server is PD 8.5. */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

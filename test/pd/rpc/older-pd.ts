@@ -1,4 +1,6 @@
-/** A placement driver as PD 8.5 is: without GC states and what is ours, with service safe points and an etcd on the same port. */
+/**
+ * A mock of PD 8.5. It has service safe points and etcd on the same port, but neither GC states nor Shoal's extensions.
+ */
 
 import { MAX_TS } from '../../../base/index.ts';
 import { etcdserverpb, type GrpcServer, mvccpb, pdpb } from '../../../base/rpc/index.ts';

@@ -1,4 +1,4 @@
-/** The placement driver over real loopback connections: our own client, and the calls other clients of TiKV make. */
+/** Tests PD's gRPC service over loopback, with Shoal's client and with the calls that other TiKV clients make. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

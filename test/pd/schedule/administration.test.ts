@@ -1,4 +1,4 @@
-/** What administrators set, ask and begin, and what they are told of the reasons. */
+/** Tests PD's administration API: settings, queries, manual operators and the explanations of scheduling decisions. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Leaders of many regions move a few at a time, and not while their regions are young. */
+/** Tests that leaders are transferred a few at a time, and not in recently created regions. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

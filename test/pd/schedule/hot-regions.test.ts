@@ -37,7 +37,7 @@ function heartbeatOf(storeId: StoreId, regions: readonly RegionFlow[]): StoreHea
   return { storeId, ...figures, sendingSnapshots: 0, receivingSnapshots: 0, flow };
 }
 
-/** Regions that the first store leads, each read so often a second, as told `reports` times. */
+/** Builds regions led by the first store, with the given read rates, each reported `reports` times. */
 function busyFirst(rates: readonly number[], reports = 3): { readonly view: ClusterView; readonly hot: HotRegions } {
   const regions = new RegionTree();
   const hot = new HotRegions();
@@ -63,7 +63,7 @@ function busyFirst(rates: readonly number[], reports = 3): { readonly view: Clus
   return { view, hot };
 }
 
-/** Carries the transfers out at once; answers which regions went where. */
+/** Applies the leader transfers immediately and returns each region with its new store. */
 function carriedOut(
   view: ClusterView,
   propose: typeof balanceLeader,

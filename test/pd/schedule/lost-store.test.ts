@@ -1,4 +1,4 @@
-/** A store that is gone: what is said of it, and who takes its place. */
+/** Tests a lost store: the states that PD reports for it, and the replacement of its replicas. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

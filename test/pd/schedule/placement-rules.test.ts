@@ -1,4 +1,4 @@
-/** Placement rules over whole clusters: where replicas and leaders end up, and what is refused. */
+/** Tests placement rules on whole clusters: where replicas and leaders end up, and which rules are rejected. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -45,7 +45,7 @@ function put(made: SyntheticCluster, rules: readonly RuleJson[], override = true
   });
 }
 
-/** `a* a b`: the zones of the voters, the leader's with a star, those that only copy in brackets. */
+/** Formats the zones of the replicas as `a* a b`. A star marks the leader, and parentheses a learner. */
 function shape(made: SyntheticCluster, region: Region): string {
   return region.peers
     .map(({ storeId, role }) => {

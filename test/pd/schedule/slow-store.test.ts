@@ -1,4 +1,4 @@
-/** A store with a slow disk leads nothing until it is well again. */
+/** Tests that leaders are evicted from a store with a slow disk until it recovers. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

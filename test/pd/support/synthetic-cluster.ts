@@ -1,7 +1,7 @@
 /**
- * Stores and regions that obey a placement driver without storing anything: instructions change the membership as the rules
- * of raft allow, learners catch up after a while, and every change is told by a heartbeat. At each change the rules that
- * must never be broken are asserted.
+ * A synthetic cluster whose stores follow PD's instructions but hold no data. Membership changes obey Raft's rules,
+ * learners catch up after a delay, and each change is reported by a heartbeat. The safety invariants are asserted at
+ * every change.
  */
 
 import assert from 'node:assert/strict';
@@ -37,7 +37,7 @@ export class SyntheticCluster {
   readonly #deadSince = new Map<number, number>();
   #storeIds: number[] = [];
   #nextId = 50_000_000;
-  /** Of stores whose disk is slow. */
+  /** The slow scores of stores with a slow disk. */
   readonly slowScores = new Map<number, number>();
   instructions = 0;
   moves = 0;
@@ -67,7 +67,7 @@ export class SyntheticCluster {
     return cluster;
   }
 
-  /** The driver as a restart finds it. */
+  /** Restarts PD and returns the new instance. */
   async reopened(): Promise<PlacementDriver> {
     await this.world.settle(this.driver.close());
     return this.world.settle(PlacementDriver.open({ env: this.#env, directory: '/pd' }));

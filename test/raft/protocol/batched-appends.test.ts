@@ -1,4 +1,7 @@
-/** With batchAppends a turn's entries and commit indexes go out together; with lazyCommits a commit index waits for them. */
+/**
+ * Tests `batchAppends`, which sends the entries and commit indexes of one event-loop iteration together, and
+ * `lazyCommits`, which delays a commit index until there are entries to send.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,6 @@
-/** A few nodes over MemoryStorage and a network that delivers at once, unless told to drop. */
+/**
+ * A test harness of Raft nodes over MemoryStorage. Its network delivers immediately unless a filter drops the message.
+ */
 import {
   type Config,
   EMPTY_SNAPSHOT,

@@ -1,6 +1,6 @@
 /**
- * What must hold in every schedule (figure 3 of the Raft paper): election safety, log matching, leader completeness,
- * state machine safety; and linearizable reads. Throws at the first violation.
+ * Checks Raft's safety properties (figure 3 of the paper): election safety, log matching, leader completeness and state
+ * machine safety, as well as linearizable reads. Throws at the first violation.
  */
 import assert from 'node:assert/strict';
 import type { ConfState, Entry } from '../../../raft/index.ts';

@@ -1,6 +1,6 @@
 /**
- * What survives a crash of a simulated node: log, hard state, and the state machine with its applied index. The state
- * is a digest of all that was applied.
+ * The durable state of a simulated Raft node: the log, the hard state, and the state machine with its applied index.
+ * The state is a digest of all applied entries.
  */
 import { createHash } from 'node:crypto';
 import { type ConfState, type Entry, type HardState, MemoryStorage, type Snapshot } from '../../../raft/index.ts';

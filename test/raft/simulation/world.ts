@@ -1,6 +1,6 @@
 /**
- * Five nodes, three of them members at first, on a network that loses, repeats, reorders and partitions, with crashes
- * at every point of a round. Every choice comes from one seed.
+ * A deterministic Raft simulation. Five nodes, three of them initial members, run on a network that loses, duplicates
+ * and reorders messages and that partitions. Nodes crash at any point. All choices come from one seed.
  */
 import {
   type ConfChangeSingle,
@@ -189,7 +189,9 @@ export class World {
     }
   }
 
-  /** A host owes its node the fate of every snapshot, for until then it sends that follower nothing else. */
+  /**
+   * The host must report the outcome of every snapshot, because until then the leader sends that follower nothing else.
+   */
   #reportSnapshot({ type, from, to }: Message, outcome: 'finished' | 'failed'): void {
     if (type === 'MsgSnap') this.#members[from - 1]!.node.reportSnapshot(to, outcome);
   }

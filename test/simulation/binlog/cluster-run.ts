@@ -1,8 +1,8 @@
 /**
- * One run of a whole cluster with its binlog: stores, a placement driver, SQL gateways and two binlog nodes on machines of
- * their own, under faults, while regions split, merge and change leaders. Now and then a snapshot of the tables is read with
- * the place in the log where it belongs, as a dump does: a replica that knows nothing but the log up to there has the same
- * rows. In the end both nodes' files are the same, byte for byte.
+ * Simulates a cluster with its binlog: stores, PD, SQL gateways and two binlog nodes on separate machines, under
+ * faults, while regions split, merge and change leaders. Periodically the tables are read in a snapshot together with
+ * its binlog position, as a dump does. A replica built from the binlog up to that position must have the same rows. At
+ * the end, both nodes' files must be identical.
  */
 
 import { type Key, SeededRandom } from '../../../base/index.ts';
@@ -26,11 +26,11 @@ import { NodeProcess } from './node-process.ts';
 import { isRefusal, query } from './tables.ts';
 
 export interface BinlogClusterOptions {
-  /** What the log of a node follows in the place of the cluster's feed. */
+  /** Replaces the change feed that a binlog node subscribes to. */
   readonly followed?: ((feed: ChangeFeed, node: string) => ChangeFeed) | undefined;
 }
 
-/** Those of the disks are for the scenario `cluster`. */
+/** Disk faults are covered by the `cluster` scenario. */
 const CLUSTER_FAULTS: readonly ClusterFaultKind[] = [
   'crash-store',
   'crash-store',
@@ -63,7 +63,7 @@ const OWN_FAULTS = [
 const LAST_BYTES = 1 << 12;
 const LONGEST_FULL_MS = 1500;
 const LONGEST_ABSENCE_MS = 1500;
-/** Of a node that the cluster does not wait for. */
+/** The longest downtime of a node for which the cluster does not retain history. */
 const LONGEST_REST_MS = 8000;
 const LONGEST_OWN_CALM_MS = 2000;
 const CLIENTS = 3;
@@ -74,7 +74,7 @@ const LIMIT_MS = 120_000;
 
 /** Rows of the tables lie in several such regions. */
 const SMALL_REGIONS = { splitBytes: 1 << 14, splitKeys: 60 };
-/** The placement driver leaves everything to the run. */
+/** Disables PD's scheduling, so that only the test moves regions. */
 const IDLE = { leaderScheduleLimit: 0, regionScheduleLimit: 0, replicaScheduleLimit: 0 };
 /** Ids of rows at which regions are split. */
 const SPLIT_IDS = [0, 15, 30, 45, 200] as const;
@@ -232,7 +232,7 @@ class BinlogClusterRun {
 
   // ---- checks -----------------------------------------------------------------------------------------------------------
 
-  /** False when faults did not let it. */
+  /** Returns false if faults prevented the check. */
   async #check(limitMs: number): Promise<boolean> {
     let outcome: boolean | undefined;
     this.#compare().then(
@@ -305,7 +305,10 @@ class BinlogClusterRun {
     this.cluster.trace.note(`${ours.size} files are equal`);
   }
 
-  /** A node that the cluster had forgotten has its log as soon as the other one is whole again, and asks for that now and then. */
+  /**
+   * A node whose history was discarded recovers its log from the other node once that is healthy. It retries
+   * periodically.
+   */
   async #untilServed({ node, host }: NodeProcess): Promise<void> {
     for (;;) {
       try {

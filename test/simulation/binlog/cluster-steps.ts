@@ -1,4 +1,4 @@
-/** What clients of a cluster do beside the steps of `tables.ts`: every way in which a transaction can commit. */
+/** The cluster clients' steps in addition to those of `tables.ts`. They cover every commit protocol. */
 
 import type { Random, TableId } from '../../../base/index.ts';
 import type { ClientSession, SqlLayer } from '../../../sql/index.ts';
@@ -8,7 +8,7 @@ import { makeTables, query, refusable, step, TABLES } from './tables.ts';
 
 export const CLUSTER_TABLES = [...TABLES, 'large', 'piped'] as const;
 
-/** What a run should come by now and then. */
+/** Coverage marks that runs should reach. */
 export const STEP_MARKS = ['large transaction', 'optimistic transaction', 'pipelined transaction'] as const;
 
 /** More keys than async commit takes. */
@@ -30,7 +30,7 @@ export async function makeClusterTables(session: ClientSession): Promise<void> {
     await query(session, `REPLACE INTO piped (id, n, s) VALUES (${id}, ${id}, 'pattern')`);
 }
 
-/** Throws what faults explain; a transaction may be open then. */
+/** May throw errors caused by faults, possibly leaving a transaction open. */
 export async function clusterStep(context: StepContext, number: number): Promise<void> {
   const { session, sql, storage, random, done } = context;
   const dice = random.below(40);

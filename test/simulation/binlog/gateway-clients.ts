@@ -1,4 +1,4 @@
-/** The clients of SQL gateways: some at each, for as long as it lives, and others when it is back. */
+/** Runs clients on each simulated SQL gateway, and starts new ones when a gateway restarts. */
 
 import type { SeededRandom } from '../../../base/index.ts';
 import type { ClientSession } from '../../../sql/index.ts';
@@ -20,7 +20,7 @@ export interface GatewayClientsOptions {
   readonly count: number;
   /** Between two steps, at most. */
   readonly thinkingMs: number;
-  /** Throws what faults explain; a transaction may be open then. */
+  /** May throw errors caused by faults, possibly leaving a transaction open. */
   step(context: ClientContext, client: number): Promise<void>;
 }
 
@@ -40,7 +40,7 @@ export class GatewayClients {
     this.#options = options;
   }
 
-  /** Those that came about. */
+  /** The number of steps that succeeded. */
   get steps(): number {
     return this.#steps;
   }

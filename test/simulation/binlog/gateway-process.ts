@@ -1,4 +1,4 @@
-/** A SQL gateway on a machine of its own, as `shoal sql` runs it, and the clients' way to it. */
+/** A simulated SQL gateway on its own machine, assembled as by `shoal sql`. */
 
 import { TemporaryFiles } from '../../../base/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
@@ -13,7 +13,7 @@ import { LogLink } from './log-link.ts';
 import type { NodeProcess } from './node-process.ts';
 import { isRefusal } from './tables.ts';
 
-/** Versions live so shortly that they go while a node that is down still has to read them. */
+/** The GC life time is short, so that versions expire while a stopped binlog node still needs them. */
 const GARBAGE = {
   gc: { intervalMs: 700, lifeMs: 1500 },
   safePointTimes: { pollMs: 500, leaseMs: 1500, graceMs: 7000 },
@@ -41,7 +41,7 @@ export class GatewayProcess implements Process {
 
   readonly #storage: (storage: ClusterStorage) => ClusterStorage;
 
-  /** Without `nodes` there is no binlog. What `storage` answers is what the gateway works on. */
+  /** Without `nodes` there is no binlog. The gateway uses the storage that `storage` returns. */
   constructor(
     cluster: ClusterWorld,
     name: string,

@@ -1,4 +1,4 @@
-/** Reads the log on as a replica does, and applies it up to any place in it. */
+/** Reads the binlog incrementally, as a replica does, and applies it up to a given position. */
 
 import { type BinlogNode, EVENT, EVENT_FLAG, MAGIC, readEvents } from '../../../binlog/index.ts';
 import type { LogPosition } from '../../../sql/index.ts';

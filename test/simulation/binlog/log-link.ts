@@ -1,4 +1,4 @@
-/** The log as a gateway of a simulated cluster has it: whichever node answers. */
+/** A simulated gateway's connection to the binlog. It uses whichever binlog node responds. */
 
 import { GtidSet, sqlErrors } from '../../../engine/index.ts';
 import type { BinaryLog, LogFile, LogStatus } from '../../../sql/index.ts';

@@ -1,6 +1,6 @@
 /**
- * A binlog node on a machine of its own, as `shoal binlog` runs it. A power cut takes what it had not synced; it comes back
- * with what its disk holds, and the cluster keeps for it what it has not written.
+ * A simulated binlog node on its own machine, assembled as by `shoal binlog`. A power loss discards unsynced data. The
+ * node restarts from its disk, and the cluster retains the changes that it has not written yet.
  */
 
 import { createLogger, PeriodicTask, TemporaryFiles } from '../../../base/index.ts';
@@ -17,7 +17,7 @@ import { isRefusal } from './tables.ts';
 
 const DIRECTORY = '/binlog';
 const MAX_FILE_BYTES = 1 << 14;
-/** So small that transactions wait on disk. */
+/** Small enough that transactions spill to disk. */
 const MERGE_BYTES = 1 << 13;
 const HOLD_MS = 500;
 const HOLD_SECONDS = 3600;

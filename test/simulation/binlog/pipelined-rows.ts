@@ -1,6 +1,7 @@
 /**
- * Rows written as pipelined clients write them (bulk DML): their locks are there while the transaction is still at work, a
- * later flush takes earlier ones over, and once the primary is committed the rest is left to whoever meets it.
+ * Writes rows as a pipelined (bulk DML) transaction does. Locks are flushed while the transaction is still running, and
+ * a later flush overwrites earlier ones. After the primary is committed, the secondary locks are left for others to
+ * resolve.
  */
 
 import type { Key, Random, TableId } from '../../../base/index.ts';

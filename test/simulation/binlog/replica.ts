@@ -1,6 +1,6 @@
 /**
- * A copy of the tables, made of nothing but the log: definitions by their texts, which are those of `tables.ts`, and rows by
- * their events. It notices what does not fit.
+ * A model replica built only from the binlog. It applies the DDL of `tables.ts` by its text and rows by their events,
+ * and detects inconsistencies.
  */
 
 import {

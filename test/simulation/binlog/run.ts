@@ -1,7 +1,7 @@
 /**
- * One run of a server with its binlog: clients change rows and definitions, power cuts and restarts strike, regions split and
- * merge, one of two binlog nodes comes and goes. Now and then the clients stand still: then a replica that knows nothing but
- * the log has the tables' rows, and both nodes have written the same bytes.
+ * Simulates one server with its binlog. Clients run DML and DDL during power losses, restarts, splits and merges, and
+ * one of two binlog nodes stops and starts. Periodically the clients pause. Then a replica built from the binlog must
+ * match the tables, and both nodes must have written the same bytes.
  */
 
 import { DiskError, type SeededRandom } from '../../../base/index.ts';
@@ -19,7 +19,7 @@ import { bootServer, type ServerLife } from './server-process.ts';
 import { makeTables, openSession, query, step, TABLES } from './tables.ts';
 
 export interface BinlogRunOptions {
-  /** What the logs follow in the place of the store's feed. */
+  /** Replaces the change feed that the binlog nodes subscribe to. */
   readonly followed?: ((feed: ChangeFeed) => ChangeFeed) | undefined;
 }
 
@@ -215,7 +215,7 @@ class BinlogRun {
     check(reached, () => failure);
   }
 
-  /** Whatever faults explain is no failure. */
+  /** Errors caused by injected faults do not fail the run. */
   #settle<T>(work: Promise<T>, next: (result: T) => unknown = () => undefined): void {
     work.then(next).catch((error: unknown) => {
       if (error instanceof DiskError || error instanceof TransactionError || error instanceof SqlError) {

@@ -1,6 +1,6 @@
 /**
- * One machine with everything that `shoal start` runs: store, placement driver, SQL and the binlog; and a second binlog node
- * with files of its own, which comes and goes.
+ * A simulated machine with everything that `shoal start` runs: store, PD, SQL and binlog. A second binlog node with its
+ * own files can be stopped and started.
  */
 
 import { createLogger, TemporaryFiles, type Ts } from '../../../base/index.ts';
@@ -21,10 +21,10 @@ export interface ServerLife {
 }
 
 const SEGMENT_BYTES = 1 << 18;
-/** Versions live so shortly that they go while somebody could still miss them. */
+/** The GC life time is short, so that versions expire while they may still be needed. */
 const GARBAGE = { intervalMs: 500, lifeMs: 2000 } as const;
 const MAX_FILE_BYTES = 1 << 15;
-/** So small that transactions wait on disk. */
+/** Small enough that transactions spill to disk. */
 const MERGE_BYTES = 1 << 13;
 const SMALL_REGIONS = { splitBytes: 1 << 13, splitKeys: 60 };
 

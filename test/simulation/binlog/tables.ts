@@ -1,4 +1,4 @@
-/** Clients that change a few tables through SQL, each row more than once, and their definitions now and then. */
+/** The SQL workload of the binlog simulations: repeated changes to the rows of a few tables, and occasional DDL. */
 
 import { DiskError, type Random } from '../../../base/index.ts';
 import { SqlError } from '../../../engine/index.ts';
@@ -6,7 +6,7 @@ import { PdError } from '../../../pd/index.ts';
 import { CapturingWriter, type ClientSession, type SqlLayer } from '../../../sql/index.ts';
 import { TransactionError } from '../../../tikv-lite/index.ts';
 
-/** Faults explain it: the work fails, nobody else is to blame. */
+/** Returns true for errors that injected faults can cause. */
 export function isRefusal(error: unknown): boolean {
   return [DiskError, PdError, TransactionError, SqlError].some((kind) => error instanceof kind);
 }

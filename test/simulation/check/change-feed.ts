@@ -1,6 +1,7 @@
 /**
- * What a change feed told, beside the records of the stores: every version once, none at or below a resolved timestamp
- * later, and all that the stores hold up to there. At rest, what it told last of each key is what is there.
+ * Checks a CDC feed against the stores' records. Every version must be delivered exactly once, none may arrive at or
+ * below an earlier resolved ts, and all up to the resolved ts must have arrived. When the cluster is idle, the last
+ * delivered value of each key must equal the stored one.
  */
 
 import type { Key, Ts } from '../../../base/index.ts';
@@ -55,7 +56,7 @@ export class FeedCheck implements FeedListener {
     this.resolvedTs = ts;
   }
 
-  /** Replicas may be at any place of their logs: whatever they hold up to the resolved timestamp was told. */
+  /** Checks that every stored version up to the resolved ts was delivered. Replicas may be at any log position. */
   async requireTold(records: Records): Promise<void> {
     const upTo = this.resolvedTs;
     const newest = await records.pairs(DATA_FAMILY);
@@ -75,7 +76,7 @@ export class FeedCheck implements FeedListener {
     );
   }
 
-  /** Nothing changes any more, and everything is resolved: folded, what was told is what is there. */
+  /** Checks that replaying the delivered changes gives the stored data. The cluster must be idle and fully resolved. */
   async requireContents(records: Records): Promise<void> {
     await this.requireTold(records);
     const present = new Map<Key, string>();

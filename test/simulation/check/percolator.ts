@@ -1,7 +1,10 @@
 /**
- * Percolator's invariants as the records of an engine show them, at a moment when the engine holds exactly an applied
- * prefix of the log: no lock of a transaction that is already decided on its key (I1), one commit_ts per transaction
- * (I2), committed somewhere means rolled back nowhere (I3), commit_ts above start_ts (I4), versions of a key in order.
+ * Checks Percolator's invariants on an engine that holds exactly an applied prefix of the log:
+ * - I1: no key has a lock of a transaction that is already decided on that key.
+ * - I2: a transaction has one commit_ts.
+ * - I3: a transaction that is committed on one key is rolled back on none.
+ * - I4: commit_ts is greater than start_ts.
+ * - The versions of a key are in order.
  */
 
 import type { Key, KvPair, Ts, ValueOrPromise } from '../../../base/index.ts';
@@ -23,7 +26,7 @@ import { check } from '../support/outcome.ts';
 
 const EVERYTHING = { start: '' as Key };
 
-/** Where the records are; `pairs` answers all of one family, in key order. */
+/** A source of records. `pairs` returns all records of one column family, in key order. */
 export interface Records {
   pairs(family: Family): ValueOrPromise<readonly KvPair[]>;
 }

@@ -12,7 +12,7 @@ export interface RegisterOperation {
   value: string;
   /** Places in the order of all calls and returns. */
   readonly calledAt: number;
-  /** Absent for a write that nobody heard of again: it may take effect at any later time, or never. */
+  /** Undefined for a write with an unknown outcome, which may take effect at any later time or never. */
   returnedAt: number | undefined;
 }
 

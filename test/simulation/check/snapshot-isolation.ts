@@ -1,9 +1,9 @@
 /**
- * Snapshot isolation of list-append histories, in the manner of Elle (Kingsbury and Alvaro, 2020): the lists that were
- * read tell the order of all appends to a key, hence who depends on whom. With so/wr/ww dependencies D and
- * anti-dependencies A, a history is snapshot isolated exactly if D ; A? has no cycle (Cerone and Gotsman, 2016). Since
- * one oracle hands out all timestamps, real time counts as a dependency as well: what was acknowledged is seen by
- * everyone who begins later.
+ * Checks list-append histories for snapshot isolation, in the manner of Elle (Kingsbury and Alvaro, 2020). The lists
+ * that were read reveal the order of appends to each key, and thus the dependencies between transactions. With so/wr/ww
+ * dependencies D and anti-dependencies A, a history is snapshot isolated exactly if D ; A? has no cycle (Cerone and
+ * Gotsman, 2016). Because one oracle issues all timestamps, real-time order is also a dependency: an acknowledged write
+ * is visible to every transaction that begins later.
  */
 
 import type { Ts } from '../../../base/index.ts';

@@ -1,4 +1,7 @@
-/** Wraps a timestamp oracle: what is asked for after an answer was given must be greater than that answer. */
+/**
+ * Wraps a timestamp oracle and checks that each timestamp is greater than all that were returned before it was
+ * requested.
+ */
 
 import { chain, NO_TS, type Ts, type ValueOrPromise } from '../../../base/index.ts';
 import type { TimestampOracle } from '../../../pd/index.ts';

@@ -1,7 +1,7 @@
 /**
- * Which entries replicas were seen to have applied: the same one at an index wherever it is applied. A replica's log says
- * which ones those are, except while a snapshot takes its place: the replica stands at the snapshot's last entry at once,
- * and until the log is written it holds what the snapshot replaces, which may be entries that were never committed.
+ * Checks that all replicas apply the same entry at each index. The entries are read from a replica's log, except while
+ * it installs a snapshot. Its applied index then jumps to the snapshot's last entry, while the log may still hold old
+ * entries that were never committed.
  */
 
 import type { PeerId, RegionId, StoreId } from '../../../base/index.ts';

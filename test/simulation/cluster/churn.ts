@@ -1,6 +1,6 @@
 /**
- * Somebody who reorganises the regions all the time: splits, merges, moves leaders, adds, removes and replaces replicas,
- * alone and by joint consensus. He asks whoever leads, and does not mind being refused.
+ * Continuously reorganizes regions: splits, merges, leader transfers, and adding, removing and replacing replicas, with
+ * simple and joint membership changes. Requests go to the current leader, and rejections are ignored.
  */
 
 import type { Key, PeerId, RegionId, SeededRandom, StoreId } from '../../../base/index.ts';
@@ -14,7 +14,7 @@ export interface ChurnOptions {
   /** Region keys at which it splits. */
   readonly splitKeys: readonly Key[];
   readonly maxRegions: number;
-  /** Between two deeds. */
+  /** The longest pause between two operations. */
   readonly longestCalmMs: number;
   readonly merges: boolean;
   readonly movesReplicas: boolean;
@@ -26,9 +26,9 @@ export interface ClusterShape {
   readonly schedule: Schedule;
 }
 
-/** A driver that leaves everything to others. */
+/** A PD configuration that schedules nothing. */
 const IDLE: Schedule = { leaderScheduleLimit: 0, regionScheduleLimit: 0, replicaScheduleLimit: 0 };
-/** One that merges, too, and hurries. */
+/** A PD configuration that schedules aggressively and also merges regions. */
 const BUSY: Schedule = { mergeScheduleLimit: 4, splitMergeIntervalMs: 5000, storeLimitPerMinute: 200 };
 
 /**

@@ -1,4 +1,4 @@
-/** A machine with a SQL gateway's storage on it, and the clients inside. It may lose power with transactions under way. */
+/** A simulated machine with a gateway's storage client and its workloads. It may lose power during transactions. */
 
 import type { StoreId, Ts } from '../../../base/index.ts';
 import { type KvService, openClusterStorage, type Storage } from '../../../tikv-lite/index.ts';
@@ -17,11 +17,14 @@ export interface ClientProcessOptions {
   serviceOf(storeId: StoreId): KvService | undefined;
   readonly marks: ClusterMarks;
   traced(text: string): void;
-  /** Versions above it are kept for somebody. */
+  /** Versions newer than this timestamp are protected from GC. */
   neededAfter(): Ts | undefined;
 }
 
-/** Versions live so shortly that they go while transactions run. The grace is a lease and a call, as it has to be. */
+/**
+ * The GC life time is short, so that versions expire while transactions run. The grace period must cover a lease plus
+ * one call.
+ */
 const GARBAGE = {
   gc: { intervalMs: 2000, lifeMs: 8000 },
   safePointTimes: { pollMs: 1000, leaseMs: 4000, graceMs: 9500 },

@@ -1,4 +1,4 @@
-/** The cluster of a plan: everything about it that differs from seed to seed, in one place. */
+/** Builds the simulated cluster for a run plan, with all the settings that vary by seed. */
 
 import { SeededRandom } from '../../../base/index.ts';
 import type { SplitLimits } from '../../../tikv-lite/raftstore/split-checker.ts';

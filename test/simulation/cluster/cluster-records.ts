@@ -1,4 +1,4 @@
-/** The records of all regions together, each region's as one of its replicas holds them. */
+/** Combines the MVCC records of all regions, reading each region from one of its replicas. */
 
 import type { KvPair } from '../../../base/index.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';

@@ -1,13 +1,13 @@
 /**
- * What lies between the machines of a simulated cluster: messages travel alone or in batches, calls alone; each may be
- * lost, come twice, late, or after younger ones; links can be cut in one direction.
+ * The message network of a simulated cluster. Messages travel alone or in batches, and RPCs alone. Each may be lost,
+ * duplicated, delayed or reordered, and links can be cut in one direction.
  */
 
 import type { SeededRandom } from '../../../base/index.ts';
 import type { SimulatedWorld } from '../env/index.ts';
 import type { Host } from './host.ts';
 
-/** No answer came. */
+/** The call received no response. */
 export class CallLost extends Error {
   override readonly name = 'CallLost';
   /** False only when the call certainly never reached the other process. */
@@ -23,10 +23,10 @@ const CALM_LATENCY_MS = 1;
 const TOGETHER = 0.75;
 
 export class Fabric {
-  /** Probabilities of messages between stores, which are made for it. */
+  /** The fault probabilities for messages between stores, which must tolerate them. */
   loss = 0;
   duplication = 0;
-  /** The same of calls. */
+  /** The fault probabilities for RPCs. */
   callLoss = 0;
   callDuplication = 0;
   maxLatencyMs = CALM_LATENCY_MS;
@@ -37,7 +37,7 @@ export class Fabric {
     this.#random = world.random.fork();
   }
 
-  /** Nothing sent from one machine to the other arrives until the answered function was called. */
+  /** Drops everything sent from one machine to the other until the returned function is called. */
   cut(from: Host, to: Host): () => void {
     const link = `${from.name}>${to.name}`;
     this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);

@@ -1,4 +1,4 @@
-/** What goes wrong in a cluster, one planned fault after another. */
+/** Plans the faults of a simulated cluster and injects them in order. */
 
 import { SeededRandom } from '../../../base/index.ts';
 import { isCommitMerge } from '../../../tikv-lite/raftstore/command-codec.ts';
@@ -28,7 +28,7 @@ export type ClusterFaultKind =
   | 'clock-jump'
   | Ambush;
 
-/** Faults that wait for their moment. */
+/** Targeted faults, which wait until a replica is in a particular state. */
 type Ambush = 'crash-installing' | 'crash-merging' | 'crash-overtaken' | 'miss-merges' | 'miss-chains';
 
 const WEIGHTS: readonly (readonly [ClusterFaultKind, number])[] = [
@@ -53,7 +53,7 @@ const FAULTS: readonly ClusterFaultKind[] = WEIGHTS.flatMap(([kind, weight]) =>
   Array<ClusterFaultKind>(weight).fill(kind),
 );
 
-/** The windows they aim at are too short for blind faults. */
+/** Their time windows are too short for random faults to hit. */
 const AMBUSHES: readonly Ambush[] = ['crash-installing', 'crash-merging', 'miss-merges', 'miss-chains', 'miss-chains'];
 
 const LONGEST_CALM_MS = 2500;
@@ -213,7 +213,7 @@ export class ClusterFaults {
     });
   }
 
-  /** Leaders are worth more. */
+  /** Picks a store, preferring those with leaders. */
   #anyStore(random: SeededRandom): StoreProcess {
     const { stores } = this.#cluster;
     const leading = stores.filter(({ peers }) => peers.some(({ isLeader }) => isLeader));
@@ -223,7 +223,7 @@ export class ClusterFaults {
     return store;
   }
 
-  /** The leading one is worth more. */
+  /** Picks a PD member, preferring the leader. */
   #anyDriver(random: SeededRandom): PdMachine {
     const { leading, machines } = this.#cluster.pd;
     if (machines.length > 1 && leading !== undefined && random.below(2) === 0) return leading;

@@ -1,6 +1,6 @@
 /**
- * The change feed as a process of a simulated cluster has it. Its connections are streams: in order, and without loss until
- * they end, which both sides find out for themselves.
+ * The CDC feed of a process in a simulated cluster. Its connections are streams: ordered and lossless until they break,
+ * which each side detects on its own.
  */
 
 import { feedOfCluster } from '../../../tikv-lite/feed/cluster-feed.ts';

@@ -1,4 +1,4 @@
-/** A process that follows the whole cluster. */
+/** A simulated process that subscribes to the CDC feed of the whole cluster and checks it. */
 
 import { MIN_KEY, type Ts } from '../../../base/index.ts';
 import { type FeedSubscription, openClusterStorage } from '../../../tikv-lite/index.ts';

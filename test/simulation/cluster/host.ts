@@ -1,4 +1,7 @@
-/** A machine of a simulated cluster with at most one process on it: what others can reach, and whether it is the same life. */
+/**
+ * A machine of a simulated cluster with at most one process. It tracks whether the process is reachable, and its
+ * incarnation (`life`), which changes at each restart.
+ */
 
 import type { SeededRandom } from '../../../base/index.ts';
 import type { SimulatedMachine, SimulatedWorld } from '../env/index.ts';

@@ -1,6 +1,7 @@
 /**
- * Which placement driver a process takes for the leader. Whoever has trouble with it asks all of them, until one says that it
- * leads; calls are repeated there. One that is alone is never looked for: what fails there fails. So does the client behind gRPC.
+ * Tracks the PD leader for one simulated process, as the gRPC client does. After a failure it asks all members until
+ * one claims to lead, and retries the call there. With a single PD there is no search, and failures are returned to the
+ * caller.
  */
 
 import { pause, within } from '../../../base/index.ts';
@@ -26,7 +27,7 @@ export class LeaderLink {
   #current: PdMachine;
   #search: Promise<void> | undefined;
 
-  /** `moved` is told when another one leads. */
+  /** `moved` is called when the leader changes. */
   constructor(fabric: Fabric, host: Host, machines: readonly PdMachine[], moved: () => void) {
     const current = machines.find(({ driver }) => driver !== undefined) ?? machines[0];
     if (current === undefined) throw new Error('a cluster has placement drivers');

@@ -1,4 +1,4 @@
-/** How a process of a simulated cluster reaches the placement driver and the stores. */
+/** The connections from a simulated process to PD and the stores. */
 
 import type { Host } from './host.ts';
 import { RemotePd } from './remote-pd.ts';

@@ -1,6 +1,6 @@
 /**
- * Rare turns of events that a run over a cluster may come by. They are counted for the summary of many runs: what no seed
- * reaches, nobody tests.
+ * Coverage marks: rare events that a cluster simulation may reach. They are counted across runs, because an event that
+ * no seed reaches is untested.
  */
 
 import type { RegionMessage, RegionMethod, RegionObserver, RequestContext } from '../../../tikv-lite/index.ts';
@@ -11,7 +11,7 @@ import { isJoint } from '../../../tikv-lite/raftstore/membership.ts';
 import type { Peer } from '../../../tikv-lite/raftstore/peer/peer.ts';
 import type { Trace } from '../support/trace.ts';
 
-/** What becomes of regions. */
+/** Events in the life cycle of regions. */
 export const REGION_MARKS = [
   'split',
   'merge',
@@ -34,7 +34,7 @@ export const REGION_MARKS = [
   'an entry told to be committed by one that is gone',
 ] as const;
 
-/** What becomes of transactions. */
+/** Events in the life cycle of transactions. */
 export const TRANSACTION_MARKS = [
   'read index for a follower',
   'follower read',

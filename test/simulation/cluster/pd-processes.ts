@@ -1,4 +1,4 @@
-/** The machines of the placement drivers of a simulated cluster: one that is alone, or several that share their state. */
+/** The PD machines of a simulated cluster: either a standalone PD or a replicated group. */
 
 import { defined } from '../../../base/index.ts';
 import { LocalPdClient, type PdClient, PlacementDriver } from '../../../pd/index.ts';
@@ -11,14 +11,14 @@ import type { RemotePd } from './remote-pd.ts';
 
 const DIRECTORY = '/pd';
 
-/** What the placement driver may do by itself. */
+/** PD's scheduling configuration. */
 export type Schedule = NonNullable<Parameters<typeof PlacementDriver.open>[0]['schedule']>;
 
 export interface PdMachine {
   readonly host: Host;
   /** While it leads; one that is alone always does. */
   readonly driver: PlacementDriver | undefined;
-  /** Differs between two times at which it leads. */
+  /** Changes each time this member becomes the leader. */
   readonly reign: number;
   boot(): Promise<void>;
   crash(): void;
@@ -112,7 +112,7 @@ export class PdProcesses {
     return defined(this.#clusterId, 'a placement driver has led');
   }
 
-  /** Whoever leads. */
+  /** The current leader, if any. */
   get leading(): PdMachine | undefined {
     return this.machines.find(({ driver }) => driver !== undefined);
   }

@@ -1,6 +1,6 @@
 /**
- * What the placement driver makes of a cluster in which nothing goes wrong any more: as many healthy voters of each region
- * as are wanted, on stores of their own, nothing down or behind; and that it knows the regions as they are.
+ * Checks PD's placement after all faults have healed. Each region must have the required number of healthy voters on
+ * distinct stores, no peer may be down or pending, and PD's view of the regions must be current.
  */
 
 import { type Key, MIN_KEY } from '../../../base/index.ts';

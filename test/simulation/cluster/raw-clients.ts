@@ -1,6 +1,7 @@
 /**
- * Clients below the transactions: registers, written by proposals and read on whoever says that it leads their region.
- * A client asks store after store until one takes its operation, and gives up on one that does not answer.
+ * Clients below the transaction layer. They write registers through Raft proposals and read them from any replica that
+ * claims to be the leader. A client tries each store until one accepts the operation, and gives up on a store that does
+ * not respond.
  */
 
 import { type Key, keyOf, type SeededRandom } from '../../../base/index.ts';

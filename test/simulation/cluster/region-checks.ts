@@ -1,7 +1,11 @@
 /**
- * What Raft and the life of regions promise, as seen from outside the stores: one leader per region and term; logs agree
- * wherever they are applied; a leader has every entry that was applied anywhere; replicas at the same applied index hold
- * the same bytes; two leaders that answer reads never answer for the same key; an epoch never goes back.
+ * Checks the invariants of Raft and of regions from outside the stores:
+ * - There is one leader per region and term.
+ * - Logs agree on all applied entries.
+ * - A leader has every entry that was applied anywhere.
+ * - Replicas at the same applied index hold the same bytes.
+ * - No two leaders serve reads for the same key.
+ * - An epoch never decreases.
  */
 
 import { DiskError, type PeerId, type RegionId, type StoreId } from '../../../base/index.ts';
@@ -153,7 +157,7 @@ export class RegionChecks {
   }
 }
 
-/** Only its disk stops a store: everything else is an invariant that did not hold. */
+/** A store may stop only because of a disk error. Any other cause is a violated invariant. */
 function checkRuns({ storeId, failure }: Store): void {
   if (failure !== undefined && !(failure instanceof DiskError)) {
     throw new CheckFailed(`store ${storeId} stopped: ${failure.stack ?? failure.message}`);

@@ -1,7 +1,7 @@
 /**
- * One run over many regions on several stores, below the transactions: splits, merges, moving leaders and replicas, under
- * all faults. Then everything heals: writes get through in every region, the replicas become equal, the regions cover
- * the key space, and every one of them has its replicas.
+ * Simulates many regions on several stores, below the transaction layer: splits, merges, leader transfers and replica
+ * moves, under all faults. After healing, every region must accept writes and have all its replicas, replicas must
+ * converge, and the regions must cover the key space.
  */
 
 import { type Key, keyOf } from '../../../base/index.ts';

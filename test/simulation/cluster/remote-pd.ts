@@ -1,4 +1,4 @@
-/** The placement drivers of a simulated cluster, as a process on another machine reaches them. */
+/** The PD client of a simulated process. It reaches the PD members over the simulated network. */
 
 import type { Key, KeyRange, RegionId, StoreId, Ts, ValueOrPromise } from '../../../base/index.ts';
 import {
@@ -34,7 +34,7 @@ export class RemotePd implements PdClient {
   readonly #leader: LeaderLink;
   readonly #life: number;
   readonly #oracle: TimestampOracle;
-  /** Who leads, and the time for which it does. */
+  /** Identifies the leader and its term of leadership. */
   #connectedTo: string;
   #heartbeats = 0;
   /** The youngest heartbeat of each region. */

@@ -1,4 +1,7 @@
-/** How a cluster looks when nothing happens any more: led, covered, replicated, equal. */
+/**
+ * Checks that an idle cluster converges: every region has a leader and identical replicas, and the regions cover the
+ * key space.
+ */
 
 import type { RegionId } from '../../../base/index.ts';
 import { check } from '../support/outcome.ts';
@@ -27,7 +30,7 @@ export function state(cluster: ClusterWorld): string {
   return unrest(cluster) ?? 'all regions are at rest';
 }
 
-/** What is not at rest yet. */
+/** Returns a description of what has not converged yet, if anything. */
 function unrest(cluster: ClusterWorld): string | undefined {
   const regionIds = new Set(cluster.stores.flatMap(({ peers }) => peers.map(({ regionId }) => regionId)));
   for (const store of cluster.stores) if (store.life === undefined) return `store ${store.storeId} is down`;

@@ -1,4 +1,4 @@
-/** An engine whose single keys come late, as from a disk that was found to be slow. */
+/** Wraps an engine so that point reads complete late, as they do on a slow disk. */
 
 import { type Key, pause } from '../../../base/index.ts';
 import type { KvEngine } from '../../../tikv-lite/index.ts';

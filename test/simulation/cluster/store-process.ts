@@ -1,4 +1,4 @@
-/** One store of a simulated cluster: its machine, its lives, and what checks may look at. */
+/** One store of a simulated cluster: its machine, its restarts, and the state that checks can inspect. */
 
 import {
   type Disk,
@@ -60,11 +60,11 @@ export interface StoreComponents {
   log(log: RaftLog): RaftLog;
   lockTable(random: Random): LockTable;
   service(service: KvService, store: Store): KvService;
-  /** What the store hears of others. */
+  /** Filters or alters incoming Raft messages. */
   arriving(message: RegionMessage): RegionMessage | undefined;
   /** How it reaches the placement drivers. */
   pd(pd: PdClient): PdClient;
-  /** What its followers hear of it. */
+  /** Filters or alters the events sent to CDC subscribers. */
   told(events: readonly FeedEvent[]): readonly FeedEvent[];
 }
 

@@ -1,7 +1,7 @@
 /**
- * One run over a whole cluster: stores, a placement driver, and clients of all workloads on machines of their own, with
- * regions so small that most transactions cross them, reorganised all the time, under all faults. Then everything heals,
- * every workload must get on, the replicas become equal, and what everybody remembers is checked against what is there.
+ * Simulates a whole cluster: stores, PD, and clients of all workloads on separate machines, under all faults. Regions
+ * are constantly reorganized and so small that most transactions span several. After healing, every workload must make
+ * progress, replicas must converge, and the clients' histories are checked against the stored data.
  */
 
 import { type Key, keyOf, NO_TS } from '../../../base/index.ts';
@@ -73,7 +73,7 @@ class TransactionsRun {
   readonly #workloads: readonly Workload[];
   readonly #thinkingMs: number;
   readonly #steps = new Map<Workload, number>();
-  /** In half of the seeds somebody follows the cluster; in the others nobody holds garbage back. */
+  /** Half of the seeds have a CDC subscriber. In the others, nothing holds back GC. */
   #feed: FeedProcess | undefined;
   #acknowledged = 0;
   #instant = 0;
@@ -243,7 +243,7 @@ class TransactionsRun {
     await this.#feed?.check.requireTold(records);
   }
 
-  /** Everything is told, soon after nothing changes any more. */
+  /** Checks that the feed delivers all changes soon after the writes stop. */
   async #requireFeed(): Promise<void> {
     const { cluster } = this;
     const feed = this.#feed;

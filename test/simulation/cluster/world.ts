@@ -34,7 +34,7 @@ export interface ClusterOptions {
   readonly schedule: Schedule;
 }
 
-/** A process cannot start for now, as others are not there; whoever watches over it starts it again. */
+/** A process cannot start yet because its dependencies are down. It is restarted later. */
 export class StartFailed extends Error {
   override readonly name = 'StartFailed';
   constructor(cause: unknown) {
@@ -98,7 +98,7 @@ export class ClusterWorld {
     return store;
   }
 
-  /** A machine is switched off for good, with all that it holds. Call it in an event of its own. */
+  /** Permanently removes a machine and its data. Call this in a separate event. */
   scrap(store: StoreProcess): void {
     this.trace.note(`${store.host.name} is gone for good`);
     this.#pendingBoots.get(store)?.cancel();

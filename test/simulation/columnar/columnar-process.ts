@@ -1,4 +1,7 @@
-/** A machine that holds the columnar copy of one table: it follows the cluster, dies, and goes on with its files. */
+/**
+ * A simulated machine with the columnar replica of one table. It subscribes to the cluster's changes, crashes, and
+ * resumes from its files.
+ */
 
 import 'apache-arrow';
 import type { Ts } from '../../../base/index.ts';

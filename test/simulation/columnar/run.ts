@@ -1,7 +1,7 @@
 /**
- * Columns and rows at the same timestamp: clients write a table on a cluster whose regions split, merge and change leaders, under all
- * faults, while a machine that dies again and again holds its columnar copy. Whatever the copy answers is what the rows are; when
- * everything has healed it answers.
+ * Checks a columnar replica against the row store at the same timestamp. Clients write to a table under all faults
+ * while regions split, merge and change leaders, and the replica's machine crashes repeatedly. Every result from the
+ * replica must match the row store, and after healing the replica must be available.
  */
 
 import { isDeepStrictEqual } from 'node:util';

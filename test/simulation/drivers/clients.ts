@@ -1,4 +1,6 @@
-/** Clients of several placement drivers: each asks whoever it takes for the leader, and looks for another when that fails. */
+/**
+ * Clients of a simulated PD group. Each sends requests to the presumed leader and tries another member after a failure.
+ */
 
 import { type Key, type PeerId, type RegionId, type StoreId, yieldNow } from '../../../base/index.ts';
 import { PdError, type PlacementDriver, type Region, type StoreDescriptor } from '../../../pd/index.ts';
@@ -97,7 +99,7 @@ export class DriverClient {
     acknowledged(`store ${storeId}`);
   }
 
-  /** undefined when nobody answered; then it may have happened or not. */
+  /** Returns undefined if there was no response, in which case the outcome is unknown. */
   async #ask<T>(request: (driver: PlacementDriver) => Promise<T>): Promise<T | undefined> {
     const { host, fabric, drivers } = this.#options;
     const all = drivers();

@@ -1,4 +1,4 @@
-/** A machine with one of several placement drivers on it. */
+/** A simulated machine that runs one member of a PD group. */
 
 import type { Clock, Disk, SeededRandom } from '../../../base/index.ts';
 import type { PlacementDriver } from '../../../pd/index.ts';
@@ -63,7 +63,7 @@ export class DriverProcess {
     return this.#member?.driver;
   }
 
-  /** Differs between two times at which it leads. */
+  /** Changes each time this member becomes the leader. */
   get reign(): number {
     return this.#member?.replica.term ?? 0;
   }

@@ -1,4 +1,7 @@
-/** What placement drivers promised to whomever, over all their lives: nothing is handed out twice, and nothing is taken back. */
+/**
+ * Checks PD's guarantees across all members and restarts: no timestamp or id is issued twice, and no acknowledged state
+ * is lost.
+ */
 
 import { NO_TS, type Ts } from '../../../base/index.ts';
 import { check } from '../support/outcome.ts';

@@ -1,7 +1,7 @@
 /**
- * One run over several placement drivers that replicate their state: crashes, frozen processes, partitions, disturbed messages,
- * slow and failing disks, clocks that jump by an hour, members that join and leave. Never do two of them lead, and nothing is
- * promised twice. Then everything heals, the drivers must work again soon, and their states must become equal.
+ * Simulates a replicated PD group under crashes, frozen processes, partitions, message faults, slow and failing disks,
+ * clock jumps of an hour, and membership changes. There must never be two leaders, and nothing may be issued twice.
+ * After healing, PD must soon serve again and the members' states must converge.
  */
 
 import { DiskError, SeededRandom } from '../../../base/index.ts';

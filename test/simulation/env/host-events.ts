@@ -1,6 +1,6 @@
 /**
- * The events of one machine: everything that enters its process comes through here. While the process is frozen (SIGSTOP,
- * a stalled virtual machine) they are held back, and run late, in their order, when it goes on. Time does not stop for it.
+ * The event queue of one simulated machine, through which all input reaches its process. While the process is frozen
+ * (SIGSTOP, a stalled VM), events are held and later run in order. Time continues during the freeze.
  */
 
 import type { EventQueue } from './event-queue.ts';

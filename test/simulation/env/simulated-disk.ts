@@ -1,9 +1,9 @@
 /**
- * A disk that forgets: writes are readable at once, but `crash` keeps only what was synced, plus any prefix of the
- * unsynced writes to each file, the last of them possibly torn. Directory entries (create, rename, remove) survive a
- * crash only after `syncDirectory` or `replaceFile`; an entry that was never synced may be there or not.
- * Completion takes virtual time from the queue; what a process asks of a file that it opened before a crash never
- * completes. `failNext` and `capacityBytes` inject errors.
+ * A simulated disk with crash semantics. Writes are readable immediately, but `crash` keeps only synced data plus a
+ * random prefix of each file's unsynced writes, the last of which may be torn. Directory changes (create, rename,
+ * remove) are durable only after `syncDirectory` or `replaceFile`; an unsynced entry may or may not survive. Operations
+ * take virtual time, and those on files opened before a crash never complete. `failNext` and `capacityBytes` inject
+ * errors.
  */
 
 import type { SeededRandom } from '../../../base/index.ts';

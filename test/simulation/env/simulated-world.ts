@@ -95,7 +95,9 @@ export class SimulatedWorld {
     };
   }
 
-  /** Runs until `done` answers true or `limitMs` virtual milliseconds passed; returns whether `done` was reached. */
+  /**
+   * Runs until `done` returns true or `limitMs` virtual milliseconds have passed. Returns whether `done` was reached.
+   */
   async run(limitMs: number, done: () => boolean = () => false): Promise<boolean> {
     this.#runs++;
     try {
@@ -122,7 +124,7 @@ export class SimulatedWorld {
     }
   }
 
-  /** Runs the world until `promise` settles and answers its value. */
+  /** Runs the world until `promise` settles and returns its value. */
   async settle<T>(promise: Promise<T>, limitMs = 60_000): Promise<T> {
     let settled = false;
     const mark = (): void => {

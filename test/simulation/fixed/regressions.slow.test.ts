@@ -3,7 +3,7 @@ import { after, test } from 'node:test';
 import { Pool } from '../support/pool.ts';
 import { readRegressions } from '../support/regression.ts';
 
-/** In a thread of its own: the test runner follows every promise of the main one. */
+/** Runs in a worker thread, because the test runner tracks every promise of the main thread. */
 const pool = new Pool(1);
 
 after(() => pool.close());

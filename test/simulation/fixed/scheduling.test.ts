@@ -1,4 +1,7 @@
-/** A small cluster is balanced by the production scheduling code: after each upheaval, and with hardly a move too many. */
+/**
+ * Tests that the production schedulers rebalance a small cluster after each change, with close to the minimum number of
+ * moves.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

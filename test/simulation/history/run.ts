@@ -1,7 +1,7 @@
 /**
- * One run in which history is needed long after the GC life time, beside schema changes that discard key ranges. By the seed
- * that is a reader, a backup, or a binlog node that is down; only one of them, so that none is protected by another's barrier.
- * In the end the balances add up, and a replica of the binlog has the rows of the tables.
+ * Simulates a consumer that needs old versions long after the GC life time, while DDL discards key ranges. Depending on
+ * the seed, the consumer is a reader, a backup or a stopped binlog node. Only one is used, so that none is protected by
+ * another's GC barrier. At the end the balances must add up, and a replica of the binlog must match the tables.
  */
 
 import { pause, type SeededRandom } from '../../../base/index.ts';

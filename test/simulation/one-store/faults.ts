@@ -1,4 +1,4 @@
-/** What goes wrong on one machine, one planned fault after another. */
+/** Injects the planned faults into a single simulated machine. */
 
 import { SeededRandom } from '../../../base/index.ts';
 import type { SimulatedWorld } from '../env/index.ts';

@@ -1,6 +1,6 @@
 /**
- * One machine with a store: the real store, its log on a simulated disk, an engine in memory with the crash semantics of
- * LevelDB, and the real transactional storage on top. `boot` begins a life, `crash` ends one at any moment.
+ * One simulated machine with a store: the real store and transaction layer, a Raft log on a simulated disk, and an
+ * in-memory engine with LevelDB's crash semantics. `boot` starts the process, and `crash` ends it at any moment.
  */
 
 import { type Key, keyOf, type RegionId, type SeededRandom } from '../../../base/index.ts';
@@ -15,13 +15,13 @@ import type { Components } from './components.ts';
 
 const DIRECTORY = '/data';
 const SEGMENT_BYTES = 1 << 18;
-/** Versions live so shortly that they go while transactions run. */
+/** The GC life time is short, so that versions expire while transactions run. */
 const GARBAGE = { intervalMs: 300, lifeMs: 1500 } as const;
 /** Longer than any run. */
 const NEVER_MS = 24 * 3600 * 1000;
 const CACHE_BYTES = 1 << 20;
 
-/** What one life consists of. */
+/** The components of the running process. */
 export interface Life {
   readonly store: Store;
   readonly storage: LocalStorage;
@@ -67,8 +67,8 @@ export class StoreProcess {
   }
 
   /**
-   * Opens everything. Whoever does not collect garbage may read at his leisure. Rejects as `openStore` does; never settles
-   * when the machine crashes meanwhile.
+   * Opens all components. Without GC, reads may take any time. Rejects as `openStore` does, and never settles if the
+   * machine crashes meanwhile.
    */
   async boot(options: { readonly collects: boolean }): Promise<Life> {
     const { machine } = this;

@@ -1,6 +1,6 @@
 /**
- * One run over one store: clients of all workloads, faults for a while with every check that can be made at any time;
- * then the world is healed, every workload must get on, and what everybody remembers is checked against what is there.
+ * Simulates one store with clients of all workloads, checking invariants while faults are injected. After healing,
+ * every workload must make progress, and the clients' histories are checked against the stored data.
  */
 
 import { DiskError, type SeededRandom } from '../../../base/index.ts';
@@ -26,7 +26,7 @@ export interface OneStoreOptions {
 const CLIENTS_PER_WORKLOAD = 2;
 /** Two of them are more than async commit takes. */
 const LONG_KEY_BYTES = 2100;
-/** One of them holds for a whole run: crowds find other things than single steps far apart. */
+/** Each run uses one of these think times. High contention finds different bugs than sparse operations. */
 const LONGEST_THINKING_MS: readonly number[] = [60, 300, 1000];
 const BOOT_RETRY_MS = 100;
 const BOOT_LIMIT_MS = 30_000;

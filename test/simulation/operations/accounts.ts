@@ -1,6 +1,6 @@
 /**
- * What clients of the gateways do while everything around them changes: transfers whose sum never does, rows with numbers of
- * the server's own, and rows of a table that is truncated now and then.
+ * The SQL workload of the operations scenario: transfers with a constant sum, inserts with AUTO_INCREMENT ids, and
+ * writes to a table that is truncated occasionally.
  */
 
 import type { Random } from '../../../base/index.ts';
@@ -9,7 +9,7 @@ import type { ClientSession } from '../../../sql/index.ts';
 import { query, refusable } from '../binlog/tables.ts';
 import { check } from '../support/outcome.ts';
 
-/** Of more rows the server changes definitions beside the writers. */
+/** At this size, DDL runs online, concurrently with writers. */
 const MANY_ROWS = 1010;
 const FEW_ROWS = 12;
 const INITIAL = 100;

@@ -1,6 +1,6 @@
 /**
- * Somebody who asks the placement drivers for operators, rules and safe points, and lets stores join, empties them and replaces
- * them. What was acknowledged must hold from then on, whoever leads.
+ * A simulated administrator that requests operators, placement rules and GC barriers from PD, and adds, drains and
+ * replaces stores. Acknowledged changes must survive PD leader changes.
  */
 
 import { type Key, keyToBytes, NO_TS, type StoreId, type Ts } from '../../../base/index.ts';
@@ -210,7 +210,7 @@ export class Administrator {
 
   // ---- what must hold ---------------------------------------------------------------------------------------------------
 
-  /** Throws CheckFailed unless whoever leads knows what was acknowledged. */
+  /** Throws CheckFailed if the current PD leader has lost an acknowledged change. */
   look(): void {
     const { driver } = this.#cluster.pd;
     if (driver === undefined) return;

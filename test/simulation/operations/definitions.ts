@@ -1,7 +1,7 @@
 /**
- * Changes of definitions, each with a number that its text carries: whatever the clients heard, the list of jobs must tell of
- * each at most once that it came about, and exactly once where somebody was told so. In the end the tables have what the
- * finished jobs made.
+ * The DDL workload of the operations scenario. Each statement carries a unique number. The DDL job list must show each
+ * as completed at most once, and exactly once if the client saw it succeed. At the end, the tables must match the
+ * completed jobs.
  */
 
 import type { Random } from '../../../base/index.ts';
@@ -31,7 +31,7 @@ interface Definition {
   error?: SqlError;
 }
 
-/** Whoever hears one of these does not know what became of the change. */
+/** These errors leave the outcome of the DDL unknown. */
 const UNKNOWN: ReadonlySet<number> = new Set([
   sqlErrors.errorDuringCommit(0, '').errno,
   sqlErrors.getErrno(0, '').errno,
@@ -97,7 +97,7 @@ export class Definitions {
     return (await listJobs(storage)).filter((job) => !hasEnded(job));
   }
 
-  /** Throws CheckFailed. Answers how many came about. */
+  /** Returns the number of completed DDL statements. Throws CheckFailed. */
   async verify({ catalog }: SqlLayer, storage: Storage): Promise<number> {
     const jobs = (await listJobs(storage)).toSorted((a, b) => a.versionAfter - b.versionAfter);
     const came = new Map<number, DdlJob[]>();

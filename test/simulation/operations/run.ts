@@ -1,8 +1,7 @@
 /**
- * One run of a cluster that is looked after while it works: three placement drivers that fail over, stores that join, are
- * emptied and replaced, schedulers and checkers that all do their part, an administrator with wishes of his own, and SQL
- * gateways whose clients transfer money and change definitions. Then everything heals: all jobs end, the tables are whole, and
- * the regions lie where the rules want them.
+ * Simulates administration of a cluster under load: three PD members with failovers, stores that are added, drained and
+ * replaced, all schedulers and checkers, manual operators, and SQL clients that run transfers and DDL. After healing,
+ * all DDL jobs must finish, the tables must be consistent, and the regions must satisfy the placement rules.
  */
 
 import { type Key, type PeerId, SeededRandom, type StoreId } from '../../../base/index.ts';
@@ -80,7 +79,7 @@ const PROGRESS_STEPS = 5;
 const LIMIT_MS = 120_000;
 const POLL_MS = 500;
 
-/** What takes minutes elsewhere takes seconds; a store is heard every ten. */
+/** Shortens PD's timeouts from minutes to seconds. Stores send a heartbeat every ten seconds. */
 const HURRIED: Schedule = {
   storeDisconnectedMs: 11_000,
   maxStoreDownMs: 14_000,

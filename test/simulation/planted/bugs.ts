@@ -1,6 +1,6 @@
 /**
- * Bugs planted on purpose, each a faulty part in the place of a sound one: what the simulator must find. Production code
- * knows nothing of them.
+ * Deliberately planted bugs that the simulator must find. Each replaces a component with a faulty one, so production
+ * code contains none of them.
  */
 
 import type { Key, KeyRange, Random } from '../../../base/index.ts';
@@ -20,7 +20,7 @@ import { forgetfulLog, skippingDisk } from './faulty-parts.ts';
 import { OPERATION_BUGS } from './operation-bugs.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** Says that everything is durable when the log wants to forget it. */
+/** An engine that claims to be durable when the Raft log is to be truncated, without flushing. */
 function forgetfulEngine(engine: KvEngine): KvEngine {
   return {
     get state() {

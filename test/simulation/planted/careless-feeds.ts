@@ -1,6 +1,6 @@
 /**
- * Feeds that tell their log something else than what was committed. What they alter depends on the transaction alone: two
- * nodes write the same wrong log.
+ * Planted bugs in the change feed, which deliver something other than what was committed. The corruption depends only
+ * on the transaction, so both binlog nodes write the same wrong log.
  */
 
 import { physicalMsOf, type Ts } from '../../../base/index.ts';

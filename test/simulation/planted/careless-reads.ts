@@ -1,4 +1,4 @@
-/** Reads on replicas that do not lead, answered without asking what such a read has to ask. */
+/** Planted bugs in follower and stale reads, which skip the required freshness checks. */
 
 import type {
   KvService,

@@ -1,4 +1,4 @@
-/** Bugs planted in whole clusters: in the life of regions, and in the transactions on them. */
+/** Planted bugs for cluster simulations, in the region life cycle and in distributed transactions. */
 
 import type { Key, RegionId } from '../../../base/index.ts';
 import type { Entry } from '../../../raft/index.ts';
@@ -24,7 +24,7 @@ import { feedThatRepeats, feedWithGaps } from './faulty-feeds.ts';
 import { diskWithoutSnapshotSyncs, forgetfulLog, skippingDisk } from './faulty-parts.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** What `forge` answers for a command takes its place in the entry that is written, and applied. */
+/** Replaces each command with the result of `forge` before it is written and applied. */
 function forgingLog(
   log: RaftLog,
   forge: (command: RegionCommand, regionId: RegionId, index: number) => Uint8Array | undefined,
@@ -97,7 +97,7 @@ function hastyMembers(): (message: RegionMessage) => RegionMessage | undefined {
   };
 }
 
-/** What stands behind a split in the log is taken to be meant for what the split left, whenever it was proposed. */
+/** Writes that follow a split in the log get the new epoch, even if they were proposed before the split. */
 function splitsUnnoticed(log: RaftLog): RaftLog {
   const versions = new Map<RegionId, number>();
   return forgingLog(log, (command, regionId) => {

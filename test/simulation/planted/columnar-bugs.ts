@@ -17,7 +17,7 @@ function losing(): Carrier {
   return (order) => (readOrder(order).order === 'change' && ++changes % 30 === 0 ? undefined : order);
 }
 
-/** A copy that believes to know more than it was told. */
+/** Advances the replica's resolved ts beyond the changes that it has received. */
 function hasty(order: Buffer): Buffer {
   if (readOrder(order).order !== 'resolve') return order;
   const resolved = readOrder(order).rest.readBigUInt64LE(0);

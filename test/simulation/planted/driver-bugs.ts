@@ -1,4 +1,4 @@
-/** Bugs planted in placement drivers that share their state. */
+/** Planted bugs in a replicated PD group. */
 
 import type { Clock } from '../../../base/index.ts';
 import type { Entry, Message } from '../../../raft/index.ts';
@@ -7,7 +7,7 @@ import { planDrivers, runDrivers } from '../drivers/run.ts';
 import { skippingDisk } from './faulty-parts.ts';
 import type { PlantedBug } from './planted-bug.ts';
 
-/** The others hear that something was changed, but not to what: the next leader goes on with what was there before. */
+/** Strips changes from replicated entries, so that the next leader continues with stale state. */
 export function forgetting(isForgotten: (name: string) => boolean): (message: Message) => Message {
   const without = (entry: Entry): Entry => {
     if (entry.type !== 'EntryNormal' || entry.data.length === 0) return entry;

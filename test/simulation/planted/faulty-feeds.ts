@@ -1,4 +1,4 @@
-/** Change feeds that leave a version out, or tell one twice. */
+/** Planted bugs in the CDC feed, which omit a version or deliver one twice. */
 
 import type { FeedEvent } from '../../../tikv-lite/feed/region-feed.ts';
 import type { StoreComponents } from '../cluster/store-process.ts';

@@ -3,7 +3,7 @@
 import type { Disk, DiskFile, Random } from '../../../base/index.ts';
 import type { RaftLog } from '../../../tikv-lite/raftstore/log/raft-log.ts';
 
-/** One of so many syncs of a file is answered without having been done. */
+/** Acknowledges one in `oneIn` syncs without performing it. */
 export function skippingDisk(disk: Disk, random: Random, oneIn = 10): Disk {
   return diskOver(disk, (file) =>
     fileOver(file, {
@@ -52,7 +52,7 @@ function fileOver(file: DiskFile, replaced: Partial<DiskFile>): DiskFile {
   };
 }
 
-/** A log that never writes down in which term a node is and whom it voted for. */
+/** A Raft log that never persists the term and vote. */
 export function forgetfulLog(log: RaftLog): RaftLog {
   const write = log.write.bind(log);
   log.write = (items) => write(items.filter(({ kind }) => kind !== 'hard-state'));

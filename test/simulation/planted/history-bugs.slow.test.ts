@@ -1,4 +1,4 @@
-/** The scenario `history` passes, and finds faults of garbage collection and of metadata locks when they are put back. */
+/** Tests that the `history` scenario passes, and that it detects planted bugs in GC and metadata locks. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

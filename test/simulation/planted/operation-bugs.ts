@@ -1,4 +1,4 @@
-/** Bugs planted in what looks after a cluster: placement drivers after a failover, the stores' reports to them, schema changes. */
+/** Planted bugs in cluster administration: PD after a failover, the stores' heartbeats, and DDL. */
 
 import type { Key, PeerId } from '../../../base/index.ts';
 import type { PdClient } from '../../../pd/index.ts';
@@ -21,7 +21,7 @@ function silentOfDemoted(pd: PdClient): PdClient {
   return pd;
 }
 
-/** The gateway sees no other one: its changes of the schema wait for nobody, and others work with older states. */
+/** The gateway sees no other gateways, so its DDL does not wait for them and they keep using an older schema. */
 function lonelyGateway(storage: ClusterStorage): ClusterStorage {
   let own: Key | undefined;
   const begin = storage.begin.bind(storage);

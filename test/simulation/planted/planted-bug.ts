@@ -1,6 +1,6 @@
 import type { Outcome } from '../support/outcome.ts';
 
-/** Something faulty in the place of something sound, and a run that should find it. */
+/** The type of a planted bug: a faulty component, and a simulation that should detect it. */
 export interface PlantedBug {
   readonly name: string;
   /** Where a quick search begins. */

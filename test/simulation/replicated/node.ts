@@ -1,4 +1,4 @@
-/** One of the stores of a replicated region: its machine, its lives, and what checks may look at. */
+/** One store of the simulated replicated region: its machine, its restarts, and the state that checks can inspect. */
 
 import { DiskError, type PeerId, type SeededRandom, type StoreId } from '../../../base/index.ts';
 import type { Region } from '../../../pd/index.ts';

@@ -1,6 +1,6 @@
 /**
- * What Raft promises, as seen from outside the nodes: one leader per term; logs agree wherever they are applied; a leader
- * has every entry that was applied anywhere; replicas at the same applied index hold the same bytes.
+ * Checks Raft's invariants from outside the nodes: there is one leader per term, logs agree on all applied entries, a
+ * leader has every entry that was applied anywhere, and replicas at the same applied index hold the same bytes.
  */
 
 import type { RegionMessage } from '../../../tikv-lite/index.ts';

@@ -1,7 +1,6 @@
 /**
- * One run over one region with a replica on each of three stores: crashes, partitions, lost, repeated and reordered
- * messages, slow and failing disks, clocks that jump. Then everything heals, writes must get through and the replicas must
- * become equal.
+ * Simulates one region with three replicas under crashes, partitions, lost, duplicated and reordered messages, slow and
+ * failing disks, and clock jumps. After healing, writes must succeed and the replicas must converge.
  */
 
 import { DiskError, keyOf, type PeerId, type RegionId, SeededRandom, type StoreId } from '../../../base/index.ts';

@@ -1,6 +1,6 @@
 /**
- * Messages between simulated stores: each one travels alone, so it may be lost, come twice, or come after younger ones;
- * links can be cut in one direction. What is sent is shown to a listener, for checks.
+ * The transport between simulated stores. Each message may be lost, duplicated or reordered, and links can be cut in
+ * one direction. A listener sees every sent message, for the checks.
  */
 
 import type { SeededRandom, StoreId } from '../../../base/index.ts';

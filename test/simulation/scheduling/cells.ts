@@ -1,4 +1,7 @@
-/** The regions of a simulated cluster, a million of them in some tens of megabytes, so that what is measured is the placement driver. */
+/**
+ * A compact representation of simulated regions. A million fit in some tens of megabytes, so that the measurements
+ * reflect PD.
+ */
 
 import type { Key, PeerId, RegionId, StoreId } from '../../../base/index.ts';
 import type { Flow, PeerChange, PeerDescriptor, PeerRole, Region, RegionHeartbeat } from '../../../pd/index.ts';
@@ -109,7 +112,7 @@ export class RegionCells {
     return voters === 3;
   }
 
-  /** As the leader tells it; `intervalSeconds` since it told last. */
+  /** Returns the leader's heartbeat. `intervalSeconds` is the time since its previous one. */
   heartbeat(at: number, downMsOf: (store: number) => number, intervalSeconds: number): RegionHeartbeat {
     const region = this.region(at);
     const leaderStore = this.leaderOf(at);
@@ -157,7 +160,10 @@ export class RegionCells {
     return true;
   }
 
-  /** As raft does it: one change at once, several by a joint state, none to leave it. Answers the stores that need a copy. */
+  /**
+   * Changes the membership as Raft does: one change applies directly, several enter a joint state, and none leaves it.
+   * Returns the stores that need a snapshot.
+   */
   changePeers(at: number, changes: readonly PeerChange[]): readonly number[] {
     const newcomers: number[] = [];
     // An instruction that is repeated while the newcomer copies.

@@ -1,6 +1,6 @@
 /**
- * A thousand stores and a million regions that tell a placement driver of themselves and obey it, in virtual time. The driver is
- * the production code, from the bytes of a heartbeat on; the stores hold nothing.
+ * Simulates up to a thousand stores and a million regions that send heartbeats to PD and follow its instructions, in
+ * virtual time. PD is the production code, including heartbeat decoding. The stores hold no data.
  */
 
 import type { StoreId } from '../../../base/index.ts';
@@ -16,12 +16,12 @@ export interface FleetOptions {
   readonly seed: number;
   readonly stores: number;
   readonly regions: number;
-  /** Every region tells of itself once in so many seconds. */
+  /** The interval of region heartbeats. */
   readonly heartbeatSeconds: number;
   readonly schedule?: Partial<ScheduleConfig>;
 }
 
-/** Of one store. */
+/** The load of one store. */
 export interface Load {
   leaders: number;
   peers: number;
@@ -45,7 +45,7 @@ export class Fleet {
   readonly driver: PlacementDriver;
   readonly cells: RegionCells;
   readonly heartbeats = new Meter();
-  /** What the driver does by itself: patrols, schedulers, files. */
+  /** PD's background work: region patrols, schedulers and file writes. */
   readonly ticks: Meter;
   /** Copies of regions, and changes of leaders, that the driver asked for. */
   moves = 0;

@@ -1,8 +1,10 @@
 /**
  * `npm run sim:pd -- [--stores 1000] [--regions 1000000] [--seed 1] [--heartbeat-seconds 60] [--store-limit 200]
- *                    [--leader-limit 64]`: the production scheduling code balances a cluster in virtual time after stores
- * join, leave, fail and skew, and with hot spots. Prints how long that takes, how much is moved, and what the placement driver
- * costs. The limits are settings of the placement driver, higher than its defaults, as large clusters have them.
+ *                    [--leader-limit 64]`
+ *
+ * Simulates how PD's production schedulers rebalance a cluster after stores join, leave or fail, and under skew and hot
+ * spots. Prints the virtual time taken, the number of moves, and PD's cost. The limits are PD settings, raised above
+ * their defaults as in large clusters.
  */
 
 import { parseArgs } from 'node:util';

@@ -1,4 +1,4 @@
-/** What parts of a process cost: CPU of all its threads, garbage collection included, while some work is done. */
+/** Measures the CPU time of a piece of code, including all threads and garbage collection. */
 
 import type { Timers } from '../../../base/index.ts';
 

@@ -1,4 +1,7 @@
-/** What happens to a fleet, and how long and how much it takes until everything lies evenly again. */
+/**
+ * The phases of the scheduling simulation. Each disturbs the cluster and measures the time and moves needed to
+ * rebalance it.
+ */
 
 import type { SimulatedWorld } from '../env/index.ts';
 import { Fleet, type FleetOptions, type Load } from './fleet.ts';

@@ -1,4 +1,4 @@
-/** How a run ends, and the error of a check that did not hold. */
+/** The outcome of a simulation run, and the error that a failed check throws. */
 
 import type { Trace } from './trace.ts';
 

@@ -1,6 +1,6 @@
 /**
- * What is done to a run, decided before it begins: so that a failing run can be repeated with fewer faults, and kept in a
- * file. Each fault carries dice of its own: leaving one out does not change what the others do.
+ * The fault plan of a run. It is fixed in advance, so that a failing run can be shrunk and saved to a file. Each fault
+ * has its own seed, so removing one does not change the others.
  */
 
 import { SeededRandom } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** Threads that run plans side by side. A run that does not come back, or takes its thread with it, counts as failed. */
+/** A pool of worker threads that run plans in parallel. A run that hangs or crashes its thread counts as failed. */
 
 import { join } from 'node:path';
 import { Worker } from 'node:worker_threads';

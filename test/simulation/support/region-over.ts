@@ -1,4 +1,4 @@
-/** A region that behaves like another one but for what is replaced. */
+/** Wraps a region and overrides some of its members. */
 
 import type { RegionKv } from '../../../tikv-lite/index.ts';
 

@@ -1,4 +1,7 @@
-/** Plans that once failed, as files: `npm test` runs all of them, `npm run sim -- --replay=FILE` one. */
+/**
+ * Reads and writes regression files, the plans of runs that once failed. `regressions.slow.test.ts` runs all of them,
+ * and `npm run sim -- --replay=FILE` runs one.
+ */
 
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -27,7 +30,7 @@ export function readRegressions(): readonly { readonly name: string; readonly re
     .map((name) => ({ name, regression: readRegression(join(REGRESSIONS_FOLDER, name)) }));
 }
 
-/** Answers the path. */
+/** Writes the regression file and returns its path. */
 export function writeRegression(regression: Regression): string {
   mkdirSync(REGRESSIONS_FOLDER, { recursive: true });
   const path = join(REGRESSIONS_FOLDER, `${regression.scenario}-${regression.seed}.json`);

@@ -1,6 +1,6 @@
 /**
- * Makes a failing plan smaller as long as it still fails in the same way: less time, then fewer faults, by leaving out
- * ever smaller parts of the list (Zeller and Hildebrandt, 2002).
+ * Shrinks a failing plan by delta debugging (Zeller and Hildebrandt, 2002). It first shortens the run and then removes
+ * ever smaller groups of faults, as long as the failure stays the same.
  */
 
 import type { Outcome } from './outcome.ts';

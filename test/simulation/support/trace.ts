@@ -1,4 +1,4 @@
-/** What happened in a run, in order: the last lines for humans, and a digest of all of them to compare two runs by. */
+/** The event trace of a run. It keeps the last lines for display, and a digest of all lines for comparing two runs. */
 
 const KEPT_LINES = 60;
 const FNV_OFFSET = 0x811c9dc5;

@@ -1,4 +1,4 @@
-/** A thread that runs plans: one at a time, as it is asked. */
+/** The worker thread that runs simulation plans, one at a time. */
 
 import { parentPort } from 'node:worker_threads';
 import { scenarioNamed } from '../scenarios.ts';

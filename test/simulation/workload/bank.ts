@@ -1,4 +1,7 @@
-/** Transfers between accounts, pessimistic and optimistic; snapshots whose sum never changes and which stay readable. */
+/**
+ * The bank workload: pessimistic and optimistic transfers between accounts. Every snapshot must have the same sum and
+ * must stay readable.
+ */
 
 import { defined, type Key, keyOf, type Ts } from '../../../base/index.ts';
 import type { Reader, Transaction } from '../../../tikv-lite/index.ts';

@@ -16,7 +16,7 @@ import {
   type Workload,
 } from './workload.ts';
 
-/** Keys in use at a time; after so many transactions one of them gives way to a new one. */
+/** The number of keys in use at a time. One is replaced after every `TRANSACTIONS_PER_KEY` transactions. */
 const KEYS = 4;
 const TRANSACTIONS_PER_KEY = 40;
 const MAX_OPERATIONS = 4;

@@ -1,4 +1,4 @@
-/** What a workload is to a run: clients that come back after every restart, and checks of what they remember. */
+/** The interface of a simulation workload: clients that resume after every restart, and checks of their history. */
 
 import type { Random } from '../../../base/index.ts';
 import { DiskError } from '../../../base/index.ts';
@@ -26,7 +26,7 @@ export interface Workload {
   verify(session: Session): Promise<void>;
 }
 
-/** What an attempt to commit came to, as far as the client was told. */
+/** The outcome of a commit as the client saw it. */
 export type Told = 'committed' | 'aborted' | 'unknown';
 
 /** Throws what no client should ever see. */

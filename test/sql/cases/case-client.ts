@@ -1,4 +1,4 @@
-/** The records of case files, asked of a server at its MySQL port. */
+/** Runs the records of SQL case files against a server over the MySQL protocol. */
 
 import { type Connection, createConnection, type ResultSetHeader } from 'mysql2/promise';
 import { type CaseRecord, okLine, rowLines } from './case-file.ts';
@@ -23,7 +23,7 @@ export async function openForCases(uri: string): Promise<Connection> {
   return connection;
 }
 
-/** What the server says, as it stands in a case file. Rejects when the connection breaks. */
+/** Returns the server's result in the format of a case file. Rejects if the connection breaks. */
 export async function askForCase(connection: Connection, record: CaseRecord): Promise<readonly string[]> {
   try {
     const typeCast = (field: { type: string; string(encoding?: string): string | null }): string | null =>

@@ -1,9 +1,13 @@
 /**
- * Case files: SQL scenarios as data. Records are separated by empty lines; the first line is `statement` or `query`, then
- * the SQL, then `----` and what MySQL answers: rows with their values joined by `|` (NULL for null), `ok AFFECTED INFO`, or
- * `error ERRNO MESSAGE`. Lines that start with `#` are comments. `query sorted` compares rows without their order; `insert` is a
- * statement that tells its insert id, too: `ok AFFECTED id ID INFO`; `call` may answer several results, each with `--` behind it.
- * `{files}` stands for a folder of the server's machine that was empty at the start.
+ * The format of SQL case files. Records are separated by empty lines. A record has a line with its kind, the SQL,
+ * `----`, and MySQL's result: rows with values joined by `|` (NULL for null), `ok AFFECTED INFO`, or `error ERRNO
+ * MESSAGE`. The kinds are:
+ * - `statement` and `query`.
+ * - `query sorted`, which ignores the row order.
+ * - `insert`, which also records the insert id: `ok AFFECTED id ID INFO`.
+ * - `call`, which may return several results, each followed by `--`.
+ *
+ * Lines that start with `#` are comments. `{files}` stands for an initially empty directory on the server's machine.
  */
 
 export interface CaseRecord {

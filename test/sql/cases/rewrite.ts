@@ -1,7 +1,8 @@
 /**
- * `node dist/test/sql/cases/rewrite.js mysql://root@host:port [WORDS…]`: fills the expected results of all case files, or of
- * those whose names contain a word, from MySQL 8. A newer one has to be started with innodb_native_foreign_keys=ON. Ids are
- * without gaps in innodb_autoinc_lock_mode=0. Cases with files need one on this machine, and a secure_file_priv that both may write to.
+ * `node dist/test/sql/cases/rewrite.js mysql://root@host:port [WORDS…]`: records the expected results of all case
+ * files, or of those whose names contain one of the words, from MySQL 8. A newer MySQL must run with
+ * innodb_native_foreign_keys=ON. Ids have no gaps with innodb_autoinc_lock_mode=0. Cases that use files need a local
+ * server and a secure_file_priv that both processes can write to.
  */
 
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';

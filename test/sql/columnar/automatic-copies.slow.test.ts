@@ -1,4 +1,4 @@
-/** A server that makes columnar copies by itself. */
+/** Tests a server that creates columnar replicas automatically. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

@@ -1,4 +1,4 @@
-/** Which tables get copies by themselves: told what queries read, at times of the test's own. */
+/** Tests the policy that selects tables for automatic columnar replicas, with synthetic queries and times. */
 
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';

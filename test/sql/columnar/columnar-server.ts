@@ -1,4 +1,4 @@
-/** A server over a real store whose tables can have columnar copies. */
+/** A test server over a real store, with support for columnar replicas. */
 
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -75,7 +75,7 @@ export async function untilAvailable(client: Connection): Promise<void> {
   }
 }
 
-/** What the query answers from columns, after making sure that the rows answer the same. */
+/** Returns the query's columnar result, after checking that the row store gives the same. */
 export async function answerOf(client: Connection, sql: string): Promise<Record<string, unknown>[]> {
   await client.query("set tidb_isolation_read_engines = 'tiflash'");
   const columns = await rowsOf(client, sql);

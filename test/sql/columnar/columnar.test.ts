@@ -1,4 +1,4 @@
-/** Columnar copies over SQL: what they answer, and when the rows do. */
+/** Tests columnar replicas through SQL: their results, and when the row store is used instead. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

@@ -1,4 +1,4 @@
-/** Copies on disk: what a power cut at any moment leaves is one of the states that were written down. */
+/** Tests the crash safety of columnar replica files: a power loss at any moment leaves one of the saved states. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

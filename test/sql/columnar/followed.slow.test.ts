@@ -1,4 +1,4 @@
-/** Copies under writers, schema changes, deaths and restarts: never another answer than that of the rows. */
+/** Tests that columnar replicas match the row store under concurrent writes, DDL, crashes and restarts. */
 
 import assert from 'node:assert/strict';
 import { readdir, readFile, writeFile } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** Columnar nodes of a cluster in one process: everything but the network between them. */
+/** Runs the columnar nodes of a cluster in one process, with direct calls in place of the network. */
 
 import { tmpdir } from 'node:os';
 import { realEnv } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** Random queries over tables of all column types answer the same from columns and from rows. */
+/** Tests that random queries over all column types give the same results on columnar replicas and the row store. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

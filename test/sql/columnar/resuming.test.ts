@@ -1,4 +1,4 @@
-/** A copy that goes on with its files, while the server has more to say about it. */
+/** Tests a columnar replica that resumes from its files while the server sends it further changes. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

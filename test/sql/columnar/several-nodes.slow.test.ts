@@ -1,4 +1,4 @@
-/** Columnar nodes under writers, KILL and losses, and as there are more of them. */
+/** Tests several columnar nodes under concurrent writes, KILL, node failures and scale-out. */
 
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';

@@ -1,4 +1,4 @@
-/** Copies on two nodes, each of which has its share of every table: never another answer than that of the rows. */
+/** Tests that columnar replicas sharded over two nodes give the same results as the row store. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

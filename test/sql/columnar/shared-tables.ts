@@ -1,4 +1,7 @@
-/** Tables whose rows several columnar nodes share, and queries that have them meet in every way. */
+/**
+ * Tables that are sharded over several columnar nodes, and queries that cover each way of exchanging rows between
+ * nodes.
+ */
 
 import type { Connection } from 'mysql2/promise';
 import { SeededRandom } from '../../../base/index.ts';

@@ -1,4 +1,4 @@
-/** What a sieve leaves of a block, beside asking each row. */
+/** Tests the block filter (sieve) against evaluating the condition row by row. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

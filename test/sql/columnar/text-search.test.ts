@@ -1,4 +1,4 @@
-/** Searching all texts of a block at once, beside looking at each. */
+/** Tests searching all strings of a block at once against searching each string separately. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -18,7 +18,7 @@ import type { Storage, Transaction, TransactionOptions } from '../../../tikv-lit
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
-/** A store that a process loses: after so many transactions it gets no more, not even to clean up. */
+/** A storage that simulates a crash: after `left` transactions it refuses all further ones, including cleanup. */
 interface MortalStorage extends Storage {
   left: number;
   count(range: KeyRange): Promise<number>;

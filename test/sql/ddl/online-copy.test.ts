@@ -1,4 +1,4 @@
-/** Tables that are copied while their rows change: the copy has what the rows hold in the end. */
+/** Tests online table copies under concurrent writes. The new table must contain the final rows. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Indexes that come and go while the rows of their table change: what they hold in the end is what the rows hold. */
+/** Tests creating and dropping indexes under concurrent writes. Each index must end up consistent with its table. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -7,7 +7,7 @@ import { openTestStorage } from '../support/test-storage.ts';
 
 const PAGE = 3;
 
-/** Scanners that answer less than they are asked for, as at the ends of regions. */
+/** Makes scanners return fewer pairs than requested, as they do at region boundaries. */
 function withShortPages<T extends Reader>(reader: T): T {
   const scan = reader.scan.bind(reader);
   reader.scan = (range: KeyRange, options: ScanOptions): Scanner => {

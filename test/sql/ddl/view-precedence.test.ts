@@ -1,4 +1,7 @@
-/** A view answers what its query does. No case file can say so: MySQL cannot read these views again. */
+/**
+ * Tests that a view returns the same result as its query. This cannot be a case file, because MySQL fails to read these
+ * views back.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

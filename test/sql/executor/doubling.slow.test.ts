@@ -1,4 +1,7 @@
-/** Short statements whose work would double with each level: without a bound these tests do not end. */
+/**
+ * Tests short statements whose cost would double with each nesting level. Without a bound, these tests would not
+ * finish.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

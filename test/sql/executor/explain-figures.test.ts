@@ -1,4 +1,4 @@
-/** What EXPLAIN says of rows: estimated by the statistics, and counted with ANALYZE. */
+/** Tests the row counts in EXPLAIN: the estimates from statistics, and the actual counts of EXPLAIN ANALYZE. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

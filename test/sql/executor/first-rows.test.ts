@@ -1,4 +1,4 @@
-/** ORDER BY … LIMIT reads less than ORDER BY and answers its beginning. */
+/** Tests that ORDER BY … LIMIT (top-N) returns a prefix of the full ORDER BY result while reading less. */
 
 import { deepEqual } from 'node:assert/strict';
 import { mkdtemp, rm } from 'node:fs/promises';

@@ -1,4 +1,4 @@
-/** What INSERT … ON DUPLICATE KEY UPDATE and its like tell of the rows they met, as MySQL counts them. */
+/** Tests that INSERT … ON DUPLICATE KEY UPDATE and similar statements report affected rows as MySQL does. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

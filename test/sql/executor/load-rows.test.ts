@@ -1,4 +1,4 @@
-/** The rows of a file on their way into a table, in batches, as LOAD DATA hands them over. */
+/** Tests inserting batches of rows as LOAD DATA supplies them. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,7 @@
-/** Long lists and ORs are looked up, not gone through: they answer what their parts do. */
+/**
+ * Tests that long IN lists and OR chains, which are evaluated by lookup, give the same results as their individual
+ * terms.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

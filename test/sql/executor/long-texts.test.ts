@@ -1,4 +1,4 @@
-/** Texts over which a careless loop or regular expression takes hours. */
+/** Tests strings on which a naive loop or regular expression would take hours. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,4 +1,7 @@
-/** INSERTs of many rows leave it to their commit whether keys are free: to clients it is as if each had been locked first. */
+/**
+ * Tests that multi-row INSERTs, which defer uniqueness checks to commit, behave for clients as if each key had been
+ * locked first.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
@@ -38,7 +41,7 @@ async function outcome(work: () => Promise<unknown>): Promise<unknown> {
   }
 }
 
-/** All that clients can tell of it. */
+/** Returns everything that a client can observe of the INSERT. */
 async function seen(insert: string, inside: boolean): Promise<unknown> {
   await sql.query('DROP TABLE IF EXISTS t');
   await sql.query('CREATE TABLE t (id INT AUTO_INCREMENT PRIMARY KEY, u INT UNIQUE, c VARCHAR(3), KEY (c))');

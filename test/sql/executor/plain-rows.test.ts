@@ -1,4 +1,6 @@
-/** An INSERT whose rows are read one by one does what it does when all are parsed and bound first. */
+/**
+ * Tests that an INSERT whose rows are parsed one at a time behaves like one whose rows are all parsed and bound first.
+ */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

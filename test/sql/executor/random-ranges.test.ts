@@ -1,4 +1,4 @@
-/** Conditions at random over tables with many keys: what a key leaves out must be what the condition refuses. */
+/** Tests index range derivation with random conditions. An index may skip only rows that the condition rejects. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

@@ -1,11 +1,11 @@
-/** AUTO_INCREMENT values after a server that had no time to say goodbye: the next row has the next id. */
+/** Tests that AUTO_INCREMENT continues with the next id after a crash. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SqlHarness } from '../support/sql-harness.ts';
 import { openTestStorage } from '../support/test-storage.ts';
 
-/** Runs the statements, loses the server, and answers the id of the next row of `t`. */
+/** Runs the statements, abandons the server, and returns the id of the next row of `t`. */
 async function nextId(...statements: readonly string[]): Promise<number | bigint> {
   const storage = await openTestStorage();
   const lost = await SqlHarness.open(storage);

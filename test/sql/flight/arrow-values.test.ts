@@ -1,4 +1,4 @@
-/** Values that go out as Arrow and come back as parameters are what they were. */
+/** Tests that values are unchanged when they are encoded as Arrow and decoded again as parameters. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

@@ -1,4 +1,4 @@
-/** A result between the query that makes it and the client that fetches it. */
+/** Tests the buffer and backpressure between a running query and the Flight client that fetches its result. */
 
 import assert from 'node:assert/strict';
 import { it } from 'node:test';

@@ -1,4 +1,6 @@
-/** Inserts of many rows from a gateway: few requests to the stores, and the errors of one row after the other. */
+/**
+ * Tests multi-row inserts from a gateway. They need few store requests and give the same errors as row-by-row inserts.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,7 @@
-/** What two gateways change at once both comes about, and who changed something is not told of a failure behind the commit. */
+/**
+ * Tests that concurrent schema changes on two gateways both take effect, and that a failure after the commit is not
+ * reported to the client.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** A SQL gateway on a machine of its own over the stores of a simulated world, with two sessions. */
+/** A simulated SQL gateway with two sessions, on its own machine over simulated stores. */
 
 import { CapturingWriter, type ClientSession, openSql } from '../../../sql/index.ts';
 import type { Client, Stores } from '../../tikv-lite/client/stores.ts';
@@ -16,7 +16,7 @@ export interface TwoSessions {
   readonly other: ClientSession;
 }
 
-/** Answers once the statements were run by the first session. */
+/** Resolves once the first session has run the statements. */
 export async function openGateway(
   { world }: Stores,
   { storage }: Client,

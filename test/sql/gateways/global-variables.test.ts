@@ -1,4 +1,4 @@
-/** SET GLOBAL on one gateway holds on all. */
+/** Tests that SET GLOBAL on one gateway takes effect on all of them. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Privileges that are given and taken on one gateway hold on the other. */
+/** Tests that GRANT and REVOKE on one gateway take effect on the other. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

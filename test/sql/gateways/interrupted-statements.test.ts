@@ -1,4 +1,4 @@
-/** Statements that wait for a region without a leader, over the stores of a simulated world, end when they are told to. */
+/** Tests that statements which wait for a leaderless region can be interrupted, on simulated stores. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** Large tables that one gateway changes while the other writes them. */
+/** Tests online DDL on large tables on one gateway while the other writes to them. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,4 +1,4 @@
-/** What gateways count adds up, and all of them plan with the same statistics. */
+/** Tests that the row counts of several gateways add up, and that all gateways plan with the same statistics. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -19,7 +19,10 @@ import {
 import type { SimulatedWorld } from '../../simulation/env/index.ts';
 import { openCluster } from '../../tikv-lite/client/cluster.ts';
 
-/** Timestamps can be held up, as when the gateway or its network stands still; reads and transactions can fail. */
+/**
+ * A storage wrapper that can delay timestamps, as a stalled gateway or network would, and can fail reads and
+ * transactions.
+ */
 class GatedStorage implements Storage {
   readonly #storage: Storage;
   /** What fails as long as stores cannot be reached. */

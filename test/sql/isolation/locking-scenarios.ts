@@ -1,6 +1,6 @@
 /**
- * Which rows and keys statements lock, and what those who wait find afterwards, with what MySQL answers. Each begins like
- * those of `scenarios.ts`.
+ * Scenarios for which rows and index keys a statement locks, and what waiting sessions see afterwards. The results are
+ * MySQL's. Each begins like those of `scenarios.ts`.
  */
 
 import { finished, in_, type Scenario } from './steps.ts';

@@ -1,6 +1,6 @@
 /**
- * Snapshots older than the newest schema where MySQL has no answer of its own, because it would have kept the definition
- * statement waiting for the reader, or because we go without an index that it would ask for.
+ * Tests snapshots older than the current schema in cases that have no MySQL equivalent: either MySQL would make the DDL
+ * wait for the reader, or Shoal does without an index that MySQL would require.
  */
 
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
 /**
- * Transactions of several sessions, statement by statement, with what MySQL answers. The same steps run against any MySQL
+ * Isolation scenarios: interleaved statements of several sessions, with MySQL's results. To run them against any MySQL
  * server: `node dist/test/sql/isolation/against.js mysql://root@127.0.0.1:3306`.
  */
 

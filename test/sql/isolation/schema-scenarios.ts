@@ -1,5 +1,5 @@
 /**
- * Transactions whose snapshot is older than a definition statement of another session, with what MySQL answers. Each begins
+ * Scenarios in which a transaction's snapshot is older than another session's DDL. The results are MySQL's. Each begins
  * like those of `scenarios.ts`.
  */
 

@@ -1,4 +1,4 @@
-/** The words scenarios are written in: what each session does, and what it is answered. */
+/** The building blocks of isolation scenarios: each step is a session's statement and its expected result. */
 
 export interface Step {
   readonly session: string;
@@ -9,7 +9,7 @@ export interface Step {
   readonly affected?: number;
   /** `$DATABASE` stands for the name of the database. */
   readonly error?: { readonly errno: number; readonly message: string };
-  /** It waits for a lock; a later step with the same `finishes` name says what comes of it. */
+  /** The statement waits for a lock. A later step whose `finishes` has this name gives its result. */
   readonly waitsAs?: string;
   /** Nothing is sent: the statement that waited under this name ends now, as this step says. */
   readonly finishes?: string;

@@ -1,4 +1,4 @@
-/** Who waits for whom, as the process list and the tables of InnoDB's locks tell it. */
+/** Tests how lock waits appear in the process list and in the InnoDB lock tables. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,6 +1,7 @@
 /**
- * Columns that were made before keys had the order of their language keep that of their family until their table is copied.
- * The folder beside this file is a data directory from then, with such columns in a unique and in a primary key.
+ * Tests columns that were created before language-specific collations had their own index order. They keep the order of
+ * the collation family until the table is copied. The adjacent folder is a data directory from such a version, with
+ * these columns in a unique and a primary key.
  */
 
 import assert from 'node:assert/strict';

@@ -1,4 +1,4 @@
-/** tidb_replica_read and reads of the past: what is asked of which replicas. */
+/** Tests which replicas are read under tidb_replica_read and in stale reads. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

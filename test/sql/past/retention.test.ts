@@ -1,4 +1,7 @@
-/** History stays for tidb_gc_life_time, for running readers up to tidb_gc_max_wait_time, and dropped tables go with it. */
+/**
+ * Tests MVCC retention: history is kept for tidb_gc_life_time, and for running readers up to tidb_gc_max_wait_time.
+ * Dropped tables are removed with it.
+ */
 
 import assert from 'node:assert/strict';
 import { type TestContext, test } from 'node:test';

@@ -1,4 +1,4 @@
-/** What placement policies mean: the rules that follow from their options. */
+/** Tests the translation of placement policy options into placement rules. */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

@@ -1,8 +1,10 @@
 /**
- * Plan scripts: what the planner makes of a query, rule by rule. Records are separated by empty lines and start with a word:
- *
- * `tables` runs the definitions that follow; `rows` says how large tables are (`t 1000`); `plan` is a query, then `----` and
- * its plan as bound, after each rule that changed it, and as it is executed, with the rows expected of each node.
+ * Plan scripts are golden files that show how each optimizer rule changes a query's plan. Records are separated by
+ * empty lines and start with a keyword:
+ * - `tables` runs the DDL that follows.
+ * - `rows` sets table sizes (`t 1000`).
+ * - `plan` has a query, `----`, and its plan after binding, after each rule that changed it, and as executed, with the
+ *   estimated rows of each node.
  */
 
 import { realEnv } from '../../../base/index.ts';

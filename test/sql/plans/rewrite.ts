@@ -1,4 +1,7 @@
-/** `node dist/test/sql/plans/rewrite.js`: puts the plans of today into the scripts; the difference is for reviewers. */
+/**
+ * `node dist/test/sql/plans/rewrite.js`: regenerates the expected plans in the plan scripts. Review the diff
+ * afterwards.
+ */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -1,7 +1,8 @@
 /**
- * `node dist/test/sql/privilege/against.js mysql://root@host:port [--rewrite | --matrix [WORD]]` runs the cases and scripts that Shoal
- * is held to on a MySQL 8.0 server, to show that they say what MySQL does. With `--rewrite` the scripts take its answers. `--matrix`
- * runs the cases in every context, or only those whose text has WORD. It creates and drops accounts and the databases d, e, new and own.
+ * `node dist/test/sql/privilege/against.js mysql://root@host:port [--rewrite | --matrix [WORD]]` runs the privilege
+ * cases and scripts on a MySQL 8.0 server, to confirm that they describe MySQL's behaviour. `--rewrite` records its
+ * results in the scripts. `--matrix` runs the cases in every context, or only those whose text contains WORD. It
+ * creates and drops accounts and the databases d, e, new and own.
  */
 
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** Where an account with BACKUP_ADMIN may send the server's data. */
+/** Tests which backup destinations an account with BACKUP_ADMIN may use. */
 
 import assert from 'node:assert/strict';
 import { mkdir, mkdtemp, realpath, rm, symlink } from 'node:fs/promises';

@@ -1,4 +1,7 @@
-/** Accounts that were stored while nothing was checked: root keeps all rights, the others have what was granted to them. */
+/**
+ * Tests accounts stored by versions without privilege checks: root keeps all privileges, and the others have only their
+ * grants.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

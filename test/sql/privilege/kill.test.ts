@@ -1,4 +1,7 @@
-/** KILL: one's own connections, those of others with a privilege, those of system users only as one of them. */
+/**
+ * Tests the privileges for KILL. Users may kill their own connections, those of others need a privilege, and only
+ * system users may kill those of system users.
+ */
 
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

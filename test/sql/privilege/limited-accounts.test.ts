@@ -1,4 +1,4 @@
-/** What limited accounts may not do or see, where MySQL has no counterpart to compare with or is more lenient. */
+/** Tests restrictions on limited accounts where MySQL has no equivalent or is more lenient. */
 
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';

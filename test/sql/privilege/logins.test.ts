@@ -1,4 +1,4 @@
-/** What of logins and passwords no script can show: certificates, random passwords, days that pass. */
+/** Login and password tests that the scripts cannot express: certificates, random passwords and the passing of days. */
 
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';

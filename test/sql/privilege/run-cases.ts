@@ -1,4 +1,7 @@
-/** Runs a statement as an account that holds nothing, with all but one, and with exactly the privileges of its case. */
+/**
+ * Runs a case's statement with no privileges, with all but one of the required ones, and with exactly the required
+ * ones.
+ */
 
 import { type CaseFixture, outcome } from './case-fixture.ts';
 import type { StatementCase } from './statement-cases.ts';

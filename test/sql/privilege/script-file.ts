@@ -1,8 +1,9 @@
 /**
- * What several accounts do one after the other, and what they see. Each line `name: statement` is run in the session of that
- * name, which the account before its dot opens when it comes first (`app.2` is another session of `app`); the indented
- * lines below are the answer: rows, `ok`, `nothing` for no rows, or the error, which may be that of the login. A password stands
- * behind a slash (`app.2/secret`); clients of sessions like `app.old` cannot deal with one that has expired.
+ * The format of privilege scripts, in which several accounts run statements in order. A line `name: statement` runs in
+ * the session of that name, which is opened on first use by the account before the dot (`app.2` is another session of
+ * `app`). The indented lines that follow are the result: rows, `ok`, `nothing` for no rows, or an error, possibly from
+ * the login. A password follows a slash (`app.2/secret`). Sessions named like `app.old` use a client that cannot handle
+ * expired passwords.
  */
 
 import { type Connection, createConnection } from 'mysql2/promise';
@@ -52,7 +53,7 @@ async function answerOf(connection: Promise<Connection>, sql: string): Promise<r
   }
 }
 
-/** The same steps with the answers of a server. */
+/** Runs the steps on a server and returns them with its results. */
 export async function playScript(steps: readonly ScriptStep[], address: ServerAddress): Promise<readonly ScriptStep[]> {
   const sessions = new Map<string, Connection>();
   const open = async (session: string): Promise<Connection> => {

@@ -1,4 +1,4 @@
-/** Scripts of several accounts; their answers are MySQL's, see `against.ts`. */
+/** Runs the multi-account privilege scripts. The expected results are MySQL's; see `against.ts`. */
 
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
